@@ -8,17 +8,15 @@ mod durations;
 mod mark;
 mod open;
 mod purge;
+mod read;
 mod scrub;
 mod sync;
 mod tail;
 
-use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 
-use bytes::Bytes;
-
 use crate::codec::{self, CodecError};
-use crate::engine::{Batch, Direction, Disk, Engine};
+use crate::engine::{Batch, Disk, Engine};
 use crate::keys;
 use crate::lock::locked;
 use crate::{Flushed, Identity, LogEntry, LogId, StoreError, Vote};
@@ -210,30 +208,6 @@ impl<E: Engine> Log<E> {
         Ok(())
     }
 
-    /// Entries from `first` (included) to `end` (excluded) that are there, in order, up to `bytes_max` of
-    /// payload but at least one. Purged ones are left out. Each is checked against its checksum.
-    pub fn read(&self, first: u64, end: u64, bytes_max: usize) -> Result<Vec<LogEntry>, StoreError> {
-        let (first, end) = {
-            let ends = locked(&self.shared.ends);
-            let first = first.max(ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1)));
-            let end = end.min(ends.state.last.map_or(0, |last| last.index.saturating_add(1)));
-            if ends.tail.holds(first) || first >= end {
-                return Ok(ends.tail.read(first, end, bytes_max));
-            }
-            (first, end)
-        };
-        // All the rest from the database, which has what the tail has: by now the tail may begin later than it did.
-        // A log that was never purged may begin above what is asked for; below its begin there is nothing.
-        let begins_anywhere = self.state().purged.is_none();
-        let mut found =
-            Found { entries: Vec::new(), bytes: 0, bytes_max, next: first, begins_anywhere, error: None };
-        let (lower, upper) = (keys::entry(first), keys::entry(end));
-        self.shared
-            .engine
-            .scan(&lower, &upper, Direction::Forward, &mut |key, value| found.add(key, value))?;
-        found.error.map_or(Ok(found.entries), Err)
-    }
-
     /// Numbers for metrics and the watchdog; takes no lock that a disk can hold.
     #[must_use]
     pub fn statistics(&self) -> LogStatistics {
@@ -258,48 +232,6 @@ impl<E: Engine> Log<E> {
             self.shared.worker.fail(&error.to_string());
             StoreError::from(error)
         })
-    }
-}
-
-/// Entries read from the database so far.
-struct Found {
-    entries: Vec<LogEntry>,
-    bytes: usize,
-    bytes_max: usize,
-    next: u64,
-    begins_anywhere: bool,
-    error: Option<StoreError>,
-}
-
-impl Found {
-    fn add(&mut self, key: &[u8], value: &[u8]) -> ControlFlow<()> {
-        match self.decode(key, value) {
-            Ok(entry) => {
-                self.bytes = self.bytes.saturating_add(entry.payload.size());
-                if self.bytes > self.bytes_max && !self.entries.is_empty() {
-                    return ControlFlow::Break(());
-                }
-                self.next = self.next.saturating_add(1);
-                self.entries.push(entry);
-                ControlFlow::Continue(())
-            }
-            Err(error) => {
-                self.error = Some(error);
-                ControlFlow::Break(())
-            }
-        }
-    }
-
-    fn decode(&mut self, key: &[u8], value: &[u8]) -> Result<LogEntry, StoreError> {
-        let index = keys::entry_index(key);
-        if self.begins_anywhere && self.entries.is_empty() {
-            self.next = index.unwrap_or(self.next);
-        }
-        if index != Some(self.next) {
-            return Err(StoreError::LogBroken { index: self.next, detail: "an entry is missing" });
-        }
-        codec::decode_entry(self.next, &Bytes::copy_from_slice(value))
-            .map_err(damaged(&format!("log entry {}", self.next)))
     }
 }
 

@@ -10,6 +10,7 @@ use store::{
     Flusher, Log, LogEntry, LogId, MemoryDisk, Options, Payload, StoreError, Vote, create_on, open_on,
 };
 
+use crate::steps::{Death, StepDisk, Steps};
 use crate::world::{IDENTITY, flushed, memory, rocks, wait};
 
 fn entry(index: u64, term: u64, size: usize) -> LogEntry {
@@ -309,4 +310,23 @@ fn a_read_beside_appends_leaves_nothing_out() {
         seen = end;
     }
     appending.join().unwrap();
+}
+
+#[test]
+fn entries_purged_during_a_read_are_left_out() {
+    let steps = Steps::new(u64::MAX, Death::Errors);
+    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    // Nearly everything is read from the database.
+    let options = Options { tail_bytes_max: 1, ..driven() };
+    let (log, _machine) = create_on(&disk, &IDENTITY, options).unwrap();
+    log.append((0..10).map(|index| entry(index, 1, 10)).collect(), Box::new(drop)).unwrap();
+    log.purge(LogId { term: 1, index: 1 }).unwrap();
+    log.drive();
+    let purging = log.clone();
+    steps.before_scan(move || {
+        purging.purge(LogId { term: 1, index: 4 }).unwrap();
+        purging.drive();
+    });
+    let found = log.read(0, 10, usize::MAX).unwrap();
+    assert!(found.iter().map(|entry| entry.id.index).eq(5..10), "{found:?}");
 }

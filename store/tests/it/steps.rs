@@ -7,7 +7,7 @@ use std::any::Any;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
 use bytes::Bytes;
 use store::engine::disk::Space;
@@ -22,17 +22,20 @@ pub(crate) enum Death {
     Kill,
 }
 
+type Hook = Box<dyn FnOnce() + Send>;
+
 /// Durable steps until the end.
 #[derive(Clone)]
 pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
     death: Death,
+    before_scan: Arc<Mutex<Option<Hook>>>,
 }
 
 impl Steps {
     pub(crate) fn new(limit: u64, death: Death) -> Self {
-        let steps = Self { taken: Arc::default(), limit: Arc::default(), death };
+        let steps = Self { taken: Arc::default(), limit: Arc::default(), death, before_scan: Arc::default() };
         steps.arm(limit);
         steps
     }
@@ -41,6 +44,11 @@ impl Steps {
     pub(crate) fn arm(&self, more: u64) {
         let limit = self.taken.load(Ordering::SeqCst).saturating_add(more);
         self.limit.store(limit, Ordering::SeqCst);
+    }
+
+    /// Runs `hook` once, when the next scan of a database begins.
+    pub(crate) fn before_scan(&self, hook: impl FnOnce() + Send + 'static) {
+        *self.before_scan.lock().unwrap() = Some(Box::new(hook));
     }
 
     /// Whether the fatal step was reached.
@@ -93,6 +101,10 @@ impl<D: Disk> Reader for StepEngine<D> {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
+        let hook = self.steps.before_scan.lock().unwrap().take();
+        if let Some(hook) = hook {
+            hook();
+        }
         self.inner.scan(lower, upper, direction, visit)
     }
 }

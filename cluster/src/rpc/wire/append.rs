@@ -85,14 +85,15 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let leader_commit = reader.log_id()?.map(raft_log_id);
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
-    // A gap would trip an assertion deep inside the follower: it is refused here.
-    let mut next = prev_log_id.map(|id| id.index.saturating_add(1));
+    // A leader that purges entries while it reads them sends a gap, also before the first entry of an empty log.
+    // openraft does not check for it.
+    let mut next = prev_log_id.map_or(0, |id| id.index.saturating_add(1));
     for _ in 0..count {
         let entry = read_entry(&mut reader)?;
-        if next.is_some_and(|index| index != entry.log_id.index) {
+        if entry.log_id.index != next {
             return Err(WireError::Value);
         }
-        next = Some(entry.log_id.index.saturating_add(1));
+        next = next.saturating_add(1);
         entries.push(entry);
     }
     reader.end()?;

@@ -259,19 +259,19 @@ fn points_and_sums_come_back_as_they_went() {
 #[test]
 fn a_gap_in_entries_is_refused() {
     let blank = |index| RaftEntry { log_id: id(7, index), payload: openraft::EntryPayload::Blank };
-    let request = |entries| Append {
-        request: AppendEntriesRequest {
+    let decoded = |previous: Option<u64>, indexes: [u64; 2]| {
+        let request = AppendEntriesRequest {
             vote: a_vote(),
-            prev_log_id: Some(id(7, 1)),
-            entries,
+            prev_log_id: previous.map(|index| id(7, index)),
+            entries: indexes.map(blank).into(),
             leader_commit: None,
-        },
-        pulse: Pulse::default(),
+        };
+        append::decode_request(append::encode_request(&Append { request, pulse: Pulse::default() }))
     };
-    assert!(append::decode_request(append::encode_request(&request(vec![blank(2), blank(3)]))).is_ok());
-    for entries in [vec![blank(3)], vec![blank(2), blank(4)]] {
-        let frame = append::encode_request(&request(entries));
-        assert_eq!(append::decode_request(frame).unwrap_err(), WireError::Value);
+    assert!(decoded(Some(1), [2, 3]).is_ok());
+    assert!(decoded(None, [0, 1]).is_ok());
+    for (previous, indexes) in [(Some(1), [3, 4]), (Some(1), [2, 4]), (None, [5, 6])] {
+        assert_eq!(decoded(previous, indexes).unwrap_err(), WireError::Value, "{previous:?}, {indexes:?}");
     }
 }
 
