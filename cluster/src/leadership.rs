@@ -1,23 +1,24 @@
 //! Handing leadership over, around openraft's own way of doing it.
 //!
-//! Invariant: proposals are held while it goes on, never failed; a hand-over that does not come about leaves
-//! the cluster to a normal election, which it neither hastens nor forces.
+//! Invariant: proposals are held during a transfer, never failed. A leader whose successor does not take over within an
+//! election time-out steps down, and a normal election follows.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::raft::VoteRequest;
 use store::Engine;
 use tally::ids::{LogTime, NodeId};
 
 use crate::error::OperateError;
-use crate::handle::Cluster;
+use crate::handle::{Cluster, Inner};
 use crate::membership::plan;
 use crate::runtime;
-use crate::types::{RaftMetrics, voters};
+use crate::types::{RaftMetrics, raft_log_id, raft_vote, store_vote, voters};
 
 /// Longest proposals are held so that the successor catches up.
 const HOLD: Duration = Duration::from_millis(50);
@@ -106,15 +107,21 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Tells a voter to take over, once it has nearly all.
-    async fn give_way(&self, to: NodeId) -> Result<(), OperateError> {
+    pub(crate) async fn give_way(&self, to: NodeId) -> Result<(), OperateError> {
         let hold = Hold::new(self);
         let caught_up = |metrics: &RaftMetrics| matched(metrics, to.0) >= metrics.last_log_index;
         // Not quite caught up is good enough: the successor waits for the rest before it stands for election.
         drop(self.inner.raft.wait(Some(HOLD)).metrics(caught_up, "successor caught up").await);
+        let led = self.inner.raft.with_raft_state(|state| store_vote(state.vote_ref())).await;
+        let led = led.map_err(|error| OperateError::Failed(error.to_string()))?;
         let begun = self.inner.raft.trigger().transfer_leader(to.0).await;
         // From here on openraft itself refuses proposals, which then wait for the new leader.
         drop(hold);
-        begun.map_err(|error| OperateError::Failed(error.to_string()))
+        begun.map_err(|error| OperateError::Failed(error.to_string()))?;
+        if led.committed && led.node == self.inner.settings.node.0 {
+            runtime::spawn(step_down_after_transfer(Arc::downgrade(&self.inner), led.term, to));
+        }
+        Ok(())
     }
 
     /// Whom to hand over to, once there is somebody; `None` where this node leads no more. Waits for as long as a voter is taken for
@@ -209,6 +216,25 @@ impl<E: Engine> Cluster<E> {
             }
         };
         runtime::timeout(patience, wait).await.ok().flatten()
+    }
+}
+
+/// Ends a leadership transfer that the successor has not completed within an election time-out. openraft keeps such a
+/// leader in office, where it refuses proposals and never stands for election. This node therefore votes for the
+/// successor in the next term, which makes it a follower.
+async fn step_down_after_transfer<E: Engine>(inner: Weak<Inner<E>>, term: u64, successor: NodeId) {
+    let Some(timeout_ms) = inner.upgrade().map(|inner| inner.settings.timers.election_max_ms) else { return };
+    runtime::sleep(Duration::from_millis(timeout_ms)).await;
+    let Some(inner) = inner.upgrade() else { return };
+    let vote = store::Vote { term: term.saturating_add(1), node: successor.0, committed: false };
+    let last_log_id = inner.log.state().last.map(raft_log_id);
+    let request = VoteRequest { vote: raft_vote(vote), last_log_id, leadership_transfer: true };
+    // Refused when another node leads in that term or in a later one. Fails only when this node stops.
+    if inner.raft.vote(request).await.is_ok_and(|response| response.vote_granted) {
+        tracing::warn!(
+            successor = successor.0,
+            "leadership transfer timed out; this node does not lead any more"
+        );
     }
 }
 

@@ -54,6 +54,7 @@ pub(crate) type RaftEntry = openraft::type_config::alias::EntryOf<TypeConfig>;
 pub(crate) type RaftMembership = openraft::Membership<u64, Member>;
 pub(crate) type RaftStoredMembership = openraft::type_config::alias::StoredMembershipOf<TypeConfig>;
 pub(crate) type RaftSnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<TypeConfig>;
+pub(crate) type RaftState = openraft::RaftState<TypeConfig>;
 pub(crate) type RaftMetrics = openraft::RaftMetrics<TypeConfig>;
 
 /// openraft's log id.

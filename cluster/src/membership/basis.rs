@@ -1,55 +1,93 @@
 //! What a change of members is decided on, and how it is written.
 //!
-//! Invariant: a change is written only over the membership that it was decided on. Whoever comes second is told to
-//! ask again, and then builds on the first.
+//! Invariant: a change is written only over the membership that it was decided on, and only by a leader that has
+//! committed an entry of its own term. Otherwise two leaders could each commit another membership after the same one,
+//! by majorities without a common node.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::ChangeMembers;
-use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
+use openraft::errors::{ChangeMembershipError, ClientWriteError, PreconditionFailed, RaftError};
 use openraft::raft::Precondition;
+use openraft::vote::leader_id_std::CommittedLeaderId;
 use store::Engine;
 
 use crate::error::OperateError;
 use crate::handle::Cluster;
 use crate::member::Member;
 use crate::runtime;
-use crate::types::{RaftStoredMembership, TypeConfig};
+use crate::types::{RaftMembership, RaftState, RaftStoredMembership, TypeConfig, store_vote};
 
-/// Between two looks at whether a change that was written is committed.
+/// Pause between two checks of whether the membership is committed.
 const COMMIT_PAUSE: Duration = Duration::from_millis(5);
 
-/// A membership and its place in the log.
-pub(crate) type Basis = Arc<RaftStoredMembership>;
+/// A committed membership, and the term of the leader that may change it.
+#[derive(Clone, Debug)]
+pub(crate) struct Basis {
+    stored: Arc<RaftStoredMembership>,
+    term: u64,
+}
+
+impl Basis {
+    pub(crate) fn membership(&self) -> &RaftMembership {
+        self.stored.membership()
+    }
+}
+
+/// What Raft's state allows now.
+enum Ready {
+    Now(Basis),
+    Later,
+    /// This node does not lead.
+    Never,
+}
+
+impl Ready {
+    fn of(state: &RaftState, node: u64) -> Self {
+        let vote = store_vote(state.vote_ref());
+        if !vote.committed || vote.node != node {
+            return Self::Never;
+        }
+        let (committed, last) = (state.membership_state.committed(), state.membership_state.effective());
+        let own_term_committed = state.cluster_committed().is_some_and(|id| id.leader_id.term == vote.term);
+        if own_term_committed && committed.log_id() == last.log_id() {
+            Self::Now(Basis { stored: Arc::clone(last), term: vote.term })
+        } else {
+            Self::Later
+        }
+    }
+}
 
 impl<E: Engine> Cluster<E> {
-    /// The membership now, from Raft itself: the metrics may lag behind a change that was answered a moment ago. Waits
-    /// until it is committed: one that is not may be taken back, and nobody is told that such a change is done.
+    /// On the leader: the membership now, from Raft itself, since the metrics may lag behind. Waits until it is
+    /// committed and this leader has committed an entry of its own term.
     pub(crate) async fn basis(&self) -> Result<Basis, OperateError> {
+        let node = self.inner.settings.node.0;
         loop {
-            let asked = self.inner.raft.with_raft_state(|state| {
-                let (committed, last) =
-                    (state.membership_state.committed(), state.membership_state.effective());
-                (committed.log_id() == last.log_id()).then(|| Arc::clone(last))
-            });
-            if let Some(basis) = asked.await.map_err(|error| OperateError::Failed(error.to_string()))? {
-                return Ok(basis);
+            let ready = self.inner.raft.with_raft_state(move |state| Ready::of(state, node)).await;
+            match ready.map_err(|error| OperateError::Failed(error.to_string()))? {
+                Ready::Now(basis) => return Ok(basis),
+                Ready::Later => runtime::sleep(COMMIT_PAUSE).await,
+                Ready::Never => return Err(leadership_changed()),
             }
-            runtime::sleep(COMMIT_PAUSE).await;
         }
     }
 
-    /// Writes a change, unless another was written since its basis; `retain` keeps voters that go as learners.
+    /// Writes a change, unless the membership or the leader changed since its basis; `retain` keeps voters that go as
+    /// learners.
     pub(crate) async fn change_members(
         &self,
         basis: &Basis,
         change: ChangeMembers<u64, Member>,
         retain: bool,
     ) -> Result<(), OperateError> {
-        let unchanged =
-            Precondition::<TypeConfig>::LastMembershipLogId { last_membership_log_id: *basis.log_id() };
-        match self.inner.raft.change_membership_if(change, retain, [unchanged]).await {
+        let unchanged: [Precondition<TypeConfig>; 2] = [
+            Precondition::LastMembershipLogId { last_membership_log_id: *basis.stored.log_id() },
+            // openraft checks this one also before the second step of a joint change.
+            Precondition::CommittedLeaderId { committed_leader_id: CommittedLeaderId::new(basis.term) },
+        ];
+        match self.inner.raft.change_membership_if(change, retain, unchanged).await {
             Ok(_) => Ok(()),
             Err(RaftError::APIError(error)) => Err(refusal(&error)),
             Err(RaftError::Fatal(error)) => Err(OperateError::Failed(error.to_string())),
@@ -57,10 +95,16 @@ impl<E: Engine> Cluster<E> {
     }
 }
 
+fn leadership_changed() -> OperateError {
+    OperateError::Unavailable("leadership changed meanwhile; look at the status and try again".into())
+}
+
 fn refusal(error: &ClientWriteError<TypeConfig>) -> OperateError {
     match error {
-        ClientWriteError::ForwardToLeader(_) | ClientWriteError::LogEntryDiscarded(_) => {
-            OperateError::Unavailable("leadership changed meanwhile; look at the status and try again".into())
+        ClientWriteError::ForwardToLeader(_)
+        | ClientWriteError::LogEntryDiscarded(_)
+        | ClientWriteError::PreconditionFailed(PreconditionFailed::CommittedLeaderIdMismatch { .. }) => {
+            leadership_changed()
         }
         ClientWriteError::PreconditionFailed(_)
         | ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)) => {

@@ -125,6 +125,17 @@ impl Sent {
     }
 }
 
+/// Removes a commit index that a later leader granted. openraft reads the commit index after it has checked that the
+/// sender still leads, so a deposed leader can send its old entries with the index of its successor. A follower that
+/// does not know the successor yet would then commit entries that the successor has replaced.
+pub(crate) fn without_later_commit(
+    mut request: AppendEntriesRequest<TypeConfig>,
+) -> AppendEntriesRequest<TypeConfig> {
+    let term = store_vote(&request.vote).term;
+    request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);
+    request
+}
+
 /// openraft's error for a failed call.
 pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) -> RPCError<TypeConfig> {
     match error {
@@ -248,7 +259,7 @@ impl Pipeline {
 
     /// Takes an append over from openraft and sends what of it the window allows.
     fn take(&mut self, request: AppendEntriesRequest<TypeConfig>) {
-        self.waiting = self.session.batch.split(request);
+        self.waiting = self.session.batch.split(without_later_commit(request));
         self.send_waiting();
     }
 

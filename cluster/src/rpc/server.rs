@@ -176,7 +176,8 @@ impl<E: Engine> Cluster<E> {
             let last = last.map(|entry| entry.log_id).or(previous);
             let vote = append.request.vote;
             let pulse = append.pulse;
-            let response = raft.append_entries(append.request).await.map_err(Refusal::unavailable)?;
+            let request = append::without_later_commit(append.request);
+            let response = raft.append_entries(request).await.map_err(Refusal::unavailable)?;
             let result = response.into_stream_result(previous, last);
             self.note_leader(&result, pulse);
             tracing::trace!(%vote, "heartbeat");
@@ -276,7 +277,7 @@ impl<E: Engine> Cluster<E> {
                     Ok(append) => {
                         space.inner.heard.note();
                         *latest.lock().unwrap_or_else(PoisonError::into_inner) = append.pulse;
-                        Some((append.request, frames))
+                        Some((append::without_later_commit(append.request), frames))
                     }
                     Err(error) => {
                         tracing::warn!(%error, "a stream of entries cannot be read; it ends");

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -27,6 +27,8 @@ pub(super) const PATIENCE: Duration = Duration::from_mins(1);
 pub(super) struct Hub<E: Engine> {
     running: Mutex<BTreeMap<NodeId, Cluster<E>>>,
     cut: Mutex<BTreeSet<NodeId>>,
+    /// Whether entries are dropped. Votes and heartbeats are delivered.
+    pub(super) no_appends: AtomicBool,
     /// How long everything takes to get from one node to another.
     pub(super) delay: Mutex<Duration>,
 }
@@ -36,6 +38,7 @@ impl<E: Engine> Hub<E> {
         Arc::new(Self {
             running: Mutex::new(BTreeMap::new()),
             cut: Mutex::default(),
+            no_appends: AtomicBool::default(),
             delay: Mutex::default(),
         })
     }
@@ -56,11 +59,12 @@ impl<E: Engine> Dial for Pipes<E> {
         &self,
         peer: NodeId,
         _address: &str,
-        _purpose: Purpose,
+        purpose: Purpose,
     ) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let found = self.hub.find(peer);
         let cut = self.hub.cut.lock().unwrap_or_else(PoisonError::into_inner);
-        let cut = cut.contains(&peer) || cut.contains(&self.from.node);
+        let no_appends = purpose == Purpose::Append && self.hub.no_appends.load(Ordering::Relaxed);
+        let cut = no_appends || cut.contains(&peer) || cut.contains(&self.from.node);
         let (from, delay) = (self.from, *self.hub.delay.lock().unwrap());
         async move {
             let cluster = found.filter(|_| !cut).ok_or(io::ErrorKind::ConnectionRefused)?;

@@ -1,7 +1,9 @@
 //! Members that come and go, and leadership that is handed over.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 
+use futures_util::poll;
 use openraft::ChangeMembers;
 use store::MemoryDisk;
 use tally::command::Principal;
@@ -220,4 +222,40 @@ async fn a_change_builds_on_the_one_that_came_first() {
     assert!(is_member());
     leader.replace(NodeId(old), NodeId(id)).await.unwrap();
     until("it is gone", || !is_member()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_changes_members_only_after_it_has_committed_an_entry() {
+    let world = World::of(3).await;
+    world.agree().await;
+    let (leader, next) = (world.node(world.leader().await), world.node(world.follower().await));
+    // Votes still arrive, so the next leader is elected. Its first entry is not committed.
+    world.hub.no_appends.store(true, Ordering::Relaxed);
+    next.inner.peers.reset();
+    leader.inner.raft.trigger().transfer_leader(next.settings().node.0).await.unwrap();
+    until("the next one leads", || next.is_leader()).await;
+    let mut basis = Box::pin(next.basis());
+    assert!(poll!(&mut basis).is_pending());
+    // Raft answers in order: it has answered the question of `basis` by then.
+    next.inner.raft.with_raft_state(|_| ()).await.unwrap();
+    assert!(poll!(&mut basis).is_pending(), "members could change before the leader committed an entry");
+    world.hub.no_appends.store(false, Ordering::Relaxed);
+    basis.await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_whose_successor_is_gone_can_lead_again() {
+    let world = World::of(3).await;
+    world.agree().await;
+    let leader = world.node(world.leader().await);
+    let others: Vec<_> = world.all().into_iter().filter(|node| !node.is_leader()).collect();
+    // No other node starts an election.
+    for node in &others {
+        node.inner.raft.runtime_config().elect(false);
+    }
+    let (led, successor) = (leader.metrics().current_term, others[0].settings().node);
+    world.kill(successor.0).await;
+    leader.give_way(successor).await.unwrap();
+    until("it leads in a later term", || leader.is_leader() && leader.metrics().current_term > led).await;
+    write(&leader, world.item()).await;
 }

@@ -6,6 +6,7 @@
 mod blobs;
 mod changes;
 mod confirmation;
+mod deposed;
 mod equality;
 mod fitness;
 mod harness;
