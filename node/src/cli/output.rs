@@ -76,16 +76,22 @@ pub fn complain(text: &str) {
 /// A progress bar on standard error, invisible where that is no terminal. `total` of `None` shows a counter.
 #[must_use]
 pub fn progress(total: Option<u64>) -> ProgressBar {
+    progress_beside(total, "{human_pos}/{human_len} {per_sec} {eta} {msg}")
+}
+
+/// The same, with other figures beside a bar whose total is known.
+#[must_use]
+pub fn progress_beside(total: Option<u64>, figures: &str) -> ProgressBar {
     let terminal = std::io::stderr().is_terminal();
     let target = if terminal { ProgressDrawTarget::stderr_with_hz(4) } else { ProgressDrawTarget::hidden() };
     let bar = ProgressBar::with_draw_target(total, target);
     let colored = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let template = match (total.is_some(), colored) {
-        (true, true) => "{bar:40.cyan} {human_pos}/{human_len} {per_sec} {eta} {msg}",
-        (true, false) => "{bar:40} {human_pos}/{human_len} {per_sec} {eta} {msg}",
-        (false, _) => "{spinner} {human_pos} {per_sec} {msg}",
+        (true, true) => format!("{{bar:40.cyan}} {figures}"),
+        (true, false) => format!("{{bar:40}} {figures}"),
+        (false, _) => "{spinner} {human_pos} {per_sec} {msg}".to_owned(),
     };
     // The templates are constants: a fault in one would show in the first test that draws it.
-    bar.set_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()));
+    bar.set_style(ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }

@@ -7,7 +7,7 @@ use std::io::Write as _;
 
 use indicatif::ProgressBar;
 
-use crate::cli::output::progress;
+use crate::cli::output::progress_beside;
 
 /// Lines and at most one bar.
 #[derive(Clone, Debug)]
@@ -16,9 +16,10 @@ pub(super) struct Screen {
 }
 
 impl Screen {
-    /// An empty screen.
+    /// An empty screen: the bar appears with the first progress.
     pub(super) fn new() -> Self {
-        let bar = progress(Some(0));
+        let bar = progress_beside(Some(0), "{msg}");
+        bar.finish_and_clear();
         Self { bar }
     }
 
@@ -42,6 +43,10 @@ impl Screen {
         if !self.moving() {
             self.line(text);
             return;
+        }
+        // A bar that was taken away is not drawn again until it is reset.
+        if self.bar.is_finished() {
+            self.bar.reset();
         }
         self.bar.set_length(whole);
         self.bar.set_position(done);

@@ -187,6 +187,13 @@ fn introduce(screen: &Screen, directory: &Directory, file: &ClusterFile, leader:
         "pemimpin: node-{leading}; klaster siap: {shown}",
         "leader: node-{leading}; the cluster is ready: {shown}"
     ));
+    if let Some(node) = file.nodes.first() {
+        let public = &node.public;
+        screen.line(&text!(
+            "buka {public}/ di peramban; Ctrl-C menghentikan klaster",
+            "open {public}/ in a browser; Ctrl-C stops the cluster"
+        ));
+    }
 }
 
 /// The place of a node by its number.
