@@ -1,18 +1,18 @@
 # One recipe for each thing a developer does; CI runs the same ones and nothing else.
 #
-# Everything is built with `--release` and for the whole workspace, into one directory that all
-# clones of a user share: RocksDB takes the better part of a build and is compiled once that way
-# (docs/adr/0006-one-profile.md).
+# Everything is built into one directory that all clones of a user share. Programs are optimised (release), unit tests are compiled
+# quickly (bench); both share the libraries (docs/adr/0006-build-profiles.md).
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/rakit/target
-export CARGO_INCREMENTAL ?= 0
 
 bin := $(CARGO_TARGET_DIR)/release
+production := $(CARGO_TARGET_DIR)/production
 cargo_flags := --release --workspace --locked
+test_flags := --cargo-profile bench --workspace --locked
 # The newest release: nodes of it run beside those of what is here, and are upgraded from and to it.
 other = $(CARGO_TARGET_DIR)/releases/$(shell awk -F '"' '/^version *=/ { version = $$2 } END { print version }' tests/releases.toml)/rakit
 # What tests said, those that passed too (.config/nextest.toml), and what of it tells that this machine lacks something.
@@ -21,32 +21,45 @@ skipped = { grep -ohs 'SKIPPED[^<]*' $(told) || true; } | sed "s/&quot;/\"/g; s/
 # A planted fault must be noticed: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
-.PHONY: help setup tools build compile demo test skipped check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
+.PHONY: help setup tools compilers command production build compile demo unit test skipped check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-setup: ## install what building, testing and measuring need (Debian packages, cargo tools)
-	.ci/setup build measure
+setup: ## install what testing and measuring need besides (Debian packages, cargo tools)
+	.ci/setup test measure
 
 tools:
-	@.ci/setup build
+	@.ci/setup test
 
-build: tools ## compile every program
+compilers:
+	@.ci/setup compile
+
+command: compilers
+	cargo build --release --locked --package rakit
+
+production: compilers
+	cargo build --profile production --locked --package rakit
+
+build: compilers ## compile every program
 	cargo build $(cargo_flags) --bins
 
-# Programs, tests, benches and examples in one go: what `make test` runs is compiled once. Programs that are built alone are
-# compiled once more, since a dependency has fewer features then; so what CI runs after the tests takes these.
+# All that `make test` runs. The programs come last: one of them is also compiled with the tests, as quickly as those, to the same place.
 compile: tools
-	cargo build $(cargo_flags) --all-targets
+	cargo nextest run $(test_flags) --no-run
+	cargo build $(cargo_flags) --bins
 
-demo: build ## three nodes on this machine and the count of 2024 arriving; ARGS="--nodes 5 --speed 10"
+demo: command ## three nodes on this machine and the count of 2024 arriving; ARGS="--nodes 5 --speed 10"
 	exec $(bin)/rakit demo $(ARGS)
+
+# A filter chooses the crate: `--package` would select other features and compile the libraries again.
+unit: tools ## unit tests, compiled quickly; CRATE=api runs those of one crate
+	cargo nextest run $(test_flags) -E 'package($(or $(CRATE),*)) - binary_id(tests::it)' $(ARGS)
 
 test: compile releases ## all tests, those of the built program on real clusters among them
 	rm -f $(told)
-	code=0; cargo nextest run $(cargo_flags) --profile ci $(ARGS) || code=$$?; $(skipped); exit $$code
-	cargo test $(cargo_flags) --doc --quiet
+	code=0; cargo nextest run $(test_flags) --profile ci $(ARGS) || code=$$?; $(skipped); exit $$code
+	cargo test --profile bench --workspace --locked --doc --quiet
 
 # What the last `make test` left out because this machine lacks it.
 skipped:
@@ -62,7 +75,7 @@ clippy:
 	cargo clippy --release --locked -p store --no-default-features --lib -- -D warnings
 
 tidy:
-	cargo nextest run $(cargo_flags) --profile ci -E 'package(tests) & test(/^tidy::/)'
+	cargo nextest run $(test_flags) --profile ci -E 'package(tests) & test(/^tidy::/)'
 
 deny:
 	cargo deny --log-level warn check licenses bans sources
@@ -70,9 +83,9 @@ deny:
 doc:
 	RUSTDOCFLAGS="-D warnings" cargo doc $(cargo_flags) --no-deps --quiet
 
-bench: build ## writes beside etcd, public pages beside nginx, the disk; ARGS="--rounds 3"
-	@.ci/setup measure
-	$(bin)/rakit-bench $(ARGS)
+bench: build production ## writes beside etcd, public pages beside nginx, the disk; ARGS="--rounds 3"
+	@.ci/setup test measure
+	RAKIT_BIN_DIR=$(production) $(bin)/rakit-bench $(ARGS)
 
 # What CI repeats of it on every change: at most a quarter of an hour on two cores. Where the machine refuses a
 # fault, the run says SKIPPED and ends with 4.
@@ -118,11 +131,12 @@ contract: build ## asks a running API all that its description allows, and more;
 	@.ci/setup contract
 	.ci/contract $(or $(SECONDS),100)
 
-release: build ## a versioned, stripped binary, an archive of it, and checksums, in the target directory's dist
-	.ci/release $(bin) $(CARGO_TARGET_DIR)/dist
+release: production ## a versioned, stripped binary, an archive, a Debian package and checksums, in the target directory's dist
+	@.ci/setup release
+	.ci/release $(production) $(CARGO_TARGET_DIR)/dist
 
 releases: tools ## build every released version that tests/releases.toml names; `make test` runs them beside what is here
 	.ci/releases $(CARGO_TARGET_DIR)
 
-doctor: build ## what fault injection this machine allows
+doctor: tools build ## what fault injection this machine allows
 	$(bin)/rakit-chaos doctor $(ARGS)

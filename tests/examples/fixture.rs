@@ -28,8 +28,10 @@ async fn main() {
     let settings = vec![("RAKIT_SCANNER_ADDRESS".to_owned(), clamd.address())];
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
-    fill(&cluster).await;
     let (public, ops) = (cluster.nodes()[0].public.clone(), cluster.nodes()[0].ops.clone());
+    // A new cluster begins at the first feature level. The fixture holds what the newest one of the release stores.
+    while rakit(["level", "raise", "--yes", "--ops", &ops]).await.code == 0 {}
+    fill(&cluster).await;
     let backup = text(&target.join("backup"));
     drop(rakit(["backup", &backup, "--ops", &ops, "--json"]).await.expect_code(0));
     let verified = rakit(["backup", "verify", &backup, "--json"]).await.expect_code(0).json();

@@ -44,10 +44,24 @@ async fn scripts_are_sound() {
     let scripts = [
         "docs/deploy/systemd/check",
         "docs/deploy/container/probe",
+        ".ci/cxx",
+        ".ci/run",
+        ".ci/setup",
+        ".ci/release",
+        ".ci/releases",
+        ".ci/debian/rakit.postinst",
+        ".ci/debian/rakit.prerm",
+        ".ci/package",
+        "tests/newcomer/demo",
         "tests/newcomer/run",
         "tests/newcomer/host",
+        "tests/newcomer/release",
+        "tests/newcomer/package",
     ];
     drop(run(Command::new(shellcheck).args(scripts.map(project))).await.expect_code(0));
+    let Some(pyflakes) = program("pyflakes3", "make setup") else { return };
+    let scripts = ["node/assets/make.py", "tests/contract/hooks.py", "tests/newcomer/answers"];
+    drop(run(Command::new(pyflakes).args(scripts.map(project))).await.expect_code(0));
 }
 
 #[tokio::test]
@@ -177,6 +191,18 @@ async fn what_pages_say_of_a_cluster_and_its_day_is_so() {
 #[tokio::test]
 async fn what_pages_say_of_one_lost_node_edges_backups_and_upgrades_is_so() {
     typed("first-cluster,lost-node,edges,backup,upgrade,restore").await;
+}
+
+#[tokio::test]
+async fn what_pages_say_of_nodes_without_the_package_is_so() {
+    typed("first-cluster,unpackaged,archive").await;
+}
+
+#[tokio::test]
+async fn the_package_installs_upgrades_and_leaves_data() {
+    let mut package = Command::new(project("tests/newcomer/package"));
+    package.arg("--rakit").arg(path_of("rakit"));
+    drop(run_within(PAGES_PATIENCE, &mut package).await.expect_well());
 }
 
 #[tokio::test]

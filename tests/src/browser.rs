@@ -30,7 +30,7 @@ fn started(file: &str, settings: &Value) -> Child {
         .stdout(Stdio::piped())
         .kill_on_drop(true)
         .spawn()
-        .unwrap_or_else(|error| panic!("node does not start ({error}): run `.ci/setup build`"))
+        .unwrap_or_else(|error| panic!("node does not start ({error}): run `.ci/setup test`"))
 }
 
 /// Ends or starts a node, as the line asks, and says so. Answers false for a line that asks for nothing.

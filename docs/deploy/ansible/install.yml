@@ -16,50 +16,28 @@
                 | map(attribute='inventory_hostname') | map('regex_replace', '^', '--host=') | list) }}
         creates: "{{ cluster_dir }}/ca"
 
-- name: The program and its units
+- name: The program, its units and its account
   hosts: nodes
   gather_facts: false
   tasks:
-    - name: Make the folder of the release
-      ansible.builtin.file:
-        path: "/opt/rakit/{{ rakit_release }}"
-        state: directory
-        mode: "0755"
-    - name: Unpack the release
-      ansible.builtin.unarchive:
-        src: "{{ rakit_archive }}"
-        dest: "/opt/rakit/{{ rakit_release }}"
-        extra_opts: [--strip-components=1]
-        creates: "/opt/rakit/{{ rakit_release }}/rakit"
-    - name: Look which release runs
-      ansible.builtin.stat:
-        path: /opt/rakit/current
-      register: current
-    - name: Choose the release, on a machine that has none yet
-      ansible.builtin.file:
-        src: "/opt/rakit/{{ rakit_release }}"
-        dest: /opt/rakit/current
-        state: link
-      when: not current.stat.exists
-    - name: Name whom it runs as
-      ansible.builtin.copy:
-        src: "/opt/rakit/{{ rakit_release }}/deploy/systemd/sysusers.conf"
-        dest: /usr/lib/sysusers.d/rakit.conf
-        remote_src: true
-        mode: "0644"
-    - name: Make that account
+    - name: Look whether the package is installed
       ansible.builtin.command:
-        cmd: systemd-sysusers rakit.conf
-      register: made
-      changed_when: "'Creating' in made.stderr"
-    - name: Put the units in place
-      ansible.builtin.copy:
-        src: "/opt/rakit/{{ rakit_release }}/deploy/systemd/{{ item }}"
-        dest: "/etc/systemd/system/{{ item }}"
-        remote_src: true
-        mode: "0644"
-      loop: [rakit.service, rakit-public.socket, rakit-officer.socket, rakit-peer.socket, rakit-ops.socket]
-      register: units
+        argv: [dpkg-query, --show, "--showformat=${db:Status-Status}", rakit]
+      register: package
+      changed_when: false
+      failed_when: false
+    # A node that has a release gets another one in its turn: rollout.yml.
+    - name: Install the package
+      when: package.stdout != 'installed'
+      block:
+        - name: Copy it
+          ansible.builtin.copy:
+            src: "{{ rakit_packages }}/rakit_{{ rakit_release }}_amd64.deb"
+            dest: "/tmp/rakit_{{ rakit_release }}_amd64.deb"
+            mode: "0644"
+        - name: Install it
+          ansible.builtin.apt:
+            deb: "/tmp/rakit_{{ rakit_release }}_amd64.deb"
 
 - name: Data, once in the life of a node
   hosts: nodes
@@ -89,15 +67,6 @@
   hosts: nodes
   gather_facts: false
   tasks:
-    - name: Read the units
-      ansible.builtin.systemd_service:
-        daemon_reload: true
-      when: units is changed
-    # What a unit is wanted by counts from when it was enabled.
-    - name: Enable them as they are now
-      ansible.builtin.command:
-        argv: "{{ ['systemctl', 'reenable'] + (units.results | selectattr('changed') | map(attribute='item') | list) }}"
-      when: units is changed
     - name: Open the ports
       ansible.builtin.systemd_service:
         name: "{{ item }}"

@@ -2,9 +2,9 @@
 nodes:
   vars:
     ansible_user: root
-    # The archive of the release that is to run, beside the playbooks or with its whole path.
-    rakit_release: 0.2.0
-    rakit_archive: rakit-0.2.0-x86_64-linux.tar.gz
+    # The release that a new node gets, and the folder with its Debian package.
+    rakit_release: 0.3.0
+    rakit_packages: "{{ inventory_dir }}"
     # Made by install.yml where it does not exist yet; keep a copy of its folder ca in a safe.
     cluster_name: pemilu
     cluster_dir: "{{ inventory_dir }}/cluster"

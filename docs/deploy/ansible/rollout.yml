@@ -1,24 +1,8 @@
 # Another release on all nodes, one by one, under load; the same command goes on where it stopped.
-#   ansible-playbook --inventory inventory.yml --extra-vars rakit_release=0.3.0 \
-#     --extra-vars rakit_archive=rakit-0.3.0-x86_64-linux.tar.gz rollout.yml
-# Ansible only brings the files. The order, the checks and the waiting are those of `rakit rollout`, which restarts a node when
-# the others are sound and not because it is next in a list.
-- name: The release, beside the one that runs
-  hosts: nodes
-  gather_facts: false
-  tasks:
-    - name: Make its folder
-      ansible.builtin.file:
-        path: "/opt/rakit/{{ rakit_release }}"
-        state: directory
-        mode: "0755"
-    - name: Unpack it
-      ansible.builtin.unarchive:
-        src: "{{ rakit_archive }}"
-        dest: "/opt/rakit/{{ rakit_release }}"
-        extra_opts: [--strip-components=1]
-        creates: "/opt/rakit/{{ rakit_release }}/rakit"
-
+#   ansible-playbook --inventory inventory.yml --extra-vars rakit_release=0.4.0 rollout.yml
+# The packages of both releases lie in `rakit_packages`. Nodes that run from the archive change to the package first:
+# docs/operating/archive.md. The order, the checks and the waiting are those of `rakit rollout`, which restarts a node when the
+# others are sound and not because it is next in a list.
 - name: One node after the other
   hosts: nodes
   gather_facts: false
@@ -27,8 +11,10 @@
     # A tunnel to each ops listener, which is on loopback: 8083, 8183 and so on at the desk.
     first_port: 8083
     hook: >-
+      scp -q "{{ rakit_packages }}/rakit_${RAKIT_RELEASE}_amd64.deb" "{{ ansible_user }}@$RAKIT_HOST:/tmp/" &&
       ssh "{{ ansible_user }}@$RAKIT_HOST"
-      "ln -sfn /opt/rakit/$RAKIT_RELEASE /opt/rakit/current && systemctl restart rakit.service"
+      "apt-get install --yes --allow-downgrades -o DPkg::Lock::Timeout=60 /tmp/rakit_${RAKIT_RELEASE}_amd64.deb &&
+      systemctl restart rakit.service"
   tasks:
     - name: Roll out
       delegate_to: localhost

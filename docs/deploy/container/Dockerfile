@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # One node in a container:
-#   docker build --file docs/deploy/container/Dockerfile --tag rakit:0.2.0 .
+#   docker build --file docs/deploy/container/Dockerfile --tag rakit:0.3.0 .
 # The folder /var/lib/rakit is all that a node has (`rakit init` makes it): mount one that lasts there, on a disk that flushes.
 
 FROM rust:1.95.0-bookworm AS build
@@ -12,8 +12,8 @@ RUN .ci/setup compile
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/build \
-    cargo build --release --locked --workspace --bin rakit && \
-    strip --strip-all -o /rakit /build/release/rakit
+    cargo build --profile production --locked --package rakit && \
+    strip --strip-all -o /rakit /build/production/rakit
 
 # glibc and libstdc++ are all that the program wants, bash is for the probe.
 FROM debian:bookworm-slim

@@ -13,7 +13,7 @@
 name: rakit
 
 x-node: &node
-  image: rakit:0.2.0
+  image: rakit:0.3.0
   build:
     context: .
     dockerfile: docs/deploy/container/Dockerfile

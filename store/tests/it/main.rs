@@ -13,6 +13,7 @@ mod complaints;
 mod crashes;
 mod damage;
 mod data_directory;
+mod database;
 mod fsck;
 mod levels;
 mod log;

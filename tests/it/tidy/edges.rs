@@ -12,8 +12,8 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("store", &["tally"]),
     ("cluster", &["store", "tally"]),
     ("api", &["tally"]),
-    ("node", &["api", "cluster", "store", "tally"]),
-    ("tests", &["api", "node", "tally"]),
+    ("rakit", &["api", "cluster", "store", "tally"]),
+    ("tests", &["api", "rakit", "tally"]),
     ("chaos", &["api", "cluster", "store", "tally"]),
 ];
 
@@ -27,9 +27,9 @@ const FENCES: &[(&str, &[&str])] = &[
     ("axum", &["api"]),
     ("askama", &["api", "chaos"]),
     // The clients of tests and chaos need a provider, and share no set-up with what they look at.
-    ("rustls", &["node", "tests", "chaos"]),
-    ("tokio-rustls", &["node", "tests"]),
-    ("rcgen", &["node"]),
+    ("rustls", &["rakit", "tests", "chaos"]),
+    ("tokio-rustls", &["rakit", "tests"]),
+    ("rcgen", &["rakit"]),
 ];
 
 /// What the rules may be made with.

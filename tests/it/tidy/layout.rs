@@ -16,6 +16,7 @@ const ROOT_FILES: &[&str] = &[
     "LICENSE",
     "Makefile",
     "README.md",
+    "SECURITY.md",
     "clippy.toml",
     "deny.toml",
     "rust-toolchain.toml",

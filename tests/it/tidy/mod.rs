@@ -5,6 +5,7 @@
 
 mod documents;
 mod edges;
+mod features;
 mod layout;
 mod sources;
 

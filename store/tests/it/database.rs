@@ -1,0 +1,17 @@
+//! How the database was compiled, in its own words: `.ci/cxx` must leave out nothing that its crate chooses.
+
+use std::fs;
+
+use crate::world::IDENTITY;
+
+#[test]
+fn the_database_checks_and_compresses_as_its_crate_chooses() {
+    let directory = tempfile::tempdir().unwrap();
+    drop(store::create(directory.path(), &IDENTITY).unwrap());
+    let log = fs::read_to_string(directory.path().join("log/LOG")).unwrap();
+    let hardware = log.lines().find(|line| line.contains("Fast CRC32 supported:")).unwrap_or_default();
+    assert!(hardware.contains(": Supported"), "checksums need the processor's instructions: {hardware:?}");
+    for algorithm in ["kLZ4Compression", "kZSTD"] {
+        assert!(log.contains(&format!("{algorithm} supported: 1")), "{algorithm} is missing: {log}");
+    }
+}

@@ -1,0 +1,45 @@
+//! The command and the whole workspace select the same features, so that `make demo` and `make test` share every compiled library.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use super::{no_complaints, root};
+
+/// Libraries of a selection of packages, each with the sets of features that it is compiled with.
+fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
+    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+    let output = Command::new(cargo)
+        .args(["tree", "--offline", "--locked", "--no-dedupe", "--prefix", "none", "--format", "{p}\t{f}"])
+        .args(selection)
+        .current_dir(root())
+        .output()
+        .expect("cargo lists dependencies");
+    assert!(output.status.success(), "cargo tree: {}", String::from_utf8_lossy(&output.stderr));
+    let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    // An empty line stands between the trees of two packages.
+    for (library, features) in
+        String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.split_once('\t'))
+    {
+        let sets = found.entry(library.to_owned()).or_default();
+        if !sets.iter().any(|set| set == features) {
+            sets.push(features.to_owned());
+        }
+    }
+    for sets in found.values_mut() {
+        sets.sort();
+    }
+    found
+}
+
+#[test]
+fn the_command_shares_its_libraries_with_the_tests() {
+    let workspace = features(&["--workspace"]);
+    let complaints: Vec<String> = features(&["--package", "rakit", "--edges", "normal,build"])
+        .into_iter()
+        .filter(|(library, sets)| workspace.get(library) != Some(sets))
+        .map(|(library, sets)| {
+            format!("{library}: features {sets:?}, in the workspace {:?}", workspace.get(&library))
+        })
+        .collect();
+    no_complaints("choose these features in node/Cargo.toml too:", &complaints);
+}
