@@ -324,6 +324,7 @@ pub(crate) fn weight(item: &Item) -> usize {
             let attachments = submission.attachments.len().saturating_mul(32).saturating_add(16);
             sum(&mut [160, reason, votes, attachments].into_iter())
         }
+        Command::Attach { attachments, .. } => attachments.len().saturating_mul(32).saturating_add(16),
         Command::Amend { reason, .. }
         | Command::Hold { reason, .. }
         | Command::Release { reason, .. }

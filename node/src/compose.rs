@@ -167,7 +167,8 @@ pub fn start(
     let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)));
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
-    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), &settings.listeners.public.url);
+    let scanner = Clamd::new(&settings.scanner);
+    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), &settings.listeners.public.url, scanner);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (hanging_up, hung_up) = watch::channel(false);
@@ -211,7 +212,7 @@ impl Listeners<'_> {
             backups: gateway.clone(),
             attachments: gateway.clone(),
             scratch: self.scratch.clone(),
-            scanner: Arc::new(Clamd::new(&self.settings.scanner)),
+            scanner: gateway.scanner(),
         };
         let publisher = self.gateway.publish();
         let api = api::Api::new(ports, Arc::clone(&publisher));

@@ -5,16 +5,18 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::ports::{Content, Finding, Scanner, ScannerError};
+use arc_swap::ArcSwapOption;
 use futures_util::future::BoxFuture;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
 };
 use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use crate::settings;
 
@@ -22,6 +24,9 @@ use crate::settings;
 const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
+
+/// How long a failed scan raises the alarm. Phones with a waiting photo try again sooner than that.
+const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
 
 /// Where a scanner listens.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -61,6 +66,8 @@ pub struct Clamd {
     address: ScannerAddress,
     deadline: Duration,
     turns: Semaphore,
+    /// When and why the last scan failed; `None` after a verdict.
+    failure: ArcSwapOption<(Instant, String)>,
 }
 
 impl Clamd {
@@ -71,7 +78,15 @@ impl Clamd {
             address: ScannerAddress::parse(&settings.address).unwrap_or(ScannerAddress::None),
             deadline: Duration::from_millis(settings.deadline_ms),
             turns: Semaphore::new(settings.scans_max),
+            failure: ArcSwapOption::empty(),
         }
+    }
+
+    /// Why the last scan gave no verdict, if that was lately.
+    #[must_use]
+    pub fn failure(&self) -> Option<String> {
+        let failure = self.failure.load_full()?;
+        (failure.0.elapsed() < FAILURE_REMEMBERED).then(|| failure.1.clone())
     }
 
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
@@ -94,7 +109,11 @@ impl Scanner for Clamd {
     fn scan<'a>(&'a self, content: &'a dyn Content) -> BoxFuture<'a, Result<Finding, ScannerError>> {
         Box::pin(async move {
             let asked = timeout(self.deadline, self.ask(content)).await;
-            asked.unwrap_or_else(|_| Err(ScannerError("clamd gave no verdict in time".to_owned())))
+            let verdict =
+                asked.unwrap_or_else(|_| Err(ScannerError("clamd gave no verdict in time".to_owned())));
+            let failure = verdict.as_ref().err().map(|error| Arc::new((Instant::now(), error.0.clone())));
+            self.failure.store(failure);
+            verdict
         })
     }
 }

@@ -98,7 +98,10 @@ async fn a_scanner_that_says_nothing_or_is_none_is_no_verdict() {
     let set = |address: String| Clamd::new(&settings::Scanner { address, ..settings::Scanner::default() });
     let content = Memory(Bytes::from_static(b"x"));
     for address in [String::new(), format!("unix:{}", path.display()), "unix:/nowhere/at/all".to_owned()] {
-        assert!(set(address.clone()).scan(&content).await.is_err(), "{address}");
+        let scanner = set(address.clone());
+        assert!(scanner.scan(&content).await.is_err() && scanner.failure().is_some(), "{address}");
+        tokio::time::sleep(FAILURE_REMEMBERED).await;
+        assert_eq!(scanner.failure(), None, "an old failure raises no alarm");
     }
     drop(silent);
 }

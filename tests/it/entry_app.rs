@@ -127,6 +127,20 @@ async fn photos_are_uploaded_before_the_form_that_names_them() {
     play_with_scanner("upload").await;
 }
 
+/// The nodes reach the scanner through a link that the script makes and removes.
+#[tokio::test]
+async fn numbers_go_first_and_photos_follow() {
+    let (scanner, folder) = (Clamd::start().await, tempfile::tempdir().unwrap());
+    let link = folder.path().join("clamd.sock");
+    let cluster =
+        cluster(vec![("RAKIT_SCANNER_ADDRESS".to_owned(), format!("unix:{}", link.display()))]).await;
+    cluster.raise_level(5).await;
+    let mut settings = settings(&cluster);
+    settings["scanner"] = json!({"socket": scanner.address().strip_prefix("unix:"), "link": link});
+    settings["ops"] = json!(cluster.nodes()[0].ops);
+    browser::play(cluster, "numbers-first", &settings).await;
+}
+
 #[tokio::test]
 async fn the_desk_is_used_by_all_who_sit_there() {
     play_with_scanner("desk").await;

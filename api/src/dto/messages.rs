@@ -60,6 +60,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
             .to_owned(),
         28 => "Formulir diterima sebelum pukul 13.00 hari pemungutan suara, atau dibaca sebelum hari itu."
             .to_owned(),
+        31 => "Foto formulir menyusul; angkanya sudah diterima.".to_owned(),
         other => format!("Aturan R{other:02} tidak terpenuhi."),
     }
 }

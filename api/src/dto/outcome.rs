@@ -22,7 +22,7 @@ pub struct Accepted {
     pub flags: Vec<Flag>,
 }
 
-/// Answer to a hold, a release, a certification or an approval.
+/// Answer to a hold, a release, a certification, an approval or photos.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Moved {
     /// Proof of it.

@@ -308,7 +308,7 @@ fn station_line(station: &Station, tally: Option<&Tally>, contest: &Contest) -> 
         name: station_name(station),
         state: tally.map_or("absent", |tally| tally.state.name()).to_owned(),
         revision: tally.map_or(0, |tally| tally.revision),
-        flags: tally.map_or(0, |tally| u64::try_from(tally.flags.len()).unwrap_or(u64::MAX)),
+        flags: tally.map_or(0, |tally| u64::try_from(tally.findings().count()).unwrap_or(u64::MAX)),
         totals: counted.map(|tally| Totals::of_form(&tally.form, contest)),
     })
 }

@@ -72,6 +72,12 @@ pub struct OwnStation {
     pub number: u16,
     /// Name.
     pub name: String,
+    /// Name of its village.
+    #[serde(default)]
+    pub village: String,
+    /// Name of its district.
+    #[serde(default)]
+    pub district: String,
     /// State of its form, `absent` when there is none.
     pub state: String,
     /// Revision of its form, 0 when there is none.
@@ -106,13 +112,19 @@ impl From<&account::Account> for Account {
     }
 }
 
+/// Account names are lower case, and phones capitalise the first letter. Text that is no name stays as typed, for the audit log.
+fn account_name(typed: &str) -> String {
+    let name = typed.trim().to_ascii_lowercase();
+    if account::username_allowed(&name) { name } else { typed.to_owned() }
+}
+
 /// Reads the body of `POST /session`.
 pub fn parse(value: &Value) -> Result<Credential, Problem> {
     let mut errors = Errors::default();
     let Some(object) = Object::read(value, "", &["username", "password", "totp", "code"], &mut errors) else {
         return errors.finish(None);
     };
-    let username = object.text("username", &mut errors).map(str::to_owned);
+    let username = object.text("username", &mut errors).map(account_name);
     let password = object.optional_text("password", &mut errors).map(str::to_owned);
     let code = object.optional_text("code", &mut errors).map(str::to_owned);
     let totp = object.optional_text("totp", &mut errors).map(str::to_owned);

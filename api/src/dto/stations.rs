@@ -86,7 +86,7 @@ pub struct HistoryEntry {
     /// Log time.
     pub at: String,
     /// `report`, `correction`, `review`, `hold`, `release`, `certification` or `approval`. After a change of master
-    /// data `withdrawal`, `restoration`, `move` or `reevaluation`.
+    /// data `withdrawal`, `restoration`, `move` or `reevaluation`. `photos` when photos followed their form.
     pub kind: String,
     /// Role of who did it.
     pub role: String,
@@ -208,7 +208,7 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
 /// The photos of a form: those that were named last. A correction of its numbers needs no new ones; a vote that was held
 /// again does.
 pub(crate) fn photos(events: &[Event]) -> &[AttachmentId] {
-    for event in events.iter().rev().filter(|event| event.form.is_some()) {
+    for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
         if !event.attachments.is_empty()
             || !matches!(event.count_kind, CountKind::Regular | CountKind::Rehearsal)
         {

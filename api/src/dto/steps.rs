@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use tally::command::REASON_BYTES_MAX;
+use tally::command::{ATTACHMENTS_MAX, REASON_BYTES_MAX};
 use tally::contest::Contest;
+use tally::ids::AttachmentId;
 use tally::outcome::Outcome;
 use tally::region::Level;
 use utoipa::ToSchema;
@@ -13,6 +14,7 @@ use super::flags::{Subject, pointer};
 use super::form::{self, Form};
 use super::outcome::{refused, unexpected};
 use super::receipt::Receipt;
+use super::submission;
 use crate::error::Problem;
 
 /// Body of a hold, a release, a certification or an approval.
@@ -35,6 +37,14 @@ pub struct ReviewBody {
     pub form: Form,
 }
 
+/// Body of the photos that follow a form.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PhotosBody {
+    /// SHA-256 of all its photos, hexadecimal, in the order of the pages.
+    pub attachments: Vec<String>,
+}
+
 /// Answer to a second reading.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Reviewed {
@@ -53,6 +63,17 @@ pub struct StepRequest {
     pub reason: String,
     /// The level of a certification, if one is named.
     pub level: Option<Level>,
+}
+
+/// Reads the body of the photos that follow a form.
+pub fn parse_photos(value: &Value) -> Result<Vec<AttachmentId>, Problem> {
+    let mut errors = Errors::default();
+    let object = Object::read(value, "", &["attachments"], &mut errors);
+    let named = object.map(|object| submission::attachments(&object, &mut errors));
+    if named.as_ref().is_some_and(|named| !(1..=ATTACHMENTS_MAX).contains(&named.len())) {
+        errors.push("/attachments", format!("Harus 1 sampai {ATTACHMENTS_MAX} foto."));
+    }
+    errors.finish(named)
 }
 
 /// Reads the body of a hold, a release, a certification or an approval.

@@ -23,7 +23,7 @@ pub const SUBMISSION_KEYS: [&str; 6] =
 pub struct TallyBody {
     /// The form.
     pub form: Form,
-    /// Rules confirmed as broken on paper.
+    /// Rules confirmed as broken on paper. `R31` says that the photos follow.
     #[serde(default)]
     pub confirm: Vec<String>,
     /// Why.
@@ -84,7 +84,7 @@ fn confirm(object: &Object<'_>, errors: &mut Errors) -> RuleSet {
     rules
 }
 
-fn attachments(object: &Object<'_>, errors: &mut Errors) -> Vec<AttachmentId> {
+pub(super) fn attachments(object: &Object<'_>, errors: &mut Errors) -> Vec<AttachmentId> {
     let mut attachments = Vec::new();
     for (position, value) in object.list("attachments", errors).iter().enumerate() {
         match value.as_str().and_then(parse_hex) {

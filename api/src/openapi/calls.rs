@@ -96,6 +96,10 @@ pub(super) fn writes() -> Vec<Call> {
         },
         Call {
             headers: KEY_AND_REVISION,
+            ..write("/api/v1/tallies/{contest}/{station}/photos", "Susulkan foto", Some("PhotosBody"), moved)
+        },
+        Call {
+            headers: KEY_AND_REVISION,
             ..write("/api/v1/tallies/{contest}/{station}/holds", "Tahan", Some("StepBody"), moved)
         },
         Call {

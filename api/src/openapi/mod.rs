@@ -56,6 +56,7 @@ fn schemas() -> Vec<(String, RefOr<Schema>)> {
     register::<dto::session::OwnStations>(&mut schemas);
     register::<dto::submission::TallyBody>(&mut schemas);
     register::<dto::steps::StepBody>(&mut schemas);
+    register::<dto::steps::PhotosBody>(&mut schemas);
     register::<dto::steps::ReviewBody>(&mut schemas);
     register::<dto::complaints::ComplaintBody>(&mut schemas);
     register::<dto::complaints::ComplaintAnswerBody>(&mut schemas);

@@ -44,4 +44,6 @@ pub struct Glance {
     pub clock_deviation_ms: Option<i64>,
     /// Attachments that accepted forms name and that are not here yet.
     pub attachments_missing: u64,
+    /// Why the virus scanner gave no verdict, if its last scan failed lately.
+    pub scanner_failure: Option<String>,
 }

@@ -33,6 +33,8 @@ const OF_THE_BODY: [HeaderName; 4] = [
 const GZIP_EFFORT: u32 = 6;
 /// Brotli's effort: pages are made while others wait, and most of the gain is there already.
 const BROTLI_QUALITY: u32 = 5;
+/// Brotli's greatest effort.
+const BROTLI_QUALITY_MAX: u32 = 11;
 /// Brotli's window, as a power of two, larger than any page.
 const BROTLI_WINDOW: u32 = 18;
 
@@ -105,10 +107,20 @@ impl Page {
     /// A page compressed once for all its readers. An encoding that does not make it smaller is left out.
     #[must_use]
     pub fn compressed(kind: Kind, body: Bytes) -> Self {
+        Self::with_quality(kind, body, BROTLI_QUALITY)
+    }
+
+    /// The same, a sixth smaller and many times slower: for files that a process compresses once.
+    #[must_use]
+    pub fn smallest(kind: Kind, body: Bytes) -> Self {
+        Self::with_quality(kind, body, BROTLI_QUALITY_MAX)
+    }
+
+    fn with_quality(kind: Kind, body: Bytes, quality: u32) -> Self {
         let digest = digest(&body);
         let smaller = |bytes: &Vec<u8>| bytes.len() < body.len();
         let gzip = packing::gzip(&body, GZIP_EFFORT).filter(smaller);
-        let brotli = packing::brotli(&body, BROTLI_QUALITY, BROTLI_WINDOW).filter(smaller);
+        let brotli = packing::brotli(&body, quality, BROTLI_WINDOW).filter(smaller);
         Self {
             kind,
             gzip: gzip.map(|bytes| variant(kind, &digest, Encoding::Gzip, ReadyBody::for_many(bytes.into()))),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
 use bytes::Bytes;
@@ -33,12 +33,37 @@ const GREETING: &[u8] = b"retry: 3000\n\n";
 /// What keeps a quiet connection open.
 const COMMENT: &[u8] = b":\n\n";
 
-/// `GET /events?contest=&region=`.
+/// The shortest wait that a browser is told when it is turned away, in milliseconds. It is spread over as much again.
+const BUSY_RETRY_MS: u32 = 15_000;
+
+/// `GET /events?contest=&region=`. A browser's `EventSource` gives up for good at any status but 200, so it is turned away
+/// with an empty stream and a long `retry:`.
 pub(super) async fn events(
     State(surface): State<Surface>,
     params: Params,
     request: Request,
 ) -> Result<Response, Problem> {
+    let accepted = request.headers().get(ACCEPT).is_some_and(|accepted| accepted == MEDIA_TYPE);
+    match followed(surface, params, request).await {
+        Err(problem) if accepted && matches!(problem.code.status().as_u16(), 429 | 503) => {
+            let spread_ms = getrandom::u32().unwrap_or_default() % BUSY_RETRY_MS;
+            Ok(event_stream(Body::from(format!("retry: {}\n\n", BUSY_RETRY_MS.saturating_add(spread_ms)))))
+        }
+        answer => answer,
+    }
+}
+
+fn event_stream(body: Body) -> Response {
+    let mut response = Response::new(body);
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    // nginx would gather the stream otherwise.
+    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
+    response
+}
+
+async fn followed(surface: Surface, params: Params, request: Request) -> Result<Response, Problem> {
     let (headers, address) = (request.headers(), client_address(request.extensions()));
     let needed =
         |name: &str| params.one(name)?.ok_or_else(|| Problem::wrong(name, "Parameter ini harus ada."));
@@ -54,12 +79,7 @@ pub(super) async fn events(
     let leaving = surface.api.0.leaving.subscribe();
     let begun = surface.api.0.publisher.follow(contest, region).await?;
     let (index, confirmed, follower) = begun.ok_or_else(missing)?;
-    let mut response = Response::new(Body::from_stream(stream_of(follower, seen, place, leaving)));
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // nginx would gather the stream otherwise.
-    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
+    let mut response = event_stream(Body::from_stream(stream_of(follower, seen, place, leaving)));
     response.extensions_mut().insert(Pinned { index, confirmed });
     Ok(response)
 }

@@ -59,6 +59,7 @@ fn calls(surface: &Surface) -> Router {
         .route("/api/v1/tallies/{contest}/{station}/certifications", post(steps::certify))
         .route("/api/v1/tallies/{contest}/{station}/approvals", post(steps::approve))
         .route("/api/v1/tallies/{contest}/{station}/reviews", post(steps::review))
+        .route("/api/v1/tallies/{contest}/{station}/photos", post(steps::photos))
         .route("/api/v1/tallies/{contest}", get(forms::list))
         .route("/api/v1/stations/{station}/complaints", post(complaints::take))
         .route("/api/v1/complaints", get(complaints::waiting))

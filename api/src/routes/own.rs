@@ -60,11 +60,17 @@ pub(super) async fn stations(
 fn own_station(view: &dyn StateView, contest: &Contest, station: &Station) -> Result<OwnStation, ReadError> {
     let own = elections::narrowed(view, contest, station.code.village());
     let tally = view.tally(&own.id, station.code)?;
+    let name = |code: Option<RegionCode>| {
+        let region = code.map(|code| view.region(code)).transpose()?.flatten();
+        Ok::<_, ReadError>(region.map(|region| region.name).unwrap_or_default())
+    };
     Ok(OwnStation {
         contest: (own.id != contest.id).then(|| own.id.to_string()),
         code: station.code.to_string(),
         number: station.code.station_number(),
         name: station_name(station),
+        village: name(Some(station.code.village()))?,
+        district: name(station.code.village().parent())?,
         state: tally.as_ref().map_or("absent", |tally| tally.state.name()).to_owned(),
         revision: tally.as_ref().map_or(0, |tally| tally.revision),
     })

@@ -53,7 +53,9 @@ async fn sign_in(
 ) -> Result<Response, Problem> {
     let shared = &surface.api.0;
     let queries = &surface.ports().queries;
-    if let Some(wait_s) = shared.failures.wait_s(&offered.username, address, queries.now()) {
+    if let Some(wait_s) = shared.failures.wait_s(&offered.username, address, queries.now())
+        && !has_right_code(&surface, &offered, attempt)
+    {
         surface.saw(Sighting::SignInBlocked, &offered.username, address);
         return Err(Problem { retry_after_s: Some(wait_s), ..Problem::new(Code::TooManyRequests) });
     }
@@ -113,16 +115,27 @@ async fn proof(
             let matched = surface.api.0.passwords.check(Some(password.clone()), hash.clone()).await?;
             Ok(hash.filter(|_| matched).map(Proof::Password))
         }
-        session::Secret::Code(code) => {
-            let digest = code::digest(&offered.username, code);
-            let kept = account.and_then(|account| account.code.as_ref());
-            let fits = digest.zip(kept).is_some_and(|(digest, kept)| {
-                let usable = kept.used.is_none_or(|used| used.attempt == attempt);
-                bool::from(digest.ct_eq(&kept.digest)) && usable
-            });
-            Ok(digest.filter(|_| fits).map(|digest| Proof::Code { digest, attempt }))
-        }
+        session::Secret::Code(code) => Ok(code_proof(&offered.username, code, account, attempt)),
     }
+}
+
+fn code_proof(username: &str, code: &str, account: Option<&Account>, attempt: RequestKey) -> Option<Proof> {
+    let digest = code::digest(username, code);
+    let kept = account.and_then(|account| account.code.as_ref());
+    let fits = digest.zip(kept).is_some_and(|(digest, kept)| {
+        let usable = kept.used.is_none_or(|used| used.attempt == attempt);
+        bool::from(digest.ct_eq(&kept.digest)) && usable
+    });
+    digest.filter(|_| fits).map(|digest| Proof::Code { digest, attempt })
+}
+
+/// A whole district may share one address, so failures never keep a right code out: 80 random bits cannot be guessed.
+/// A second factor can. Only this node's state is read, so a blocked address costs the cluster nothing.
+fn has_right_code(surface: &Surface, offered: &session::Credential, attempt: RequestKey) -> bool {
+    let session::Secret::Code(code) = &offered.secret else { return false };
+    let account = surface.ports().queries.local().and_then(|view| view.account_named(&offered.username));
+    let account = account.ok().flatten().filter(|account| account.second_factor.is_none());
+    code_proof(&offered.username, code, account.as_ref(), attempt).is_some()
 }
 
 /// A session to open.

@@ -1,4 +1,4 @@
-//! Steps on a form beside reports: `POST /tallies/{contest}/{station}/{holds,releases,certifications,approvals,reviews}`.
+//! Steps on a form beside reports: `POST /tallies/{contest}/{station}/{holds,releases,certifications,approvals,reviews,photos}`.
 
 use axum::Extension;
 use axum::extract::{Path, Request, State};
@@ -132,6 +132,30 @@ pub(super) async fn review(
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let reviewed = steps::reviewed(&outcome, subject).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &reviewed)?, replay))
+}
+
+/// `POST .../photos`.
+pub(super) async fn photos(
+    State(surface): State<Surface>,
+    Extension(caller): Extension<Caller>,
+    Path((contest, station)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (parts, body) = request.into_parts();
+    let asked = asked(&parts, body).await?;
+    let attachments = steps::parse_photos(&asked.body)?;
+    conditional_on_revision(&asked)?;
+    let target =
+        door::judged(&surface, |view| target(view, (&contest, &station), caller.account.id, Role::reports))
+            .await?;
+    let Some(Precondition::Revision(revision)) = asked.precondition else {
+        return Err(unconditional(&surface, &caller, asked.key).await);
+    };
+    let (contest, station) = (target.contest.id, target.station.code);
+    let command = Command::Attach { contest, station, revision, attachments, holders: Vec::new() };
+    let (outcome, replay) = submitted(&surface, &caller, &asked, command).await?;
+    let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
+    Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
 
 fn conditional_on_revision(asked: &Asked) -> Result<(), Problem> {

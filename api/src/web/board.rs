@@ -159,7 +159,7 @@ fn alarms(status: &ClusterStatus, glance: &Glance) -> Vec<String> {
     let mut alarms = Vec::new();
     if let Some(index) = split {
         alarms.push(format!(
-            "Keadaan replika berbeda pada indeks {} dan tidak ada yang mayoritas.",
+            "Keadaan simpul berbeda pada indeks {} dan tidak ada yang mayoritas.",
             grouped(*index)
         ));
     }
@@ -184,6 +184,9 @@ fn alarms(status: &ClusterStatus, glance: &Glance) -> Vec<String> {
     }
     if let Some(halted) = status.rollout.as_ref().and_then(|rollout| rollout.halted.as_ref()) {
         alarms.push(format!("Peluncuran berhenti: {halted}"));
+    }
+    if let Some(cause) = &glance.scanner_failure {
+        alarms.push(format!("Pemeriksa virus tidak menjawab; foto tertahan di HP petugas ({cause})."));
     }
     if glance.attachments_missing > 0 {
         alarms.push(format!("{} foto belum ada di simpul ini.", grouped(glance.attachments_missing)));

@@ -86,6 +86,7 @@ pub(super) const fn event(kind: EventKind) -> &'static str {
         EventKind::Restoration => "Formulir dipulihkan",
         EventKind::Move => "Formulir pindah ke kode TPS baru",
         EventKind::Reevaluation => "Formulir dicocokkan ulang dengan data induk",
+        EventKind::Photos => "Foto formulir menyusul masuk",
     }
 }
 
@@ -116,8 +117,8 @@ pub(super) const fn severity(severity: Severity) -> &'static str {
 #[must_use]
 pub(super) fn member_role(role: &str) -> &'static str {
     match role {
-        "voter" => "Replika pemilih",
-        "learner" => "Replika baru",
+        "voter" => "Anggota penuh",
+        "learner" => "Calon anggota",
         "edge" => "Simpul publik",
         _ => "Simpul",
     }

@@ -53,6 +53,19 @@ async fn a_code_signs_in_once_and_a_lost_answer_is_asked_for_again() {
 }
 
 #[tokio::test]
+async fn a_right_code_gets_in_whatever_others_at_its_address_have_tried() {
+    let world = World::new().await;
+    let made = created(&world, "admin", "kpps-1", "officer", STATION).await;
+    for other in 0..api::limits::FAILURES_PER_ADDRESS_MAX {
+        let wrong = with_code(&world, &format!("lain-{other}"), "0000-0000-0000-0000", None).await;
+        refused(&wrong, 401, "unauthenticated");
+    }
+    refused(&with_code(&world, "kpps-1", "0000-0000-0000-0000", None).await, 429, "too-many-requests");
+    let signed_in = with_code(&world, "Kpps-1 ", made.body["code"].as_str().unwrap(), None).await;
+    assert_eq!((signed_in.status, &signed_in.body["account"]["username"]), (201, &json!("kpps-1")));
+}
+
+#[tokio::test]
 async fn accounts_are_made_changed_reset_and_switched_off() {
     let world = World::new().await;
     let admin = world.token("admin").await;

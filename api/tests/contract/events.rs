@@ -172,6 +172,13 @@ async fn one_address_has_so_many_lines_and_others_have_theirs() {
     let refused = ask("192.0.2.1").await;
     assert_eq!(refused.status(), 429);
     assert!(refused.headers().contains_key("retry-after"));
+    let browser = Request::get(NATION).header("accept", "text/event-stream");
+    let browser = browser.extension(ClientAddress("192.0.2.1".parse().unwrap())).body(Body::empty()).unwrap();
+    let postponed = world.public.clone().oneshot(browser).await.unwrap();
+    assert_eq!(postponed.status(), 200, "an EventSource would never come back after a 429");
+    let mut stream = Stream(postponed.into_body());
+    let wait_ms: u32 = stream.chunk().await.unwrap().trim().strip_prefix("retry: ").unwrap().parse().unwrap();
+    assert!((15_000..30_000).contains(&wait_ms) && stream.chunk().await.is_none(), "{wait_ms}");
     assert_eq!(ask("192.0.2.2").await.status(), 200);
     drop(lines.pop());
     assert_eq!(ask("192.0.2.1").await.status(), 200, "a line that ended gives its place back");

@@ -85,6 +85,15 @@ fn writes() -> Vec<Asked> {
             headers: &[("if-none-match", "*")],
             ..write("PUT", "/api/v1/tallies/ppwp/STATION", tally(&form()), true)
         },
+        Asked {
+            headers: &[("if-match", "\"1\"")],
+            ..write(
+                "POST",
+                "/api/v1/tallies/ppwp/STATION/photos",
+                json!({"attachments": ["0".repeat(64)]}),
+                true,
+            )
+        },
         step("/api/v1/tallies/ppwp/STATION/holds"),
         step("/api/v1/tallies/ppwp/STATION/releases"),
         step("/api/v1/tallies/ppwp/STATION/certifications"),

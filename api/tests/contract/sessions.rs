@@ -129,7 +129,8 @@ async fn own_stations_are_listed_page_by_page() {
     assert_eq!(first.status, 200, "{first:?}");
     assert_eq!(
         first.body["stations"],
-        json!([{"code": STATION, "number": 87, "name": "TPS 087", "state": "reported", "revision": 1}])
+        json!([{"code": STATION, "number": 87, "name": "TPS 087", "village": "CIBUBUR", "district": "CIRACAS",
+            "state": "reported", "revision": 1}])
     );
     let next = first.body["next"].as_str().expect("more");
     assert!(first.header("link").contains("rel=\"next\""));

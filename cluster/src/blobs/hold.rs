@@ -170,7 +170,7 @@ impl<E: Engine> Cluster<E> {
     ) -> Results {
         let named = items.iter().filter_map(rule::naming);
         let ids: BTreeSet<AttachmentId> =
-            named.flat_map(|submission| submission.attachments.iter().copied()).collect();
+            named.flat_map(|naming| naming.attachments.iter().copied()).collect();
         let holding = self.hold(&Vec::from_iter(ids), deadline).await;
         let configurations = self.configurations();
         let mut refusals = Vec::with_capacity(items.len());
@@ -182,11 +182,11 @@ impl<E: Engine> Cluster<E> {
                 refusals.push(Some(ProposeError::AttachmentNotHeld));
                 continue;
             }
-            let Some(submission) = rule::naming(item) else {
+            let Some(naming) = rule::naming(item) else {
                 refusals.push(None);
                 continue;
             };
-            let holders = holding.of_all(&submission.attachments);
+            let holders = holding.of_all(naming.attachments);
             refusals.push(match holders {
                 None => {
                     waiting.extend(form);

@@ -5,17 +5,25 @@
 use std::collections::BTreeSet;
 
 use tally::command::{Command, Item};
-use tally::ids::ContestId;
+use tally::ids::{AttachmentId, ContestId, NodeId};
 use tally::region::StationCode;
 use tally::station::Submission;
 
 use crate::membership::plan::is_majority;
 
-/// What an item hands in, where it names attachments.
-pub(crate) fn naming(item: &Item) -> Option<&Submission> {
+/// The attachments that an item names, and the nodes that are said to hold them.
+pub(crate) struct Naming<'a> {
+    pub(crate) attachments: &'a [AttachmentId],
+    holders: &'a [NodeId],
+}
+
+/// What an item names, if it names any attachment.
+pub(crate) fn naming(item: &Item) -> Option<Naming<'_>> {
     match &item.command {
-        Command::Report { submission, .. } | Command::Correct { submission, .. } => {
-            (!submission.attachments.is_empty()).then_some(submission)
+        Command::Report { submission: Submission { attachments, holders, .. }, .. }
+        | Command::Correct { submission: Submission { attachments, holders, .. }, .. }
+        | Command::Attach { attachments, holders, .. } => {
+            (!attachments.is_empty()).then_some(Naming { attachments, holders })
         }
         Command::Mark
         | Command::Found { .. }
@@ -58,15 +66,18 @@ pub(crate) const fn form(item: &Item) -> Option<(ContestId, StationCode)> {
 
 /// Writes down who holds what an item names.
 pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
-    if let Command::Report { submission, .. } | Command::Correct { submission, .. } = &mut item.command {
-        submission.holders = holders.iter().copied().map(tally::ids::NodeId).collect();
+    if let Command::Report { submission: Submission { holders: named, .. }, .. }
+    | Command::Correct { submission: Submission { holders: named, .. }, .. }
+    | Command::Attach { holders: named, .. } = &mut item.command
+    {
+        *named = holders.iter().copied().map(NodeId).collect();
     }
 }
 
 /// Whether an item may be proposed: it names no attachment, or holders that are enough.
 pub(crate) fn admits(configurations: &[BTreeSet<u64>], item: &Item) -> bool {
-    naming(item).is_none_or(|submission| {
-        let holders = submission.holders.iter().map(|node| node.0).collect();
+    naming(item).is_none_or(|naming| {
+        let holders = naming.holders.iter().map(|node| node.0).collect();
         is_majority(configurations, &holders)
     })
 }

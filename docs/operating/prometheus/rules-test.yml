@@ -320,6 +320,20 @@ tests:
             exp_annotations:
               summary: 'a:9443 has not read its data through for 26 hours'
               runbook_url: docs/operating/alerts.md#scrubstands
+  - name: ScannerFailing
+    interval: 1m
+    input_series:
+      - series: 'rakit_scanner_failing{job="rakit",instance="a:9443"}'
+        values: '0x4 1x10'
+    alert_rule_test:
+      - {eval_time: 6m, alertname: ScannerFailing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: ScannerFailing
+        exp_alerts:
+          - exp_labels: {job: rakit, instance: 'a:9443', severity: warning}
+            exp_annotations:
+              summary: 'a:9443 gets no verdict from its virus scanner and accepts no photos'
+              runbook_url: docs/operating/alerts.md#scannerfailing
   - name: AttachmentsMissing
     interval: 1m
     input_series:

@@ -132,6 +132,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has not read its data through for 26 hours'
           runbook_url: docs/operating/alerts.md#scrubstands
+      - alert: ScannerFailing
+        expr: rakit_scanner_failing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} gets no verdict from its virus scanner and accepts no photos'
+          runbook_url: docs/operating/alerts.md#scannerfailing
       - alert: AttachmentsMissing
         expr: rakit_attachments_missing > 0
         for: 1h

@@ -23,6 +23,7 @@ use crate::cli::connection::ClusterFile;
 use crate::durable;
 use crate::failure::Failure;
 use crate::founding::Founding;
+use crate::settings::Scanner;
 use crate::text;
 
 /// How long the nodes may take until a leader answers and the first account is there.
@@ -192,6 +193,12 @@ fn introduce(screen: &Screen, directory: &Directory, file: &ClusterFile, leader:
         "pemimpin: node-{leading}; klaster siap: {shown}",
         "leader: node-{leading}; the cluster is ready: {shown}"
     ));
+    if let Some(wanted) = missing_scanner() {
+        screen.line(&text!(
+            "foto formulir tidak diterima: tidak ada pemeriksa virus di {wanted} (docs/operating/photos.md)",
+            "photos of forms are not accepted: no virus scanner listens at {wanted} (docs/operating/photos.md)"
+        ));
+    }
     if let Some(node) = file.nodes.first() {
         let public = &node.public;
         screen.line(&text!(
@@ -199,6 +206,13 @@ fn introduce(screen: &Screen, directory: &Directory, file: &ClusterFile, leader:
             "open {public}/ in a browser; Ctrl-C stops the cluster"
         ));
     }
+}
+
+/// The socket at which the nodes look for a virus scanner, if it is not there.
+fn missing_scanner() -> Option<String> {
+    let address = std::env::var("RAKIT_SCANNER_ADDRESS").unwrap_or_else(|_| Scanner::default().address);
+    let path = address.strip_prefix("unix:")?;
+    (!Path::new(path).exists()).then(|| path.to_owned())
 }
 
 /// The place of a node by its number.

@@ -229,6 +229,11 @@ impl Gateway {
             ("rakit_attachments_exact", "Whether both are certain", u64::from(blobs.exact)),
             ("rakit_attachments_missing", "Named by accepted forms, not on this node yet", blobs.missing),
             ("rakit_attachments_damaged", "Found damaged here and not replaced yet", blobs.damaged),
+            (
+                "rakit_scanner_failing",
+                "Whether the last virus scan failed",
+                u64::from(self.scanner.failure().is_some()),
+            ),
         ] {
             figures.gauge(name, help).is(value);
         }

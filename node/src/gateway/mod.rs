@@ -28,6 +28,7 @@ use tally::outcome::Answer;
 use tokio::sync::watch;
 
 use crate::process::Process;
+use crate::scanner::Clamd;
 use crate::tls::live::LiveTls;
 use backups::Offers;
 use pace::Pace;
@@ -51,12 +52,13 @@ pub struct Gateway {
     rollout: Arc<ArcSwapOption<RolloutNote>>,
     process: Process,
     pace: Arc<Pace>,
+    scanner: Arc<Clamd>,
 }
 
 impl Gateway {
     /// A gateway to the running cluster, for a node that the public reaches under that URL.
     #[must_use]
-    pub fn new(cluster: Cluster<RocksEngine>, tls: Arc<LiveTls>, public_url: &str) -> Self {
+    pub fn new(cluster: Cluster<RocksEngine>, tls: Arc<LiveTls>, public_url: &str, scanner: Clamd) -> Self {
         let process = Process::of(cluster.now());
         Self {
             cluster,
@@ -69,7 +71,14 @@ impl Gateway {
             rollout: Arc::default(),
             process,
             pace: Arc::default(),
+            scanner: Arc::new(scanner),
         }
+    }
+
+    /// The virus scanner, whose failures this gateway reports.
+    #[must_use]
+    pub fn scanner(&self) -> Arc<Clamd> {
+        Arc::clone(&self.scanner)
     }
 
     /// Makes the publisher, which reads through this gateway and which public readiness asks.

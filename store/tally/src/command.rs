@@ -11,7 +11,7 @@ use crate::audit::{Address, Observation};
 use crate::complaint::{ComplaintVerdict, NewComplaint};
 use crate::contest::Contest;
 use crate::form::Form;
-use crate::ids::{AccountId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
+use crate::ids::{AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
 use crate::region::{Level, RegionCode, StationCode};
 use crate::seats::SeatPlan;
 use crate::station::{StationKind, Submission};
@@ -248,6 +248,19 @@ pub enum Command {
         revision: u32,
         /// The form and what stands beside it.
         submission: Submission,
+    },
+    /// Adds the photos that a form waits for (R31). From level 5 on.
+    Attach {
+        /// The contest.
+        contest: ContestId,
+        /// The station.
+        station: StationCode,
+        /// The revision the officer saw.
+        revision: u32,
+        /// The photos.
+        attachments: Vec<AttachmentId>,
+        /// See [`Submission::holders`].
+        holders: Vec<NodeId>,
     },
     /// Takes a form out of the sums.
     Hold {

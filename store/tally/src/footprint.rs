@@ -10,7 +10,7 @@ use crate::command::{
     ATTACHMENTS_MAX, AccountDefinition, Command, EXPIRED_SESSIONS_MAX, Header, Item, Principal,
 };
 use crate::decide::{request, review};
-use crate::ids::ContestId;
+use crate::ids::{AttachmentId, ContestId};
 use crate::region::{RegionCode, StationCode};
 use crate::row::{Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
 
@@ -74,11 +74,10 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
         }
         Command::Report { contest, station, submission }
         | Command::Correct { contest, station, submission, .. } => {
-            tally_rows(*contest, *station, keys);
-            keys.insert(RowKey::Neighbourhood(*contest, station.village()));
-            // More than that is refused before any of them is looked at.
-            let named = submission.attachments.iter().take(ATTACHMENTS_MAX);
-            keys.extend(named.copied().map(RowKey::Attachment));
+            photo_rows(*contest, *station, &submission.attachments, keys);
+        }
+        Command::Attach { contest, station, attachments, .. } => {
+            photo_rows(*contest, *station, attachments, keys);
         }
         Command::Hold { contest, station, .. }
         | Command::Release { contest, station, .. }
@@ -103,6 +102,13 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
 
 fn username_row(definition: &AccountDefinition) -> RowKey {
     RowKey::Username(definition.username.clone())
+}
+
+fn photo_rows(contest: ContestId, station: StationCode, named: &[AttachmentId], keys: &mut BTreeSet<RowKey>) {
+    tally_rows(contest, station, keys);
+    keys.insert(RowKey::Neighbourhood(contest, station.village()));
+    // More than that is refused before any of them is looked at.
+    keys.extend(named.iter().take(ATTACHMENTS_MAX).copied().map(RowKey::Attachment));
 }
 
 fn tally_rows(contest: ContestId, station: StationCode, keys: &mut BTreeSet<RowKey>) {
@@ -135,6 +141,7 @@ fn pointed_to(rows: &WorkingSet, command: &Command, keys: &mut BTreeSet<RowKey>)
         Command::Hold { contest, station, .. }
         | Command::Release { contest, station, .. }
         | Command::Certify { contest, station, .. }
+        | Command::Attach { contest, station, .. }
         | Command::Approve { contest, station, .. } => {
             let tally = rows.tally(*contest, *station)?;
             keys.extend(tally.map(|tally| RowKey::Event(*contest, *station, tally.events)));

@@ -59,7 +59,7 @@ pub use footprint::{footprint, footprint_more};
 pub use loading::{RowSource, load};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
-pub const LEVEL_NEWEST: u32 = 4;
+pub const LEVEL_NEWEST: u32 = 5;
 
 /// The feature levels that a release knows: it opens data and takes part in clusters from the oldest to the newest.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -13,7 +13,7 @@ use tally::amendment::{
 use tally::audit::{Actor, AuditEvent, AuditRecord};
 use tally::command::{Command, Header, Item, Principal, Proposal, RequestIdentity, StationDefinition};
 use tally::contest::Contest;
-use tally::ids::{Fingerprint, LogTime, RequestKey};
+use tally::ids::{AttachmentId, Fingerprint, LogTime, NodeId, RequestKey};
 use tally::model::{Model, catalog};
 use tally::outcome::{Answer, Outcome, Refusal};
 use tally::region::{RegionCode, StationCode};
@@ -235,4 +235,14 @@ fn the_bytes_of_level_4_do_not_change() {
         assert_eq!(&decode_row(key, frame).unwrap(), row);
     }
     assert_eq!(frames[2..].iter().map(|frame| frame[0]).collect::<Vec<_>>(), [2, 2, 2, 2, 1, 1, 1, 1, 1]);
+}
+
+#[test]
+fn the_bytes_of_photos_that_follow_do_not_change() {
+    let (attachments, holders) = (vec![AttachmentId([7; 32])], vec![NodeId(1), NodeId(3)]);
+    let command = Command::Attach { contest: ppwp(), station: station(1), revision: 2, attachments, holders };
+    let proposed = proposal(1, unkeyed(vec![command]));
+    let frame = encode_proposal(&proposed).to_vec();
+    assert_eq!(decode_proposal(&frame).unwrap(), proposed);
+    golden("photos-follow-v1", &[frame]);
 }

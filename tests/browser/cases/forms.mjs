@@ -170,14 +170,22 @@ async function typingIsKept(stage) {
   const [, , , , station] = stage.stations;
   const phone = await ready(stage);
   await phone.blankForm(PPWP, station);
-  await phone.box("/valid").pressSequentially("1a4.1 7");
-  equal(await phone.box("/valid").inputValue(), "141", "digits only, as many as the paper has boxes");
-  await phone.box("/valid").evaluate((input) => {
+  const box = phone.box("/valid");
+  const paste = (text) => box.evaluate((input, pasted) => {
     const data = new DataTransfer();
-    data.setData("text", "dua");
+    data.setData("text", pasted);
     input.dispatchEvent(new ClipboardEvent("paste", { clipboardData: data, cancelable: true, bubbles: true }));
-  });
-  equal(await phone.box("/valid").inputValue(), "141", "what is pasted must be digits");
+  }, text);
+  await box.pressSequentially("1a2.3 4");
+  equal([await box.inputValue(), await box.getAttribute("aria-invalid")], ["1234", "true"], "every digit, and a mark");
+  await phone.shows("1.234 terlalu besar");
+  await box.fill("");
+  await box.pressSequentially("0041");
+  await phone.shows("41 = empat puluh satu");
+  await paste("141 suara");
+  await paste("dua");
+  await phone.page.locator(".row .stop", { hasText: "bukan satu bilangan bulat" }).waitFor();
+  equal(await box.inputValue(), "141", "what is pasted must be a number");
   await until("the draft on the disk", async () => (await phone.stored("drafts")).some((draft) => draft.values["/valid"] === "141"));
   await phone.page.reload();
   await phone.page.getByText("kotak terisi").waitFor();
@@ -206,9 +214,43 @@ async function noRoom(stage) {
   await phone.close();
 }
 
+/** A phone that is two days behind says so, and its time is not sent: R28 would flag the form. */
+async function wrongClockAndNoVotes(stage) {
+  const phone = await stage.phone();
+  await phone.page.clock.setSystemTime(Date.now() - 2 * 24 * 60 * 60 * 1000);
+  const bodies = [];
+  phone.page.on("request", (request) => request.method() === "PUT" && bodies.push(request.postDataJSON()));
+  await phone.open();
+  await phone.signIn(stage.officer);
+  await phone.shows("Tanggal atau jam HP ini salah");
+  await phone.page.getByLabel(/^Cari TPS/).fill("tps 12");
+  await until("one station", async () => (await phone.page.locator(".stations > li").count()) === 1);
+  await phone.blankForm(PPWP, stage.stations[11]);
+  await phone.fillIn(numbers({ 100025: 0, 100026: 0, 100027: 0 }, 0));
+  await phone.readBack();
+  await phone.tap("Kirim");
+  await phone.shows("Semua suara nol");
+  equal(bodies.length, 0, "forms sent before the answer");
+  await phone.tap("Ya, kirim");
+  await phone.receipt();
+  await phone.shows(/pukul \d\d\.\d\d WIB/);
+  equal(bodies.map((body) => body.observed_at), [null], "the phone's time");
+  await phone.close();
+}
+
+async function noDatabase(stage) {
+  const phone = await stage.phone();
+  await phone.page.addInitScript(() => (IDBFactory.prototype.open = () => {
+    throw new DOMException("denied", "SecurityError");
+  }));
+  await phone.open();
+  await phone.shows("Buka alamat ini di jendela biasa");
+  await phone.close();
+}
+
 /** Rules that a form breaks. The stations of these cases have the same numbers, which R26 notes. */
 function flags(seen) {
   return seen.flags.map((flag) => flag.rule).filter((rule) => rule !== "R26");
 }
 
-export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, noRoom };
+export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, noRoom, wrongClockAndNoVotes, noDatabase };

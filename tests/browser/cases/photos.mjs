@@ -44,6 +44,11 @@ export async function add(phone, buffer) {
 async function scaledAndTurned(stage) {
   const [station] = stage.stations;
   const phone = await opened(stage, station);
+  // As Chrome before 112 does.
+  await phone.page.evaluate(() => {
+    const real = createImageBitmap;
+    globalThis.createImageBitmap = (file, options) => (options?.imageOrientation === "from-image" ? Promise.reject(new TypeError("unknown value")) : real(file, options));
+  });
   await add(phone, upright(await picture(phone.page, 3200, 2000)));
   const [photo] = await phone.stored("photos");
   equal([photo.width, photo.height, photo.type, photo.sha256], [1000, 1600, "image/jpeg", null], "the photo as it is kept");
@@ -57,6 +62,12 @@ async function scaledAndTurned(stage) {
     return [200, 1400].map((y) => context.getImageData(500, y, 1, 1).data[0] < 128);
   });
   equal(shades, [true, false], "which half is black");
+  await phone.tap("Putar foto 1");
+  await until("a turned photo", async () => (await phone.stored("photos"))[0].width === 1600);
+  await until("a photo as wide as the form", async () => {
+    await phone.page.locator(".thumb").click();
+    return (await phone.page.locator(".photos img").boundingBox())?.width > 250;
+  });
   // After a reload it is still there; removed, it is gone from the disk too.
   await phone.page.reload();
   await phone.shows("Foto 1");
@@ -80,6 +91,9 @@ async function notAPicture(stage) {
   const phone = await opened(stage, station);
   await phone.page.locator("#foto").setInputFiles({ name: "foto.jpg", mimeType: "image/jpeg", buffer: Buffer.from("bukan gambar") });
   await phone.shows("Foto tidak bisa dibaca");
+  equal(await phone.page.locator("#galeri").getAttribute("capture"), null, "a way to the gallery");
+  await phone.page.locator("#galeri").setInputFiles({ name: "foto.heic", mimeType: "image/heic", buffer: Buffer.from("\0\0\0\x18ftypheic\0\0\0\0mif1heic") });
+  await phone.shows("Ubah kamera ke JPEG");
   equal((await phone.stored("photos")).length, 0, "photos that are kept");
   await phone.close();
 }

@@ -40,6 +40,9 @@ async function found(stage) {
   const reader = await opened(stage);
   const { page } = reader;
   await typed(page, name);
+  await page.locator(`.tile[data-code="${station.slice(0, 10)}"]`).waitFor();
+  const colours = await page.locator(".tile-name").first().evaluate((one) => [one, document.body].map((element) => getComputedStyle(element).color));
+  equal(colours[0], colours[1], "the colour of a place's name");
   await page.locator(`.tile[data-code="${station.slice(0, 10)}"]`).click();
   await page.locator(`[data-code="${station}"]`).click();
   await page.getByRole("heading", { level: 1, name: /TPS/ }).waitFor();

@@ -31,3 +31,10 @@ test("nothing impossible is proposed", () => {
   const all = proposed({ "/valid": 30, "/disabled/male": 900 });
   assert.ok(all.flatMap((one) => Object.values(one.fields)).every((count) => count >= 0 && count <= 999), JSON.stringify(all));
 });
+
+test("of equal repairs the look-alike digit comes first", () => {
+  const sound = boxes({ "/votes/100025": 160, "/votes/100026": 41, "/votes/100027": 0 });
+  const rest = Number(sound["/valid"]) - 201;
+  const [first] = proposed({ "/votes/100025": 160, "/votes/100026": 91, "/votes/100027": rest });
+  assert.deepEqual(first.fields, { "/votes/100026": 41 });
+});

@@ -2,8 +2,10 @@
 
 import { onChange } from "./bus.js";
 import { activation } from "./camera.js";
+import { clockIsWrong } from "./clock.js";
 import { announce, h } from "./dom.js";
 import { hope, start } from "./drain.js";
+import { waitingPhotos } from "./photo-queue.js";
 import { queueOfAll } from "./queue.js";
 import { rehearsal } from "./rehearsal.js";
 import { formScreen } from "./screen-form.js";
@@ -13,7 +15,7 @@ import { signInScreen } from "./screen-signin.js";
 import { stationsScreen } from "./screen-stations.js";
 import { get, reached } from "./server.js";
 import { session } from "./session.js";
-import { persist } from "./store.js";
+import { NoDatabase, persist } from "./store.js";
 
 const SCREENS = [
   [/^#\/masuk$/, () => signInScreen],
@@ -24,6 +26,8 @@ const SCREENS = [
 
 let shown = null;
 let offered = null;
+/** Whether the browser refuses to keep the app for use without signal. */
+let untrusted = !("serviceWorker" in navigator);
 
 /** Takes an activation code out of the address before anything else happens. */
 function takeActivation() {
@@ -57,14 +61,26 @@ async function render() {
     if (!alive()) return;
     document.getElementById("utama").replaceChildren(
       h("h1", {}, "Aplikasi tidak bisa membuka layar ini"),
-      h("p", {}, "Muat ulang halaman. Isian yang sudah tersimpan tidak hilang. Kalau penyimpanan HP penuh, kosongkan dulu sebagian."),
+      h("p", {}, error instanceof NoDatabase ? "Peramban tidak mengizinkan penyimpanan. Buka alamat ini di jendela biasa, bukan jendela penyamaran atau pribadi, dan izinkan data situs." : "Muat ulang halaman. Isian yang sudah tersimpan tidak hilang. Kalau penyimpanan HP penuh, kosongkan dulu sebagian."),
       h("a", { class: "button", href: "/entri/" }, "Muat ulang"),
     );
   }
 }
 
+function showWarnings() {
+  const words = [
+    clockIsWrong() && "Tanggal atau jam HP ini salah. Betulkan di pengaturan HP.",
+    untrusted && "Aplikasi ini tidak akan terbuka tanpa sinyal: HP tidak memercayai sertifikat server, atau jendelanya pribadi. Jangan tutup halaman ini, dan hubungi PPK.",
+  ].filter(Boolean).join(" ");
+  const place = document.getElementById("peringatan");
+  if (place.textContent !== words) place.textContent = words;
+  place.hidden = !words;
+}
+
 async function showNetwork() {
-  const waiting = (await queueOfAll()).length;
+  showWarnings();
+  const now = await session().catch(() => null);
+  const waiting = (await queueOfAll().catch(() => [])).length + (now ? (await waitingPhotos(now.username).catch(() => [])).length : 0);
   const away = !navigator.onLine || reached() === false;
   const words = [!navigator.onLine ? "Tanpa jaringan" : reached() === false ? "Server belum menjawab" : "Ada jaringan"];
   if (waiting > 0) words.push(`${waiting} menunggu`);
@@ -74,7 +90,7 @@ async function showNetwork() {
 }
 
 async function showRehearsal() {
-  const { since, ended } = await rehearsal();
+  const { since, ended } = await rehearsal().catch(() => ({}));
   const place = document.getElementById("latihan");
   const words = since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended ? "Latihan sudah selesai. Isian sekarang dihitung." : "";
   if (place.textContent !== words) place.textContent = words;
@@ -82,11 +98,15 @@ async function showRehearsal() {
 }
 
 function keepOffline() {
-  if (!("serviceWorker" in navigator)) return;
+  if (untrusted) return;
   const address = "/entri/sw.js";
   // The browser wants to be told that this address was not put together from anything.
   const policy = globalThis.trustedTypes?.createPolicy("entri", { createScriptURL: () => address });
-  navigator.serviceWorker.register(policy ? policy.createScriptURL("") : address, { scope: "/entri/", updateViaCache: "none" }).catch(() => undefined);
+  navigator.serviceWorker.register(policy ? policy.createScriptURL("") : address, { scope: "/entri/", updateViaCache: "none" }).catch((error) => {
+    // Any other error is the network's, and the next start tries again.
+    untrusted = error.name === "SecurityError";
+    showWarnings();
+  });
 }
 
 takeActivation();

@@ -2,27 +2,49 @@
 
 import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed, onChange } from "./bus.js";
-import { named, photosOf, blobOf } from "./photos.js";
+import { hurryPhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
+import { named, uploaded } from "./photos.js";
 import { accept, queueOf, sealed, update } from "./queue.js";
 import { askRehearsal, rehearsal } from "./rehearsal.js";
-import { get, send, upload } from "./server.js";
+import { get, send } from "./server.js";
 import { session, signedOut } from "./session.js";
 import { ownEntry, verdict } from "./verdict.js";
 
-const LOCK = "rakit-entri-drain";
 /** How often photos of one write may be sent again because the server no longer knows them, in one go. */
 const PHOTO_ROUNDS_MAX = 3;
 
 let timer = null;
-let running = false;
-/** Whether somebody asked while this was at work, and how firmly; null when nobody did. */
-let again = null;
 
 /** Runs alone among all tabs; another tab that is at it already will do it. */
-async function alone(work) {
+async function alone(lock, work) {
   // Without locks two tabs may both send: with the same key, so that it still takes effect once.
   if (!navigator.locks) return work();
-  return navigator.locks.request(LOCK, { ifAvailable: true }, (lock) => (lock ? work() : undefined));
+  return navigator.locks.request(lock, { ifAvailable: true }, (held) => (held ? work() : undefined));
+}
+
+/** Makes `work(forced)` run once at a time, and once more if somebody asked meanwhile. */
+function lane(lock, work) {
+  let running = false;
+  /** Whether somebody asked while this was at work, and how firmly; null when nobody did. */
+  let again = null;
+  return async function run(forced) {
+    if (running) {
+      again = again || forced;
+      return;
+    }
+    running = true;
+    try {
+      await alone(lock, () => work(forced));
+    } catch (error) {
+      console.warn(lock, error);
+    } finally {
+      running = false;
+    }
+    if (again === null) return plan();
+    const firmly = again;
+    again = null;
+    return run(firmly);
+  };
 }
 
 async function later(item, retryAfterMs, why) {
@@ -35,25 +57,6 @@ async function later(item, retryAfterMs, why) {
 async function refused(item, problem) {
   await update(item, { state: "refused", problem });
   return "done";
-}
-
-/** Uploads what the server does not have yet. Answers the names in order, or how it ended. */
-async function uploaded(item, token) {
-  const photos = await photosOf(item.photos);
-  const names = [];
-  for (const photo of photos) {
-    if (photo.sha256 === null) {
-      await update(item, { progress: [names.length, photos.length] });
-      const answer = await upload(token, blobOf(photo));
-      const end = verdict({ kind: "photo" }, answer?.status === 201 && answer.body?.sha256 ? { ...answer, body: { receipt: true } } : answer);
-      if (end.next === "sign-in") return { end: "sign-in" };
-      if (end.next !== "accepted") return { end: end.next === "again" ? "again" : "refused", retryAfterMs: end.retryAfterMs, problem: answer?.body, photo: photo.id };
-      photo.sha256 = answer.body.sha256;
-      await named(photo.id, photo.sha256);
-    }
-    names.push(photo.sha256);
-  }
-  return { names: [...new Set(names)] };
 }
 
 /** Another form is there, or our own, taken so long ago that its key is forgotten: the history tells. */
@@ -76,10 +79,10 @@ async function photosForgotten(item) {
 /** Sends one write. Answers done, later or sign-in. */
 async function sendOne(item, token, rounds = 0) {
   let ready = item;
-  if (item.photos.length > 0) {
-    const result = await uploaded(item, token);
+  if (item.photos.length > 0 && !item.photos_follow) {
+    const result = await uploaded(item.photos, token, (progress) => update(item, { progress }));
     if (result.end === "sign-in") return "sign-in";
-    if (result.end === "again") return later(item, result.retryAfterMs, "photos");
+    if (result.end === "again") return later(item, result.retryAfterMs, result.problem?.code ?? "photos");
     if (result.end === "refused") return refused(item, { ...result.problem, photo: result.photo });
     // Other names are another content, and that has another key.
     ready = await update(item, { ...(await sealed(item, result.names)), progress: null });
@@ -122,6 +125,19 @@ async function drainAll(forced) {
   }
 }
 
+async function drainPhotos(forced) {
+  const now = await session();
+  if (!now?.token || !(forced || navigator.onLine)) return;
+  // Photos of a rehearsal have no mark either.
+  const unsure = (await waitingPhotos(now.username)).length > 0 && (await rehearsal()).since && !(await askRehearsal(now.token));
+  for (const record of unsure ? [] : await waitingPhotos(now.username)) {
+    if (record.photos.not_before <= Date.now() && (await sendPhotos(record, now.token)) === "sign-in") return signedOut(now.token);
+  }
+}
+
+const formLane = lane("rakit-entri-drain", drainAll);
+const photoLane = lane("rakit-entri-foto", drainPhotos);
+
 /** Sets the timer for the next write that waits. Without a database there is none: the next event tries again. */
 async function plan() {
   try {
@@ -137,6 +153,7 @@ async function setTimer() {
   // Without network there is nothing to wake up for; the browser says when there is one.
   if (!now?.token || !navigator.onLine) return;
   const waiting = (await queueOf(now.username)).filter((item) => item.state !== "refused");
+  waiting.push(...(await waitingPhotos(now.username)).map((record) => record.photos));
   if (waiting.length === 0) return;
   const next = Math.min(...waiting.map((item) => item.not_before)) - Date.now();
   timer = setTimeout(() => drain(), Math.min(Math.max(next, 1000), 5 * 60 * 1000));
@@ -144,24 +161,8 @@ async function setTimer() {
 
 /** Sends whatever may be sent now; `forced` by somebody who does not believe that there is no network. */
 export async function drain(forced = false) {
-  if (running) {
-    again = again || forced;
-    return;
-  }
-  running = true;
-  try {
-    await alone(() => drainAll(forced));
-  } catch (error) {
-    console.warn("drain", error);
-  } finally {
-    running = false;
-  }
-  if (again !== null) {
-    const firmly = again;
-    again = null;
-    return drain(firmly);
-  }
-  await plan();
+  await formLane(forced);
+  await photoLane(forced);
 }
 
 /** Something says that waiting may be over: only what a server asked for is still waited for. */
@@ -173,6 +174,7 @@ export async function hope(forced = false) {
       // What lies further ahead than any server asks for was noted by a clock that has been put right since.
       if (item.not_before > Date.now()) await update(item, { not_before: asked - Date.now() > LONGEST_MS ? 0 : asked });
     }
+    if (now) await hurryPhotos(now.username);
   } catch (error) {
     // Whoever pressed a button is told.
     if (forced) throw error;

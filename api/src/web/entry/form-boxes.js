@@ -1,6 +1,7 @@
 // The boxes of the form on the screen: digits only, each number in words below, never changed by wheel or key.
 
-import { announce, button, h, point } from "./dom.js";
+import { pastedNumber, plainDigits } from "./digits.js";
+import { button, h, point } from "./dom.js";
 import { countMax, partsOf, votePointers } from "./shape.js";
 import { grouped, inWords } from "./words.js";
 
@@ -10,23 +11,23 @@ export function boxId(pointer) {
   return `kotak${pointer.replaceAll("/", "-")}`;
 }
 
-/** Keeps a box to digits, however they come in. */
-export function guarded(input, digitsMax, typed) {
+/** Keeps a box to digits, however they come in. No digit is ever dropped: what is too large is marked instead. */
+export function guarded(input, typed) {
+  const refusal = h("p", { class: "stop", role: "alert" }, "Yang ditempel bukan satu bilangan bulat. Ketik angkanya dari kertas.");
   input.addEventListener("beforeinput", (event) => {
-    if (event.data !== null && event.inputType === "insertText" && /\D/.test(event.data)) event.preventDefault();
+    if (event.data !== null && event.inputType === "insertText" && !/\d/.test(plainDigits(event.data))) event.preventDefault();
   });
   input.addEventListener("paste", (event) => {
     event.preventDefault();
-    const text = event.clipboardData.getData("text").trim();
-    if (!/^\d+$/.test(text) || text.length > digitsMax) {
-      announce(`Yang ditempel harus angka saja, paling banyak ${digitsMax} angka.`);
-      return;
-    }
-    input.value = text;
+    const digits = pastedNumber(event.clipboardData.getData("text"));
+    if (digits === null) return input.closest(".row").append(refusal);
+    refusal.remove();
+    input.value = digits;
     typed();
   });
   input.addEventListener("input", () => {
-    const digits = input.value.replace(/\D/g, "").slice(0, digitsMax);
+    refusal.remove();
+    const digits = plainDigits(input.value).replace(/\D/g, "");
     if (digits !== input.value) input.value = digits;
     typed();
   });
@@ -40,7 +41,7 @@ export class Boxes {
     this.findings = new Map();
     this.subtotals = [];
     this.contest = contest;
-    this.digitsMax = String(countMax(station)).length;
+    this.countMax = countMax(station);
     this.values = values;
     this.typed = typed;
     this.left = left;
@@ -120,13 +121,13 @@ export class Boxes {
     const input = h("input", { id, class: "digits", type: "text", inputmode: "numeric", pattern: "[0-9]*", autocomplete: "off", enterkeyhint: "next", "aria-describedby": words.id, value: this.values[box.pointer] ?? "" });
     this.inputs.set(box.pointer, input);
     this.words.set(box.pointer, { words, column });
-    guarded(input, this.digitsMax, () => {
+    guarded(input, () => {
       this.say(box.pointer);
       this.typed(box.pointer, input.value);
       this.addUp();
     });
     input.addEventListener("change", () => {
-      if (input.value !== "" && input.value !== String(Number(input.value))) this.set(box.pointer, Number(input.value));
+      if (/^0\d/.test(input.value)) this.set(box.pointer, input.value.replace(/^0+(?=\d)/, ""));
       this.left();
     });
     input.addEventListener("keydown", (event) => {
@@ -148,9 +149,12 @@ export class Boxes {
   /** The number in words: "41 = empat puluh satu". */
   say(pointer) {
     const { words, column } = this.words.get(pointer);
-    const text = this.inputs.get(pointer).value;
-    const number = Number(text);
-    words.replaceChildren(...(text === "" ? [] : [column ? h("b", {}, `${column} `) : "", `${grouped(number)} = ${inWords(number)}`]));
+    const input = this.inputs.get(pointer);
+    const number = Number(input.value);
+    const tooLarge = number > this.countMax;
+    if (tooLarge) input.setAttribute("aria-invalid", "true");
+    const text = tooLarge ? h("span", { class: "stop" }, `${grouped(input.value)} terlalu besar. Kotak ini paling besar ${grouped(this.countMax)}.`) : `${grouped(number)} = ${inWords(number)}`;
+    words.replaceChildren(...(input.value === "" ? [] : [column ? h("b", {}, `${column} `) : "", text]));
   }
 
   /** Puts a number into a box, as if typed. */
@@ -166,7 +170,7 @@ export class Boxes {
     for (const [pointer, input] of this.inputs) {
       const mine = flags.filter((flag) => flag.severity !== "note" && flag.fields.includes(pointer));
       input.toggleAttribute("aria-invalid", false);
-      if (mine.length > 0) input.setAttribute("aria-invalid", "true");
+      if (mine.length > 0 || Number(input.value) > this.countMax) input.setAttribute("aria-invalid", "true");
       input.setAttribute("aria-describedby", [`${boxId(pointer)}-kata`, ...mine.map((flag) => `temuan-${flag.rule}`)].join(" "));
     }
   }

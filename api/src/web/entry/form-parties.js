@@ -24,7 +24,7 @@ export class Parties {
     const first = this.boxes.inputs.get(list.pointers[0]);
     const node = first.closest(".group");
     const paper = h("input", { id: `jumlah-${list.id}`, class: "digits", type: "text", inputmode: "numeric", autocomplete: "off", enterkeyhint: "next", value: this.draft.subtotals[list.id] ?? "" });
-    guarded(paper, this.boxes.digitsMax, () => this.note("subtotals", list, paper.value));
+    guarded(paper, () => this.note("subtotals", list, paper.value));
     paper.addEventListener("keydown", (event) => {
       if (event.key !== "Enter") return;
       event.preventDefault();

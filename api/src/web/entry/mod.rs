@@ -37,6 +37,8 @@ const SOURCES: &[Source] = &sources! {
     "camera.js": SCRIPT,
     "canonical.js": SCRIPT,
     "checks.js": SCRIPT,
+    "clock.js": SCRIPT,
+    "digits.js": SCRIPT,
     "dom.js": SCRIPT,
     "drafts.js": SCRIPT,
     "drain.js": SCRIPT,
@@ -46,8 +48,10 @@ const SOURCES: &[Source] = &sources! {
     "form-photos.js": SCRIPT,
     "knowledge.js": SCRIPT,
     "lean-qr.mjs": SCRIPT,
+    "photo-queue.js": SCRIPT,
     "photos.js": SCRIPT,
     "qr.js": SCRIPT,
+    "receipt.js": SCRIPT,
     "rehearsal.js": SCRIPT,
     "queue.js": SCRIPT,
     "repairs.js": SCRIPT,
@@ -120,11 +124,11 @@ fn ship() -> Shipped {
     };
     let compressed = |source: &Source| {
         let kind = Kind::Asset(source.media_type);
-        (source.name, Page::compressed(kind, body(source)))
+        (source.name, Page::smallest(kind, body(source)))
     };
     Shipped {
-        page: Page::compressed(Kind::Asset("text/html; charset=utf-8"), filled(PAGE)),
-        worker: Page::compressed(Kind::Asset(SCRIPT), filled(WORKER)),
+        page: Page::smallest(Kind::Asset("text/html; charset=utf-8"), filled(PAGE)),
+        worker: Page::smallest(Kind::Asset(SCRIPT), filled(WORKER)),
         files: SOURCES.iter().map(compressed).collect(),
         version,
     }
@@ -153,16 +157,24 @@ fn answer(page: &Page, request: &Request, lasting: Lasting) -> Response {
     response
 }
 
+/// The first call compresses all files, which must not hold up a thread that answers writes.
+async fn shipped() -> &'static Shipped {
+    if LazyLock::get(&SHIPPED).is_none() {
+        drop(tokio::task::spawn_blocking(|| LazyLock::force(&SHIPPED)).await);
+    }
+    &SHIPPED
+}
+
 async fn page(request: Request) -> Response {
-    answer(&SHIPPED.page, &request, Lasting::AskAgain)
+    answer(&shipped().await.page, &request, Lasting::AskAgain)
 }
 
 async fn worker(request: Request) -> Response {
-    answer(&SHIPPED.worker, &request, Lasting::AskAgain)
+    answer(&shipped().await.worker, &request, Lasting::AskAgain)
 }
 
 async fn file(Path((version, name)): Path<(String, String)>, request: Request) -> Response {
-    let shipped = SHIPPED.as_ref();
+    let shipped = shipped().await;
     let found = shipped.files.iter().find(|(known, _)| version == shipped.version && *known == name);
     found.map_or_else(not_found, |(_, page)| answer(page, &request, Lasting::Versioned))
 }

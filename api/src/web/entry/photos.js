@@ -1,6 +1,8 @@
-// Photos of the form: scaled down on the phone, kept until the form is accepted, sent before the form that names them.
+// Photos of the form: scaled down on the phone, kept until the server has attached them.
 
-import { transact } from "./store.js";
+import { upload } from "./server.js";
+import { transact, write } from "./store.js";
+import { verdict } from "./verdict.js";
 
 const SIDE_PIXELS_MAX = 1600;
 const QUALITY = 0.7;
@@ -10,20 +12,22 @@ function scaled(width, height) {
   return [Math.max(1, Math.round(width * factor)), Math.max(1, Math.round(height * factor))];
 }
 
-async function jpeg(file) {
-  // Turned as the camera says: scaled bytes say nothing of how the phone was held, or where.
-  const image = await createImageBitmap(file, { imageOrientation: "from-image" });
+/** `turned`: a quarter turn clockwise. */
+async function jpeg(file, turned) {
+  // By default the picture is turned as the camera says. Chrome before 112 throws at the option that asks for it.
+  const image = await createImageBitmap(file);
   try {
-    const [width, height] = scaled(image.width, image.height);
-    const canvas = document.createElement("canvas");
-    canvas.width = width;
-    canvas.height = height;
+    const [wide, high] = scaled(image.width, image.height);
+    const [width, height] = turned ? [high, wide] : [wide, high];
+    const canvas = Object.assign(document.createElement("canvas"), { width, height });
     const context = canvas.getContext("2d", { alpha: false });
     context.imageSmoothingQuality = "high";
-    context.drawImage(image, 0, 0, width, height);
+    if (turned) context.setTransform(0, 1, -1, 0, width, 0);
+    context.drawImage(image, 0, 0, wide, high);
     const blob = await new Promise((resolve) => canvas.toBlob(resolve, "image/jpeg", QUALITY));
     if (!blob) throw new Error("no picture");
-    return { blob, width, height };
+    // As bytes: not every browser keeps a Blob in its database for long.
+    return { bytes: await blob.arrayBuffer(), type: "image/jpeg", width, height, sha256: null };
   } finally {
     image.close();
   }
@@ -31,9 +35,17 @@ async function jpeg(file) {
 
 /** Scales a photo and answers its record. Throws what cannot be read as a picture. */
 export async function take(file) {
-  const { blob, width, height } = await jpeg(file);
-  // As bytes: not every browser keeps a Blob in its database for long.
-  return { id: crypto.randomUUID(), bytes: await blob.arrayBuffer(), type: "image/jpeg", width, height, sha256: null, taken_at: Date.now() };
+  return { id: crypto.randomUUID(), ...(await jpeg(file, false)), taken_at: Date.now() };
+}
+
+/** Turns a kept photo a quarter clockwise. */
+export async function turn(photo) {
+  await write("photos", { ...photo, ...(await jpeg(blobOf(photo), true)) });
+}
+
+/** Whether a file is in Apple's and Samsung's format, which few browsers read. */
+export async function isHeic(file) {
+  return /^ftyp(hei|hev|mif1|msf1)/.test(await file.slice(4, 12).text().catch(() => ""));
 }
 
 export function blobOf(photo) {
@@ -52,4 +64,23 @@ export async function named(id, sha256) {
     const photo = await photos.get(id);
     if (photo) await photos.put({ ...photo, sha256 });
   });
+}
+
+/** Uploads what the server does not have yet. Answers {names} in order, or how it ended. `progress([done, all])` is told. */
+export async function uploaded(ids, token, progress) {
+  const photos = await photosOf(ids);
+  const names = [];
+  for (const photo of photos) {
+    if (photo.sha256 === null) {
+      await progress([names.length, photos.length]);
+      const answer = await upload(token, blobOf(photo));
+      const end = verdict({ kind: "photo" }, answer?.status === 201 && answer.body?.sha256 ? { ...answer, body: { receipt: true } } : answer);
+      if (end.next === "sign-in") return { end: "sign-in" };
+      if (end.next !== "accepted") return { end: end.next === "again" ? "again" : "refused", retryAfterMs: end.retryAfterMs, problem: answer?.body, photo: photo.id };
+      photo.sha256 = answer.body.sha256;
+      await named(photo.id, photo.sha256);
+    }
+    names.push(photo.sha256);
+  }
+  return { names: [...new Set(names)] };
 }

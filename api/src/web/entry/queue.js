@@ -7,8 +7,12 @@
 import { changed } from "./bus.js";
 import { canonical, digestOf, keyOf } from "./canonical.js";
 import { reasonAsked, workId } from "./drafts.js";
-import { rehearsal } from "./rehearsal.js";
+import { level, rehearsal } from "./rehearsal.js";
 import { read, readAll, transact } from "./store.js";
+
+/** From this feature level on a form goes ahead of its photos, and says so by confirming this rule. */
+const PHOTOS_FOLLOW_LEVEL = 5;
+export const PHOTOS_FOLLOW = "R31";
 
 const PATHS = {
   report: { method: "PUT", path: (work) => `/api/v1/tallies/${work.contest}/${work.station}` },
@@ -36,13 +40,14 @@ async function itemOf(draft, form) {
   const { method, path } = PATHS[kind];
   const reason = reasonAsked(draft) ? draft.reason.trim() || null : null;
   const mark = (await rehearsal()).since ? { count_kind: "rehearsal" } : {};
+  const follow = draft.photos.length > 0 && (await level()) >= PHOTOS_FOLLOW_LEVEL;
   const item = {
     id: workId(draft), account, contest, station, kind, method, path: path(draft), attempt,
-    precondition: preconditionOf(draft.base.revision), base_revision: draft.base.revision, photos: [...draft.photos],
-    content: { form, confirm: [...draft.confirm].sort(), reason, observed_at: draft.observed_at, ...mark },
+    precondition: preconditionOf(draft.base.revision), base_revision: draft.base.revision, photos: [...draft.photos], photos_follow: follow,
+    content: { form, confirm: [...draft.confirm, ...(follow ? [PHOTOS_FOLLOW] : [])].sort(), reason, observed_at: draft.observed_at, ...mark },
     digest: await digestOf(form), body: null, key: null, state: "saved", failures: 0, not_before: 0, problem: null, queued_at: Date.now(),
   };
-  return item.photos.length === 0 ? { ...item, ...(await sealed(item, [])) } : item;
+  return item.photos.length === 0 || follow ? { ...item, ...(await sealed(item, [])) } : item;
 }
 
 const same = (left, right) => canonical([left.content, left.precondition, left.photos]) === canonical([right.content, right.precondition, right.photos]);
@@ -103,17 +108,24 @@ export async function update(item, change) {
   return after;
 }
 
-/** The end of a write: its receipt takes the place of queue item, draft and photos, in one step. */
+/** The end of a write: its receipt takes the place of queue item and draft, in one step. Photos that follow stay, on the receipt. */
 export async function accept(item, receipt, more) {
   const record = {
     id: `${item.id}|${String(receipt.revision).padStart(6, "0")}|${item.key}`, work: item.id, account: item.account, contest: item.contest,
     station: item.station, kind: item.kind, base_revision: item.base_revision, receipt, form: item.content.form, confirmed: item.content.confirm, host: location.host, kept_at: Date.now(), ...more,
+    photos: item.photos_follow ? { ids: item.photos, state: "waiting", revision: receipt.revision, failures: 0, not_before: 0 } : null,
   };
   await transact(["queue", "receipts", "drafts", "photos"], async ({ queue, receipts, drafts, photos }) => {
+    // New photos take the place of those that still wait for an older version.
+    for (const older of item.photos.length > 0 ? await receipts.all(`${item.id}|`) : []) {
+      if (!older.photos || older.photos.state === "attached") continue;
+      for (const id of older.photos.ids) if (!item.photos.includes(id)) await photos.remove(id);
+      await receipts.put({ ...older, photos: null });
+    }
     await receipts.put(record);
     await queue.remove(item.id);
     await drafts.remove(item.id);
-    for (const photo of item.photos) await photos.remove(photo);
+    for (const photo of item.photos_follow ? [] : item.photos) await photos.remove(photo);
   });
   changed();
   return record;

@@ -1,8 +1,9 @@
-// Whether the cluster is in a rehearsal. Invariant: nothing typed during one is sent after it has ended.
+// What the cluster's status says: its feature level, and whether a rehearsal runs.
+// Invariant: nothing typed during one is sent after it has ended.
 
 import { changed } from "./bus.js";
 import { get } from "./server.js";
-import { read, transact } from "./store.js";
+import { read, transact, write } from "./store.js";
 
 const WORK = ["drafts", "queue", "receipts", "photos"];
 
@@ -11,11 +12,17 @@ export async function rehearsal() {
   return (await read("meta", "rehearsal")) ?? { index: 0 };
 }
 
+/** The cluster's feature level as last heard. It only ever rises. */
+export async function level() {
+  return (await read("meta", "level"))?.level ?? 1;
+}
+
 /** Asks the server, and forgets the work of a rehearsal that is over. Answers whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
   if (answer?.status !== 200 || !answer.body?.index) return false;
   const { rehearsal: since, index } = answer.body;
+  if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");

@@ -42,7 +42,20 @@ function weight(flags) {
   return flags.filter((flag) => flag.severity !== "note").reduce((total, flag) => total + 100 + flag.fields.length, 0);
 }
 
-/** Proposals in the shape of the contract, those that put most right first; none that puts anything wrong. */
+/** Digits that look alike in handwriting. */
+const ALIKE = ["49", "17", "38", "08", "06", "56", "68", "27"];
+
+/** How likely it is that `typed` stands for `meant`: 2 for a look-alike digit, 1 for another slip in one digit. */
+function likelihood(typed, meant) {
+  if (typed.length !== meant.length) {
+    const [short, long] = [typed, meant].sort((left, right) => left.length - right.length);
+    return Number([...long].some((_, place) => long.slice(0, place) + long.slice(place + 1) === short));
+  }
+  const pairs = [...typed].map((digit, place) => [digit, meant[place]].sort().join("")).filter(([one, other]) => one !== other);
+  return pairs.length === 1 ? 1 + Number(ALIKE.includes(pairs[0])) : 0;
+}
+
+/** Proposals in the shape of the contract, those that put most right first, then the likelier; none that puts anything wrong. */
 export function repairs(values, contest, station) {
   const before = check(values, contest, station);
   const most = countMax(station);
@@ -57,9 +70,9 @@ export function repairs(values, contest, station) {
     const mended = before.map((flag) => flag.rule).filter((rule) => !left.has(rule));
     const gain = weight(before) - weight(after);
     if (gain <= 0 || after.some((flag) => flag.severity !== "note" && !before.some((old) => old.rule === flag.rule))) continue;
-    ranked.push({ gain, sum, proposal: { fields: { [pointer]: to }, reason: `${why}.`, repairs: mended } });
+    ranked.push({ gain, sum, likely: likelihood(String(numberAt(values, pointer)), String(to)), proposal: { fields: { [pointer]: to }, reason: `${why}.`, repairs: mended } });
   }
-  ranked.sort((left, right) => right.gain - left.gain);
+  ranked.sort((left, right) => right.gain - left.gain || right.likely - left.likely);
   const ofSum = (one, place) => ranked.slice(0, place).filter((other) => other.sum === one.sum).length;
   return ranked.filter((one, place) => ofSum(one, place) < PROPOSALS_MAX).map(({ proposal }) => proposal);
 }

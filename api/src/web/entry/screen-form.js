@@ -2,6 +2,7 @@
 
 import { beyondPaper, check } from "./checks.js";
 import { canonical } from "./canonical.js";
+import { observedNow } from "./clock.js";
 import { button, h, NO_ROOM, notice, point, show } from "./dom.js";
 import { blank, corrects, draft as draftOf, reasonAsked, reasonMissing, save } from "./drafts.js";
 import { Boxes } from "./form-boxes.js";
@@ -155,7 +156,7 @@ export async function formScreen(context) {
   const reason = reasonField(draft, keep.soon);
 
   function touched() {
-    draft.observed_at = new Date().toISOString();
+    draft.observed_at = observedNow();
     keep.soon();
   }
 

@@ -2,48 +2,17 @@
 
 import { onChange } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
-import { discard, draft as draftOf, save } from "./drafts.js";
+import { blank, discard, draft as draftOf, save } from "./drafts.js";
 import { hope } from "./drain.js";
 import { contest as contestOf, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
-import { picture, receiptAddress } from "./qr.js";
-import { queued, receiptsOf, takeBack } from "./queue.js";
+import { PHOTOS_FOLLOW, queued, receiptsOf, takeBack } from "./queue.js";
+import { receiptCard } from "./receipt.js";
 import { FORM_ANSWERS, nameOf, placeOf } from "./screen-form.js";
 import { kindOf } from "./screen-stations.js";
 import { session } from "./session.js";
 import { boxesOf, numberAt, valuesOf } from "./shape.js";
-import { problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
-import { grouped, moment } from "./words.js";
-
-function fact(name, value) {
-  return h("div", {}, h("dt", {}, name), h("dd", {}, value));
-}
-
-function differences(record, contest) {
-  if (record.kind !== "review") return null;
-  const places = record.differences ?? [];
-  if (places.length === 0) return notice("good", "Kedua bacaan sama", h("p", {}, "Formulir ini sekarang sudah dibaca dua kali dengan hasil sama."));
-  const names = new Map(boxesOf(contest).map((box) => [box.pointer, box.name]));
-  const list = h("ul", {}, places.map((pointer) => h("li", {}, `${names.get(pointer) ?? pointer}: bacaan Anda ${grouped(numberAt(valuesOf(record.form, contest), pointer) ?? 0)}`)));
-  // A third reading that equals the second takes the form's place, as a revision of its own.
-  const decided = record.receipt.revision > record.base_revision;
-  const outlook = decided ? "Bacaan Anda sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai." : "Pembaca lain akan menentukan. Anda tidak perlu mengubah apa-apa.";
-  return notice(decided ? "good" : "warn", `${places.length} angka berbeda dari bacaan pertama`, list, h("p", {}, outlook));
-}
-
-function receiptCard(record, contest) {
-  const { receipt } = record;
-  const flags = (record.flags ?? []).map((flag) => h("li", {}, flag.message));
-  const address = receiptAddress({ host: record.host, contest: record.contest, station: record.station, receipt });
-  return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },
-    h("h2", { id: "tanda-terima" }, `Diterima #${grouped(receipt.index)}`),
-    h("p", {}, h("span", { class: `chip ${stateKind(record.state)}` }, stateWords(record.state))), differences(record, contest),
-    record.late && h("p", { class: "hint" }, "Server sudah menerima kiriman ini sebelumnya; dikenali dari sidik datanya."),
-    flags.length > 0 && notice("warn", "Dicatat bersama tanda", h("ul", {}, flags)),
-    h("dl", { class: "facts" }, fact("Versi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total)),
-      fact("Sidik data", h("code", {}, receipt.digest))),
-    picture(address, "Kode QR tanda terima: alamat halaman TPS, versi, dan sidik data"),
-    h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini untuk membandingkan dengan halaman TPS."));
-}
+import { KEEP_DATA, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
+import { grouped } from "./words.js";
 
 /** Another version is there: what differs, and a way to send upon it. */
 async function conflict(work, contest, item) {
@@ -58,13 +27,13 @@ async function conflict(work, contest, item) {
     await save({ ...draft, base: { revision: latest.value.revision, form: latest.value.form } });
     // By way of the form: a correction has to say why.
     location.hash = `#/isi/${work.contest}/${work.station}`;
-  }, { class: "main" });
+  }, { class: different.length > 0 && "main" });
   const drop = button("Pakai versi yang sudah ada", async () => {
     const draft = await draftOf(work);
     if (!(await takeBack(item.id))) return;
     if (draft) await discard(draft);
     location.hash = "#/";
-  });
+  }, { class: different.length === 0 && "main" });
   return h("div", {}, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan versi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
     h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Versi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
     different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di versi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
@@ -78,10 +47,25 @@ async function waitingCard(work, contest, item, signedIn) {
     const stale = item.problem.code === "stale-revision" && work.kind === "report";
     return h("section", { class: "card" }, h("h2", {}, title), h("p", {}, action), detail && h("p", {}, detail), stale && (await conflict(work, contest, item)), h("div", { class: "actions" }, h("a", { class: "button", href: form }, "Buka isian")));
   }
-  return h("section", { class: "card" }, h("h2", {}, words.label), h("p", {}, words.detail),
+  return h("section", { class: "card" }, h("h2", {}, words.label), h("p", {}, words.detail), h("p", { class: "hint" }, KEEP_DATA),
     h("div", { class: "actions" }, signedIn ? button("Coba kirim sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi"), item.state === "saved" && button("Ubah isian", async () => {
       if (await takeBack(item.id)) location.hash = form;
     })));
+}
+
+/** What became of the photos that follow a form. Refused ones go back into the form, as a correction. */
+function photoNotice(work, contest, record, signedIn) {
+  const { label, detail, kind } = photoWords(record.photos, signedIn);
+  const { ids, state, problem } = record.photos;
+  const again = button("Kirim foto sebagai koreksi", async () => {
+    const { revision, form } = (await numbersLatest(work.contest, work.station))?.value ?? {};
+    const base = revision >= record.receipt.revision ? { revision, form } : { revision: record.receipt.revision, form: record.form };
+    const draft = (await draftOf(work)) ?? { ...blank(work, base), values: valuesOf(base.form, contest), confirm: record.confirmed.filter((rule) => rule !== PHOTOS_FOLLOW) };
+    await save({ ...draft, photos: [...new Set([...draft.photos, ...ids.filter((id) => id !== problem?.photo)])] });
+    location.hash = `#/isi/${work.contest}/${work.station}`;
+  });
+  const retry = signedIn ? button("Coba kirim foto sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi");
+  return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && h("div", { class: "actions" }, state === "refused" ? again : retry));
 }
 
 /** What the server knows of a station that this phone has no receipt for. */
@@ -126,7 +110,9 @@ export async function outcomeScreen(context) {
       return;
     }
     const receipt = receipts.at(-1);
-    const text = JSON.stringify([item?.state, item?.problem, item?.progress, receipt?.id, Boolean(draft), Boolean(account?.token)]);
+    const photographed = receipts.filter((one) => one.photos).at(-1);
+    const photos = photographed && photoWords(photographed.photos, Boolean(account?.token));
+    const text = JSON.stringify([item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, Boolean(draft), Boolean(account?.token)]);
     if (text === seen) return;
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
@@ -134,7 +120,7 @@ export async function outcomeScreen(context) {
     const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada versi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Keadaan sekarang: ${stateWords(state.state)}.`));
     const nodes = item
       ? [await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest)]
-      : [newer, receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Versi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Versi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
     if (context.alive()) place.replaceChildren(...nodes.filter(Boolean));
     if (receipt && !item) void stationsLatest(work.contest);
   }

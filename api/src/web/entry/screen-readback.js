@@ -9,7 +9,7 @@ import { photosOf } from "./photos.js";
 import { enqueue, queued } from "./queue.js";
 import { placeOf } from "./screen-form.js";
 import { kindOf } from "./screen-stations.js";
-import { boxesOf, formOf, missingPhotos, numberAt, partsOf, valuesOf } from "./shape.js";
+import { boxesOf, formOf, missingPhotos, numberAt, partsOf, valuesOf, votePointers } from "./shape.js";
 import { grouped, inWords } from "./words.js";
 
 function entry(box, label, values, before) {
@@ -77,7 +77,14 @@ export async function readbackScreen(context) {
   const missing = draft.photos.length > 0 ? missingPhotos(contest, await photosOf(draft.photos)) : [];
   if (!context.alive()) return;
   const stop = h("div", { role: "alert" });
+  let question = votePointers(contest).every((pointer) => numberAt(draft.values, pointer) === 0);
   const send = button("Kirim", async () => {
+    if (question) {
+      question = false;
+      send.textContent = "Ya, kirim";
+      stop.replaceChildren(notice("warn", "Semua suara nol", h("p", {}, "Benarkah di kertas tidak ada satu pun suara sah?")));
+      return;
+    }
     if (!(await enqueue(draft, formOf(draft.values, contest)))) {
       stop.replaceChildren(notice("bad", "Angka di layar ini tidak dikirim", h("p", {}, "Versi lain dari formulir ini sedang dikirim dari HP ini. Catat angka ini, lalu kirim sebagai koreksi setelah versi itu diterima.")));
       return;

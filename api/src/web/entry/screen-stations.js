@@ -4,10 +4,11 @@ import { onChange } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
 import { draftsOf, workId } from "./drafts.js";
 import { ballots, prepare, stationsKept, stationsLatest } from "./knowledge.js";
+import { waitingPhotos } from "./photo-queue.js";
 import { queueOf, receiptsOfAccount } from "./queue.js";
 import { askRehearsal } from "./rehearsal.js";
 import { session, signOut } from "./session.js";
-import { leavingWords, roleWords, stateKind, stateWords, waitingWords } from "./texts.js";
+import { leavingWords, photoWords, roleWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped, moment } from "./words.js";
 
 const PREPARED_MAX = 12;
@@ -33,6 +34,8 @@ function standing(station, local, signedIn) {
   const receipt = local.receipts.get(local.id(station));
   const draft = local.drafts.has(local.id(station)) ? chip("warn", "Draf di HP") : null;
   if (draft) return draft;
+  const photos = local.photos.get(local.id(station));
+  if (photos) return chip(photoWords(photos, signedIn).kind, photoWords(photos, signedIn).label);
   const ours = receipt && (station.revision < receipt.receipt.revision || (station.revision === receipt.receipt.revision && station.state === receipt.state));
   if (ours) return chip(stateKind(receipt.state), receipt.state === "held" ? `Ditahan #${grouped(receipt.receipt.index)}` : `Diterima #${grouped(receipt.receipt.index)}`);
   return chip(stateKind(station.state), stateWords(station.state));
@@ -46,17 +49,19 @@ async function localOf(now) {
     id: ({ contest, code: station }) => workId({ account: now.username, contest, station, kind }),
     queue: new Map(queue.map((item) => [item.id, item])),
     receipts: new Map(newest.map((receipt) => [receipt.work, receipt])),
+    photos: new Map(newest.filter(({ photos }) => photos && photos.state !== "attached").map(({ work, photos }) => [work, photos])),
     drafts: new Set(drafts.filter((draft) => Object.keys(draft.values).length > 0).map((draft) => draft.id)),
   };
 }
 
 /** A station with its ballots, each a task of its own. */
 function card(tasks, local, signedIn) {
-  const [{ name, code }] = tasks;
+  const [{ name, code, village, district }] = tasks;
+  const place = [village, district, code].filter(Boolean).join(", ");
   const link = (task, style, title, detail) => h("a", { class: style, href: `#/tps/${task.contest}/${code}` },
     h("span", { class: "station-name" }, title), h("span", { class: "code" }, detail), standing(task, local, signedIn));
-  if (tasks.length === 1) return h("li", {}, link(tasks[0], "card station", name, `${code}, ${tasks[0].label}`));
-  return h("li", { class: "card" }, h("h2", {}, name, " ", h("span", { class: "code" }, code)),
+  if (tasks.length === 1) return h("li", {}, link(tasks[0], "card station", name, `${place}, ${tasks[0].label}`));
+  return h("li", { class: "card" }, h("h2", {}, name, " ", h("span", { class: "code" }, place)),
     tasks.map((task) => link(task, "station task", [h("span", { class: "unseen" }, `${name} `), task.label], null)));
 }
 
@@ -75,7 +80,7 @@ async function tasksOf(scope, fresh) {
 function leave(now) {
   const place = h("div", {});
   const ask = button("Keluar", async () => {
-    const waiting = (await queueOf(now.username)).length;
+    const waiting = (await queueOf(now.username)).length + (await waitingPhotos(now.username)).length;
     const go = button("Ya, keluar", async () => {
       await signOut();
       location.hash = "#/masuk";
@@ -96,7 +101,7 @@ export async function stationsScreen(context) {
   const list = h("ul", { class: "stations" });
   const age = h("p", { class: "hint", role: "status" });
   const filter = h("input", { id: "saring", type: "search", autocomplete: "off", oninput: () => draw() });
-  const filterBox = h("div", { class: "field", hidden: true }, h("label", { for: "saring" }, "Cari TPS (nama atau kode)"), filter);
+  const filterBox = h("div", { class: "field", hidden: true }, h("label", { for: "saring" }, "Cari TPS (nama, desa, kecamatan, atau kode)"), filter);
   let known = await tasksOf(now.scope, false);
   let seen = "";
 
@@ -104,10 +109,12 @@ export async function stationsScreen(context) {
     const [account, local] = await Promise.all([session(), localOf(now)]);
     const stations = known?.stations ?? [];
     filterBox.hidden = stations.length < FILTER_FROM;
-    const wanted = filter.value.trim().toLowerCase();
-    const fitting = stations.filter(([one]) => `${one.name} ${one.code}`.toLowerCase().includes(wanted));
+    const wanted = filter.value.toLowerCase().split(/\s+/);
+    // A short number means the station's own, not some digits of its code.
+    const fits = (one, word) => (/^\d{1,3}$/.test(word) ? one.number === Number(word) || ` ${one.village} `.includes(` ${word} `) : [one.name, one.village, one.district, one.code].join(" ").toLowerCase().includes(word));
+    const fitting = stations.filter(([one]) => wanted.every((word) => fits(one, word)));
     // What waits on this phone comes first, wherever it stands in a long list.
-    const waits = (tasks) => tasks.some((task) => local.queue.has(local.id(task)) || local.drafts.has(local.id(task)));
+    const waits = (tasks) => tasks.some((task) => [local.queue, local.drafts, local.photos].some((kept) => kept.has(local.id(task))));
     fitting.sort((left, right) => waits(right) - waits(left));
     const items = fitting.slice(0, CARDS_MAX).map((one) => card(one, local, Boolean(account?.token)));
     if (fitting.length > CARDS_MAX) items.push(h("li", { class: "hint" }, `Masih ada ${grouped(fitting.length - CARDS_MAX)} TPS lain; pakai kotak cari.`));

@@ -1,6 +1,7 @@
 // One call to the server: same host, a deadline on everything, and silence told apart from answers.
 
 import { retryAfterMs } from "./backoff.js";
+import { noteServerTime } from "./clock.js";
 
 const READ_MS_MAX = 12_000;
 const WRITE_MS_MAX = 25_000;
@@ -29,6 +30,7 @@ async function ask(path, options, deadlineMs) {
   const timer = setTimeout(() => abort.abort(), deadlineMs);
   try {
     const response = await fetch(path, { cache: "no-store", ...options, signal: abort.signal, credentials: "omit", redirect: "error" });
+    noteServerTime(response.headers.get("Date"));
     const body = await bodyOf(response);
     // Half an answer is none.
     answered = body !== undefined;

@@ -6,7 +6,10 @@ const STORES = ["meta", "answers", "drafts", "queue", "receipts", "photos"];
 
 let opening = null;
 
-function opened() {
+/** The browser gives no database at all, as some do in a private window. */
+export class NoDatabase extends Error {}
+
+async function opened() {
   const request = indexedDB.open(NAME, VERSION);
   request.onupgradeneeded = () => {
     for (const name of STORES) if (!request.result.objectStoreNames.contains(name)) request.result.createObjectStore(name, { keyPath: "id" });
@@ -30,7 +33,7 @@ function opened() {
 function database() {
   opening ??= opened().catch((error) => {
     opening = null;
-    throw error;
+    throw new NoDatabase(error?.message, { cause: error });
   });
   return opening;
 }

@@ -33,11 +33,23 @@ export function roleWords(role) {
   return ROLES[role] ?? role;
 }
 
+const SCANNER_DOWN = "Pemeriksa virus di server sedang tidak menjawab.";
+export const KEEP_DATA = "Jangan hapus data peramban, dan buka aplikasi ini lagi dalam sehari: yang belum diterima hanya ada di HP ini.";
+
+/** What became of the photos that follow a form: {label, detail, kind}. */
+export function photoWords({ ids, state, why, progress, problem }, signedIn) {
+  if (state === "attached") return { label: `${ids.length} foto sudah diterima`, detail: null, kind: "good" };
+  if (state === "refused") return { label: "Foto belum tercatat", detail: problem ? (problem.detail ?? problem.title) : "Formulir ini sudah tidak menunggu foto. Kirim sebagai koreksi kalau foto Anda perlu ikut tercatat.", kind: "bad" };
+  const cause = why === "scanner-unavailable" ? SCANNER_DOWN : progress ? `Mengunggah foto ${progress[0] + 1} dari ${progress[1]}.` : why && why !== "silence" ? "Server sedang sibuk." : "Menunggu sinyal.";
+  return { label: `${ids.length} foto menyusul`, detail: `Angka sudah diterima. ${signedIn ? `${cause} Aplikasi mencoba lagi sendiri.` : "Masuk lagi supaya foto dikirim."} ${KEEP_DATA}`, kind: "warn" };
+}
+
 /** The state of a write in the queue: {label, detail, kind}. */
 export function waitingWords(item, signedIn) {
   if (item.state === "refused") return { label: "Perlu diperiksa", detail: "Server meminta sesuatu diperbaiki atau dikonfirmasi.", kind: "bad" };
   if (!signedIn) return { label: item.state === "sent" ? "Terkirim" : "Tersimpan di HP", detail: "Masuk lagi supaya pengiriman dilanjutkan. Isian tidak hilang.", kind: "warn" };
   if (item.state === "sent") return { label: item.failures > 0 ? "Terkirim, belum dijawab" : "Terkirim", detail: "Menunggu jawaban server. Kalau sinyal putus, aplikasi menanyakan lagi dengan kunci yang sama; formulir tidak tercatat dua kali.", kind: "info" };
+  if (item.why === "scanner-unavailable") return { label: "Tersimpan di HP", detail: `${SCANNER_DOWN} Angka belum terkirim; hapus fotonya lewat Ubah isian kalau angka harus masuk sekarang.`, kind: "warn" };
   if (item.progress) return { label: "Tersimpan di HP", detail: `Mengunggah foto ${item.progress[0] + 1} dari ${item.progress[1]}.`, kind: "info" };
   return { label: "Tersimpan di HP", detail: "Menunggu sinyal. Boleh ditutup; aplikasi mengirim sendiri saat dibuka dan ada sinyal.", kind: "info" };
 }

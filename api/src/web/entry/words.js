@@ -8,6 +8,7 @@ function joined(head, rest) {
 
 /** An integer from 0 to 999,999 in words: 41 is "empat puluh satu". */
 export function inWords(number) {
+  if (number > 999_999) return "terlalu besar";
   if (number < 12) return SMALL[number];
   if (number < 20) return `${SMALL[number - 10]} belas`;
   if (number < 100) return joined(`${SMALL[Math.floor(number / 10)]} puluh`, number % 10);
@@ -22,11 +23,14 @@ export function grouped(number) {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ".");
 }
 
-/** "14 Februari 2024 pukul 15.50" in the phone's own time zone; empty for what is no time. */
+const ZONES = { 7: "WIB", 8: "WITA", 9: "WIT" };
+
+/** "14 Februari 2024 pukul 15.50 WIB" in the phone's own time zone; empty for what is no time. */
 export function moment(time) {
   const date = new Date(time);
   if (!time || Number.isNaN(date.getTime())) return "";
   const day = date.toLocaleDateString("id-ID", { day: "numeric", month: "long", year: "numeric" });
   const clock = [date.getHours(), date.getMinutes()].map((part) => String(part).padStart(2, "0")).join(".");
-  return `${day} pukul ${clock}`;
+  const hours = -date.getTimezoneOffset() / 60;
+  return `${day} pukul ${clock} ${ZONES[hours] ?? `UTC${hours < 0 ? "" : "+"}${hours}`}`;
 }

@@ -120,6 +120,8 @@ choice! {
         27 => DefineSeats(plan: SeatPlanV1),
         // From level 4 on.
         28 => Amend { amendment: AmendmentV1, reason: String },
+        // From level 5 on.
+        29 => Attach { contest: String, station: u64, revision: u32, attachments: Vec<[u8; 32]>, holders: Vec<u64> },
     }
 }
 

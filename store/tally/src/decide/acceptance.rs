@@ -15,12 +15,12 @@ use crate::neighbourhood::{NeighbourForm, Neighbourhood};
 use crate::outcome::{FormProblem, Refusal};
 use crate::region::StationCode;
 use crate::row::{Row, RowKey};
-use crate::rules::{self, Circumstances, Flag, LARGE_CHANGE, SAME_ELSEWHERE, Severity};
+use crate::rules::{self, Circumstances, Flag, LARGE_CHANGE, PHOTOS_FOLLOW, SAME_ELSEWHERE, Severity};
 use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState};
 
 use super::draft::{Case, Draft};
 use super::tallying::{Found, Remarks, Step, Target, write};
-use super::{Contradiction, DecideError, Verdict};
+use super::{Contradiction, DecideError, Verdict, attach};
 
 /// Most problems that one refusal names; it is remembered, so it must stay small.
 const PROBLEMS_MAX: usize = 32;
@@ -50,8 +50,12 @@ pub(super) fn accept(
         observed_at: submission.observed_at,
         level: draft.ledger.level,
     };
-    let flags = rules::check_in(&submission.form, found.contest, found.station, circumstances);
-    confirmed(found.contest, submission, &flags)?;
+    let mut flags = rules::check_in(&submission.form, found.contest, found.station, circumstances);
+    let photos_follow = draft.ledger.level >= attach::PHOTOS_FOLLOW_LEVEL
+        && submission.attachments.is_empty()
+        && (submission.confirm.contains(PHOTOS_FOLLOW) || before.is_some_and(Tally::awaits_photos));
+    confirmed(found.contest, submission, &flags, photos_follow)?;
+    flags.extend(photos_follow.then(attach::waiting));
     reasoned(found.contest, before, submission)?;
     let remarks = Remarks {
         confirm: submission.confirm,
@@ -100,7 +104,8 @@ pub(super) fn accept_reading(
         level: draft.ledger.level,
         ..Circumstances::default()
     };
-    let flags = rules::check_in(&second.form, found.contest, found.station, circumstances);
+    let mut flags = rules::check_in(&second.form, found.contest, found.station, circumstances);
+    flags.extend(before.awaits_photos().then(attach::waiting));
     let confirm = flags.iter().filter(|flag| flag.severity == Severity::Confirm).map(|flag| flag.rule);
     let remarks = Remarks { confirm: confirm.collect(), differences, ..Remarks::default() };
     let (form, digest, author) = (second.form.clone(), second.digest, second.account);
@@ -169,7 +174,7 @@ fn held_for_photo(level: u32, before: Option<&Tally>, named: &[AttachmentId]) ->
 }
 
 /// Whether a photo was named for another station before (R26).
-fn photo_elsewhere(
+pub(super) fn photo_elsewhere(
     case: &Case<'_>,
     station: StationCode,
     named: &[AttachmentId],
@@ -229,7 +234,12 @@ fn none_of(mut problems: Vec<FormProblem>) -> Result<(), Refusal> {
 
 /// Refuses broken rules that want a confirmation and lack it, or its reason, or its photo. All flags are
 /// told, so that the officer sees at once what will happen.
-fn confirmed(contest: &Contest, submission: &Submission, flags: &[Flag]) -> Result<(), Refusal> {
+fn confirmed(
+    contest: &Contest,
+    submission: &Submission,
+    flags: &[Flag],
+    photos_follow: bool,
+) -> Result<(), Refusal> {
     let mut wanting = flags.iter().filter(|flag| flag.severity == Severity::Confirm).peekable();
     if wanting.peek().is_none() {
         return Ok(());
@@ -237,7 +247,8 @@ fn confirmed(contest: &Contest, submission: &Submission, flags: &[Flag]) -> Resu
     let unconfirmed = !wanting.all(|flag| submission.confirm.contains(flag.rule));
     let reason = submission.reason.as_deref().unwrap_or("");
     let reason_missing = !unconfirmed && reason.trim().is_empty();
-    let photo_missing = !unconfirmed && contest.photo_required && submission.attachments.is_empty();
+    let photo_missing =
+        !unconfirmed && contest.photo_required && submission.attachments.is_empty() && !photos_follow;
     if unconfirmed || reason_missing || photo_missing {
         return Err(Refusal::ConfirmationRequired { flags: flags.to_vec(), reason_missing, photo_missing });
     }

@@ -1,11 +1,12 @@
 //! Certify: a committee declares that the form stands, level by level (PPK, KPU of the regency, the province, the nation).
 //!
-//! Invariant: only a form that two readings do not dispute, that nobody holds and whose large corrections were approved is
-//! certified; a level is never certified twice, nor a lower one after a higher.
+//! Invariant: only a form that two readings do not dispute, that nobody holds, that has its required photo and whose large
+//! corrections were approved is certified; a level is never certified twice, nor a lower one after a higher.
 
 use crate::account::{Account, Role, Scope};
 use crate::outcome::Refusal;
 use crate::region::Level;
+use crate::rules::Severity;
 use crate::station::{EventKind, Tally, TallyState};
 
 use super::Verdict;
@@ -28,7 +29,7 @@ pub(super) fn decide(
     seen: TargetRevision,
     declaration: &Declaration<'_>,
 ) -> Verdict {
-    find(case, seen.target)?;
+    let found = find(case, seen.target)?;
     let by = caller.station_step(Role::certifies, seen.target.station)?;
     let level = level_of(by, declaration.level)?;
     let before = current(case, seen)?;
@@ -38,7 +39,9 @@ pub(super) fn decide(
         TallyState::Certified => before.certified.is_some_and(|certified| level < certified),
         TallyState::Disputed | TallyState::Held => false,
     };
-    if !higher || before.approval_pending {
+    let confirmed = before.flags.iter().any(|flag| flag.severity == Severity::Confirm);
+    let photo_missing = found.contest.photo_required && confirmed && before.awaits_photos();
+    if !higher || before.approval_pending || photo_missing {
         return Err(state_forbids(before));
     }
     reason_given(declaration.reason)?;

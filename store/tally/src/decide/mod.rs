@@ -9,6 +9,7 @@ mod allocate_node;
 mod amend;
 mod answer_complaint;
 mod approve;
+mod attach;
 mod certify;
 mod close_session;
 mod complain;
@@ -209,6 +210,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::Report { submission, .. } | Command::Correct { submission, .. }
             if matches!(submission.count_kind, CountKind::Rehearsal) => AMENDMENTS_LEVEL,
         Command::Amend { .. } => AMENDMENTS_LEVEL,
+        Command::Attach { .. } => attach::PHOTOS_FOLLOW_LEVEL,
         Command::Mark | Command::Found { .. } => 0,
         Command::RaiseLevel { .. }
         | Command::AllocateNode
@@ -291,6 +293,7 @@ fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> Verdict {
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, (*node, release)),
         Command::Report { .. }
         | Command::Correct { .. }
+        | Command::Attach { .. }
         | Command::Hold { .. }
         | Command::Release { .. }
         | Command::Review { .. }
@@ -322,6 +325,9 @@ fn step_on_form(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft, command
         }
         Command::Correct { contest, station, revision, submission } => {
             correct::decide(case, caller, draft, target(contest, station).at(*revision), submission)
+        }
+        Command::Attach { contest, station, revision, attachments, .. } => {
+            attach::decide(case, caller, draft, target(contest, station).at(*revision), attachments)
         }
         Command::Hold { contest, station, revision, reason } => {
             hold::decide(case, caller, draft, target(contest, station).at(*revision), reason)

@@ -153,7 +153,7 @@ pub(super) fn write(
         leaf_index,
         digest: after.digest,
         form: carries_form.then(|| after.form.clone()),
-        flags: if carries_form { after.flags.clone() } else { Vec::new() },
+        flags: if carries_form || kind == EventKind::Photos { after.flags.clone() } else { Vec::new() },
         confirm: remarks.confirm,
         reason: remarks.reason,
         attachments: remarks.attachments,

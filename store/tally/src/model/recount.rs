@@ -87,7 +87,7 @@ fn add(sum: &mut u64, count: u32) {
 fn count_form(sums: &mut Aggregate, tally: &Tally) {
     let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total } = &tally.form;
     add(&mut sums.reported, 1);
-    let flagged = !tally.flags.is_empty() || tally.state == TallyState::Disputed;
+    let flagged = tally.findings().count() > 0 || tally.state == TallyState::Disputed;
     add(&mut sums.flagged, u32::from(flagged));
     let known = registered.is_some() && turnout.is_some() && ballots.is_some() && disabled.is_some();
     let whole = known && valid.is_some() && invalid.is_some() && total.is_some();

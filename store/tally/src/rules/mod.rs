@@ -143,6 +143,12 @@ pub const LARGE_CHANGE: RuleId = match RuleId::new(27) {
     None => panic!("a rule's number is 1 to 63"),
 };
 
+/// R31: the form was sent ahead of its photos. An officer announces that by confirming this rule.
+pub const PHOTOS_FOLLOW: RuleId = match RuleId::new(31) {
+    Some(id) => id,
+    None => panic!("a rule's number is 1 to 63"),
+};
+
 /// What the rules find in a form by itself: [`check_in`] with nothing known beside it.
 #[must_use]
 pub fn check(form: &Form, contest: &Contest, station: &Station) -> Vec<Flag> {

@@ -37,11 +37,13 @@ pub enum EventKind {
     Move,
     /// R16 was evaluated again, because the register changed.
     Reevaluation,
+    /// The photos that the form waited for arrived. From level 5 on.
+    Photos,
 }
 
 impl EventKind {
     /// All kinds, in the order of their stored numbers.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Report,
         Self::Correction,
         Self::Review,
@@ -53,6 +55,7 @@ impl EventKind {
         Self::Restoration,
         Self::Move,
         Self::Reevaluation,
+        Self::Photos,
     ];
 
     /// The stored number.
@@ -70,6 +73,7 @@ impl EventKind {
             Self::Restoration => 9,
             Self::Move => 10,
             Self::Reevaluation => 11,
+            Self::Photos => 12,
         }
     }
 
@@ -94,6 +98,7 @@ impl EventKind {
             Self::Restoration => "restoration",
             Self::Move => "move",
             Self::Reevaluation => "reevaluation",
+            Self::Photos => "photos",
         }
     }
 }
@@ -127,7 +132,7 @@ pub struct Event {
     pub digest: FormDigest,
     /// The form, with a report or a correction.
     pub form: Option<Form>,
-    /// What the rules found, with a report, a correction or an amendment.
+    /// What the rules found, with a report, a correction, photos or an amendment.
     pub flags: Vec<Flag>,
     /// Rules the officer confirmed.
     pub confirm: RuleSet,

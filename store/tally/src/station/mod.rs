@@ -12,7 +12,7 @@ use crate::amendment::Withdrawal;
 use crate::form::Form;
 use crate::ids::{AccountId, AttachmentId, FormDigest, LogTime, NodeId};
 use crate::region::{Level, StationCode};
-use crate::rules::{Flag, RuleSet};
+use crate::rules::{Flag, PHOTOS_FOLLOW, RuleSet};
 
 pub use history::{Event, EventKind, Receipt};
 
@@ -319,8 +319,19 @@ pub struct Tally {
 impl Tally {
     /// Whether the form asks for attention: a rule is broken, or two readings differ.
     #[must_use]
-    pub const fn flagged(&self) -> bool {
-        !self.flags.is_empty() || matches!(self.state, TallyState::Disputed)
+    pub fn flagged(&self) -> bool {
+        self.findings().next().is_some() || self.state == TallyState::Disputed
+    }
+
+    /// The flags that say something is odd. Photos that follow do not make a form odd.
+    pub fn findings(&self) -> impl Iterator<Item = &Flag> {
+        self.flags.iter().filter(|flag| flag.rule != PHOTOS_FOLLOW)
+    }
+
+    /// Whether photos were announced and have not arrived (R31).
+    #[must_use]
+    pub fn awaits_photos(&self) -> bool {
+        self.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW)
     }
 
     /// The state that the facts make: a hold hides all else, then come two readings that differ, a certification, two

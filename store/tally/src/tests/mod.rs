@@ -11,6 +11,7 @@ mod complaints;
 mod forms;
 mod life;
 mod master_data;
+mod photos;
 mod properties;
 mod refusals;
 mod requests;

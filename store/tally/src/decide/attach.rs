@@ -1,0 +1,82 @@
+//! Attach: photos arrive after the form that announced them (R31).
+//!
+//! Invariant: only a form that waits for photos takes any, and only once. Numbers, revision and readings stay as they are.
+
+use alloc::vec::Vec;
+
+use crate::account::Role;
+use crate::command::ATTACHMENTS_MAX;
+use crate::ids::AttachmentId;
+use crate::neighbourhood::NeighbourForm;
+use crate::outcome::{FormProblem, Refusal};
+use crate::rules::{self, Circumstances, Flag, PHOTOS_FOLLOW, SAME_ELSEWHERE, Severity};
+use crate::station::{EventKind, Tally};
+
+use super::acceptance::photo_elsewhere;
+use super::draft::{Case, Draft};
+use super::rights::Caller;
+use super::tallying::{Found, Remarks, StateChange, TargetRevision, current, find, restate, state_forbids};
+use super::{DecideError, Verdict};
+
+/// From this feature level on photos may follow their form.
+pub(super) const PHOTOS_FOLLOW_LEVEL: u32 = 5;
+
+/// The flag of a form that waits for its photos.
+pub(super) const fn waiting() -> Flag {
+    Flag { rule: PHOTOS_FOLLOW, severity: Severity::Note, fields: Vec::new() }
+}
+
+pub(super) fn decide(
+    case: &Case<'_>,
+    caller: &Caller<'_>,
+    draft: &mut Draft,
+    seen: TargetRevision,
+    attachments: &[AttachmentId],
+) -> Verdict {
+    let found = find(case, seen.target)?;
+    let by = caller.station_step(Role::reports, seen.target.station)?;
+    let before = current(case, seen)?;
+    if !before.awaits_photos() || attachments.is_empty() {
+        return Err(state_forbids(before));
+    }
+    if attachments.len() > ATTACHMENTS_MAX {
+        return Err(Refusal::InvalidForm([FormProblem::TooManyAttachments].into()).into());
+    }
+    let flags = flags_with_photos(case, &found, before, attachments)?;
+    let holds = |flag: &Flag| flag.severity == Severity::Hold;
+    // As with a changed register, a rule does not undo a certification.
+    let newly_held =
+        before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
+    let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
+    let after = Tally { held_by_rule, flags, ..before.clone() };
+    let remarks = Remarks { attachments: attachments.into(), ..Remarks::default() };
+    let change = StateChange { kind: EventKind::Photos, before, after, remarks };
+    Ok(restate(case, draft, seen.target, by, change)?)
+}
+
+/// The form's flags without R31. R26 is evaluated again where a photo is or was another station's.
+fn flags_with_photos(
+    case: &Case<'_>,
+    found: &Found<'_>,
+    before: &Tally,
+    attachments: &[AttachmentId],
+) -> Result<Vec<Flag>, DecideError> {
+    let &Found { contest, station } = found;
+    let mut flags: Vec<Flag> = before.findings().cloned().collect();
+    let photo_elsewhere = photo_elsewhere(case, station.code, attachments)?;
+    let was_elsewhere =
+        flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold);
+    if photo_elsewhere || was_elsewhere {
+        let circumstances = Circumstances {
+            neighbours: case.rows.neighbourhood(contest.id, station.code.village())?,
+            likeness: NeighbourForm::of(station.code, &before.form, &before.digest).likeness,
+            photo_elsewhere,
+            ..Circumstances::default()
+        };
+        let found = rules::check_in(&before.form, contest, station, circumstances);
+        flags.retain(|flag| flag.rule != SAME_ELSEWHERE);
+        flags.extend(found.into_iter().filter(|flag| flag.rule == SAME_ELSEWHERE));
+        flags.sort_by_key(|flag| flag.rule);
+    }
+    Ok(flags)
+}

@@ -1,0 +1,97 @@
+//! Photos that follow their form (R31).
+
+use alloc::vec::Vec;
+
+use crate::amendment::Amendment;
+use crate::command::{Command, Principal};
+use crate::contest::Contest;
+use crate::ids::AttachmentId;
+use crate::outcome::Refusal;
+use crate::rules::{PHOTOS_FOLLOW, RuleId, RuleSet};
+use crate::station::{EventKind, Submission, TallyState};
+
+use super::sample;
+use super::world::{
+    ADMIN, CERTIFIER, OFFICER, READERS, STATIONS, World, certification_of, correction_of, ppwp, report_of,
+    review_of, station, whole,
+};
+
+const FIRST: &str = STATIONS[0];
+const OTHER: &str = STATIONS[2];
+
+fn at_level(newest: u32) -> World {
+    let mut world = World::new();
+    for level in 2..=newest {
+        world.accept(Principal::Operator, Command::RaiseLevel { level });
+    }
+    world
+}
+
+fn ahead() -> Submission {
+    Submission { confirm: RuleSet::default().with(PHOTOS_FOLLOW), ..whole() }
+}
+
+fn photos_of(code: &str, revision: u32, photo: u8) -> Command {
+    let attachments = [AttachmentId([photo; 32])].into();
+    Command::Attach { contest: ppwp(), station: station(code), revision, attachments, holders: Vec::new() }
+}
+
+#[test]
+fn below_level_5_no_photo_follows() {
+    let mut world = at_level(4);
+    world.accept(OFFICER, report_of(FIRST, ahead()));
+    assert_eq!(world.tally(FIRST).flags, []);
+    assert_eq!(world.refusal(OFFICER, photos_of(FIRST, 1, 7)), Refusal::LevelTooLow { level: 4 });
+}
+
+#[test]
+fn a_form_counts_at_once_and_takes_its_photos_once() {
+    let mut world = at_level(5);
+    world.accept(OFFICER, report_of(FIRST, ahead()));
+    assert!(world.tally(FIRST).awaits_photos() && !world.tally(FIRST).flagged() && world.votes("0") > 0);
+    world.accept(OFFICER, correction_of(FIRST, 1, whole()));
+    world.accept(READERS[0], review_of(FIRST, 2, whole().form));
+    assert!(matches!(world.refusal(OFFICER, photos_of(FIRST, 1, 7)), Refusal::StaleRevision { .. }));
+    assert_eq!(world.refusal(CERTIFIER, photos_of(FIRST, 2, 7)), Refusal::Forbidden);
+    world.accept(OFFICER, photos_of(FIRST, 2, 7));
+    let (tally, event) = (world.tally(FIRST), world.event(FIRST, 4));
+    assert_eq!((tally.state, tally.revision, tally.flags.len()), (TallyState::Reviewed, 2, 0));
+    assert_eq!((event.kind, event.attachments.len()), (EventKind::Photos, 1));
+    assert!(matches!(world.refusal(OFFICER, photos_of(FIRST, 2, 8)), Refusal::InvalidState { .. }));
+}
+
+#[test]
+fn the_photo_of_another_station_holds_also_when_it_comes_late() {
+    let mut world = at_level(5);
+    for code in [FIRST, OTHER] {
+        world.accept(ADMIN, report_of(code, ahead()));
+        world.accept(ADMIN, photos_of(code, 1, 7));
+    }
+    assert_eq!([FIRST, OTHER].map(|code| world.tally(code).state), [TallyState::Reported, TallyState::Held]);
+    world.accept(ADMIN, correction_of(OTHER, 1, ahead()));
+    assert_eq!(world.tally(OTHER).state, TallyState::Held, "a promise is no photo");
+    world.accept(ADMIN, photos_of(OTHER, 2, 8));
+    assert_eq!(
+        (world.tally(OTHER).state, world.votes("0")),
+        (TallyState::Reported, 2 * world.votes("1101012002"))
+    );
+}
+
+#[test]
+fn a_required_photo_may_follow_but_certification_waits_for_it() {
+    let mut world = at_level(5);
+    let amendment = Amendment::CorrectContest(Contest { photo_required: true, ..sample::contest() });
+    world.accept(ADMIN, Command::Amend { amendment, reason: "SK 1".into() });
+    let confirm = RuleSet::default().with(RuleId::new(13).unwrap());
+    let mut odd = Submission { confirm, reason: Some("begitu di kertas".into()), ..whole() };
+    odd.form.ballots.as_mut().unwrap().unused += 1;
+    let refusal = world.refusal(OFFICER, report_of(FIRST, odd.clone()));
+    assert!(matches!(refusal, Refusal::ConfirmationRequired { photo_missing: true, .. }), "{refusal:?}");
+    world.accept(OFFICER, report_of(FIRST, Submission { confirm: confirm.with(PHOTOS_FOLLOW), ..odd }));
+    assert!(matches!(
+        world.refusal(CERTIFIER, certification_of(FIRST, 1, None)),
+        Refusal::InvalidState { .. }
+    ));
+    world.accept(OFFICER, photos_of(FIRST, 1, 7));
+    world.accept(CERTIFIER, certification_of(FIRST, 1, None));
+}
