@@ -5,6 +5,7 @@
 //!
 //! Names of regions are kept, those of stations are not: a station is found through its village and number.
 
+mod aliases;
 mod candidates;
 mod lexicon;
 mod ranking;
@@ -74,6 +75,8 @@ pub(crate) struct Gazetteer {
     words: Lexicon,
     /// Whole names in one word.
     names: Lexicon,
+    /// Short names. They are too alike for typing errors to be forgiven.
+    aliases: Lexicon,
 }
 
 /// Names as they are gathered.
@@ -82,6 +85,7 @@ struct Gathered {
     places: Vec<Place>,
     words: Vec<(Box<str>, u32)>,
     names: Vec<(Box<str>, u32)>,
+    aliases: Vec<(Box<str>, u32)>,
 }
 
 impl Gathered {
@@ -98,6 +102,7 @@ impl Gathered {
         {
             self.names.push((rest.concat().into(), place));
         }
+        self.aliases.extend(aliases::of(code.level(), &words).into_iter().map(|alias| (alias.into(), place)));
         self.names.push((joined.into(), place));
         self.words.extend(words.into_iter().map(|word| (word.into(), place)));
         place
@@ -122,8 +127,13 @@ impl Gazetteer {
             below.retain(|(code, _)| code.level() != Level::Village);
             level = below;
         }
-        let Gathered { places, words, names } = gathered;
-        Ok(Self { places, words: Lexicon::of(words), names: Lexicon::of(names) })
+        let Gathered { places, words, names, aliases } = gathered;
+        Ok(Self {
+            places,
+            words: Lexicon::of(words),
+            names: Lexicon::of(names),
+            aliases: Lexicon::of(aliases),
+        })
     }
 
     /// How many regions it knows.
@@ -149,7 +159,9 @@ impl Gazetteer {
             return coded(view, code);
         }
         let regions = ranking::regions(self, &query, limit.max(VILLAGES_MAX));
-        let mut found = Vec::new();
+        let numbered = query.with_number_in_name(text).map(|query| ranking::numbered(self, &query, limit));
+        let numbered = numbered.unwrap_or_default();
+        let mut found: Vec<Found> = numbered.iter().copied().map(Found::Region).collect();
         if let Some(number) = query.station {
             for village in regions.iter().filter(|region| region.level() == Level::Village) {
                 if found.len() >= limit {
@@ -165,7 +177,8 @@ impl Gazetteer {
             }
         }
         let room = limit.saturating_sub(found.len());
-        found.extend(regions.into_iter().take(room).map(Found::Region));
+        let others = regions.into_iter().filter(|region| !numbered.contains(region));
+        found.extend(others.take(room).map(Found::Region));
         Ok(found)
     }
 }

@@ -59,6 +59,19 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     turns.into_iter().map(|(.., code)| code).collect()
 }
 
+/// The regions whose whole name is the last words of a query that ends in a number, best first.
+pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
+    let ends =
+        (2..=JOINED_MAX).filter_map(|length| query.words.get(query.words.len().checked_sub(length)?..));
+    let exact = ends.flat_map(|end| gazetteer.names.similar(&end.concat())).filter(|name| name.errors == 0);
+    let places = exact.flat_map(|name| gazetteer.names.places(name.word));
+    let named: Vec<RegionCode> = places.filter_map(|place| Some(at(gazetteer, *place)?.code)).collect();
+    if named.is_empty() {
+        return named;
+    }
+    regions(gazetteer, query, limit).into_iter().filter(|region| named.contains(region)).collect()
+}
+
 /// The fits of all candidates.
 #[derive(Default)]
 struct Fits {
@@ -74,6 +87,10 @@ impl Fits {
         for length in (1..=JOINED_MAX.min(words.len())).rev() {
             for (first, run) in words.windows(length).enumerate() {
                 fits.alike(&gazetteer.names, &run.concat(), (first, length), WHOLE);
+                for alias in gazetteer.aliases.similar(&run.concat()).iter().filter(|alias| alias.errors == 0)
+                {
+                    fits.note(gazetteer.aliases.places(alias.word), (first, length), WHOLE);
+                }
             }
         }
         for (position, word) in words.iter().enumerate() {

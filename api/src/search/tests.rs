@@ -2,14 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use tally::region::Level;
+use tally::command::{Command, Principal, RegionDefinition, StationDefinition};
+use tally::region::{Level, RegionCode};
+use tally::station::StationKind;
 
 use super::{Found, Gazetteer};
 use crate::ports::Queries as _;
-use crate::web::fixture::Country;
+use crate::web::fixture::{Country, station};
 
 fn found(text: &str) -> Vec<String> {
-    let country = Country::new();
+    found_in(&Country::new(), text)
+}
+
+fn found_in(country: &Country, text: &str) -> Vec<String> {
     let view = country.local().unwrap();
     let gazetteer = Gazetteer::read(&*view).unwrap();
     let found = gazetteer.find(&*view, text, 5).unwrap().into_iter();
@@ -66,6 +71,48 @@ fn stations_are_found_by_village_and_number_and_by_code() {
 fn what_may_be_meant_comes_before_more_of_one_name() {
     let digits: Vec<usize> = found("satx").iter().map(String::len).collect();
     assert_eq!(digits, [6, 10, 6, 10, 6], "a district and a village of every province fit equally well");
+}
+
+#[test]
+fn places_are_found_as_people_call_them() {
+    let country = Country::new();
+    let regions = [
+        ("34", "DAERAH ISTIMEWA YOGYAKARTA"),
+        ("3174", "KOTA ADM. JAKARTA SELATAN"),
+        ("3372", "KOTA SURAKARTA"),
+        ("3211", "BOGOR"),
+        ("3271", "KOTA BOGOR"),
+        ("1101012101", "RAMUNIA 1"),
+        ("1101012102", "RAMUNIA 2"),
+        ("1101012103", "SOLO"),
+    ];
+    let region = |(code, name): (&str, &str)| RegionDefinition {
+        code: RegionCode::parse(code).unwrap(),
+        name: name.into(),
+    };
+    country.accept(Principal::Operator, Command::DefineRegions(regions.map(region).into()));
+    let station = |code| StationDefinition {
+        code: station(code),
+        kind: StationKind::Home,
+        name: None,
+        registered: None,
+    };
+    let stations = ["1101012101002", "1101012101003", "1101012102002", "1101012102003"].map(station);
+    country.accept(Principal::Operator, Command::DefineStations(stations.into()));
+    for (text, code) in [
+        ("DIY", "34"),
+        ("jogja", "34"),
+        ("jaksel", "3174"),
+        ("solo", "3372"),
+        ("kab bogor", "3211"),
+        ("kota bogor", "3271"),
+        ("ramunia 2", "1101012102"),
+        ("ramunia 2 tps 3", "1101012102003"),
+        ("ramunia 1 3", "1101012101003"),
+    ] {
+        let found = found_in(&country, text);
+        assert_eq!(found.first().map(String::as_str), Some(code), "{text}: {found:?}");
+    }
 }
 
 #[test]

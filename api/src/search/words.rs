@@ -88,6 +88,13 @@ impl Query {
         Self { words: read, station, code: None, open }
     }
 
+    /// The same text with its last number as part of a name, as in "Ramunia 2"; `None` where it cannot be one.
+    pub(super) fn with_number_in_name(&self, text: &str) -> Option<Self> {
+        let words = words(text);
+        let bare = self.station.is_some() && !words.iter().any(|word| word.starts_with("tps"));
+        (bare && words.len() <= WORDS_MAX).then(|| Self { words, ..Self::default() })
+    }
+
     /// Whether a word only says what kind of place is meant.
     pub(super) fn is_kind(word: &str) -> bool {
         KINDS.contains(&word)

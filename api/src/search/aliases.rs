@@ -1,0 +1,28 @@
+//! Other names that people use for provinces, cities and regencies.
+//!
+//! The table `aliases.txt` is matched by name, not by code: codes change between elections.
+
+use tally::region::Level;
+
+/// Lines of `NAME: alias, alias`, in lower case.
+const TABLE: &str = include_str!("aliases.txt");
+
+/// The other names of a region with these words in its name, each in one word.
+pub(super) fn of(level: Level, words: &[String]) -> Vec<String> {
+    if !matches!(level, Level::Province | Level::Regency) {
+        return Vec::new();
+    }
+    // The ministry writes "KOTA ADM. JAKARTA SELATAN".
+    let words: Vec<&str> = words.iter().map(String::as_str).filter(|word| *word != "adm").collect();
+    let name = words.join(" ");
+    let listed = TABLE.lines().filter_map(|line| line.split_once(": ")).filter(|(known, _)| *known == name);
+    let mut aliases: Vec<String> =
+        listed.flat_map(|(_, aliases)| aliases.split(',')).map(|alias| alias.replace(' ', "")).collect();
+    // The register calls a regency "BOGOR" and the city beside it "KOTA BOGOR".
+    if level == Level::Regency && words.first().is_some_and(|first| *first != "kota") {
+        let bare: String =
+            words.iter().copied().skip_while(|word| ["kab", "kabupaten"].contains(word)).collect();
+        aliases.extend([format!("kab{bare}"), format!("kabupaten{bare}")]);
+    }
+    aliases
+}
