@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use crate::error::{Code, Problem};
 use crate::limits::{Window, Windows, subscriber};
 
-/// Complaints from one address within the window.
+/// Complaints from one address within the window, unless the operator sets another number.
 pub(crate) const PER_ADDRESS_MAX: u32 = 5;
 /// Complaints that one node takes within the window, from wherever.
 pub(crate) const PER_NODE_MAX: u32 = 600;
@@ -34,13 +34,14 @@ struct Counts {
 pub(crate) struct Gate {
     counts: Mutex<Counts>,
     places: Semaphore,
+    per_address_max: u32,
 }
 
 impl Gate {
     /// Nothing counted yet. The secret keeps outsiders from choosing who takes whose cell.
-    pub(crate) fn new(secret: [u8; 16]) -> Self {
+    pub(crate) fn new(secret: [u8; 16], per_address_max: u32) -> Self {
         let counts = Counts { node: Window::default(), addresses: Windows::new(secret) };
-        Self { counts: Mutex::new(counts), places: Semaphore::const_new(AT_ONCE_MAX) }
+        Self { counts: Mutex::new(counts), places: Semaphore::const_new(AT_ONCE_MAX), per_address_max }
     }
 
     /// Lets a complaint in and counts it, or says why not: 429 for an address that has had its share, 503 when too many are
@@ -52,8 +53,12 @@ impl Gate {
         let Counts { node, addresses } = &mut *counts;
         let Some(kept) = addresses.cell(&[&subscriber(address).to_string()]) else { return Err(busy()) };
         let (all, own) = (node.at(now, WINDOW_MS), kept.at(now, WINDOW_MS));
-        if own.count >= PER_ADDRESS_MAX {
-            let detail = "Dari alamat ini sudah 5 laporan dalam 10 menit.";
+        if own.count >= self.per_address_max {
+            let minutes = own.ends_in_s(now, WINDOW_MS).div_ceil(60);
+            let detail = format!(
+                "Dari alamat ini sudah {} laporan dalam 10 menit. Coba lagi dalam {minutes} menit.",
+                own.count
+            );
             let problem = Problem::with_detail(Code::TooManyRequests, detail);
             return Err(Problem { retry_after_s: Some(own.ends_in_s(now, WINDOW_MS)), ..problem });
         }
@@ -90,7 +95,7 @@ mod tests {
 
     #[test]
     fn an_address_has_its_share_until_the_window_ends() {
-        let gate = Gate::new([7; 16]);
+        let gate = Gate::new([7; 16], PER_ADDRESS_MAX);
         for _ in 0..PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address("192.0.2.1"), NOW)), None);
         }
@@ -107,7 +112,7 @@ mod tests {
 
     #[test]
     fn addresses_of_one_network_share_a_cell() {
-        let gate = Gate::new([7; 16]);
+        let gate = Gate::new([7; 16], PER_ADDRESS_MAX);
         for host in 1..=PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address(&format!("2001:db8::{host}")), NOW)), None);
         }
@@ -117,7 +122,7 @@ mod tests {
 
     #[test]
     fn what_was_shed_further_on_is_nobodys_share() {
-        let gate = Gate::new([7; 16]);
+        let gate = Gate::new([7; 16], PER_ADDRESS_MAX);
         for _ in 0..=PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address("192.0.2.1"), NOW)), None);
             gate.give_back(address("192.0.2.1"));
@@ -130,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_node_has_its_bound_and_few_places() {
-        let gate = Gate::new([7; 16]);
+        let gate = Gate::new([7; 16], PER_ADDRESS_MAX);
         let from = |number: u32| IpAddr::V4(std::net::Ipv4Addr::from_bits(number));
         let first = gate.enter(from(1), NOW).unwrap();
         let second = gate.enter(from(2), NOW).unwrap();

@@ -30,13 +30,14 @@ pub mod routes;
 mod search;
 pub mod serve;
 mod sightings;
+mod trend;
 mod walk;
 pub mod web;
 
 use axum::Router;
 
 pub use ports::Ports;
-pub use routes::Api;
+pub use routes::{Api, ApiSettings};
 
 /// The JSON answers of the `public` listener and its pages. GET and HEAD only.
 pub fn public_router(api: &Api) -> Router {

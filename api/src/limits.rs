@@ -250,8 +250,29 @@ impl Windows {
     }
 }
 
+/// What one client address may do in ten minutes. A mobile provider puts thousands of phones behind one.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct AddressLimits {
+    /// Failed sign-ins for one account.
+    pub failures_per_account: u32,
+    /// Failed sign-ins for all accounts.
+    pub failures: u32,
+    /// Complaints.
+    pub complaints: u32,
+}
+
+impl Default for AddressLimits {
+    fn default() -> Self {
+        Self {
+            failures_per_account: FAILURES_PER_ACCOUNT_MAX,
+            failures: FAILURES_PER_ADDRESS_MAX,
+            complaints: crate::complaints::PER_ADDRESS_MAX,
+        }
+    }
+}
+
 /// Counts failed sign-ins by (account, address) and by address in memory of a fixed size.
-pub struct FailureTable(Mutex<Failures>);
+pub struct FailureTable(Mutex<Failures>, AddressLimits);
 
 /// Apart, so that a busy address takes no account's cell.
 struct Failures {
@@ -262,8 +283,8 @@ struct Failures {
 impl FailureTable {
     /// An empty table under a secret.
     #[must_use]
-    pub fn new(secret: [u8; 16]) -> Self {
-        Self(Mutex::new(Failures { accounts: Windows::new(secret), addresses: Windows::new(secret) }))
+    pub fn new(secret: [u8; 16], limits: AddressLimits) -> Self {
+        Self(Mutex::new(Failures { accounts: Windows::new(secret), addresses: Windows::new(secret) }), limits)
     }
 
     /// Seconds to wait before this account may be tried from this address; `None` when it may be now.
@@ -277,8 +298,7 @@ impl FailureTable {
             let window = seen.at(now, FAILURE_WINDOW_MS);
             (window.count >= failures_max).then(|| window.ends_in_s(now, FAILURE_WINDOW_MS))
         };
-        remaining_s(of_account, FAILURES_PER_ACCOUNT_MAX)
-            .max(remaining_s(of_address, FAILURES_PER_ADDRESS_MAX))
+        remaining_s(of_account, self.1.failures_per_account).max(remaining_s(of_address, self.1.failures))
     }
 
     /// Counts a failure.
@@ -313,7 +333,7 @@ mod tests {
 
     #[test]
     fn five_failures_close_one_account_at_one_address_until_the_window_ends() {
-        let table = FailureTable::new([7; 16]);
+        let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         for _ in 0..FAILURES_PER_ACCOUNT_MAX {
             assert_eq!(table.wait_s("a", HERE, now), None);
@@ -327,7 +347,7 @@ mod tests {
 
     #[test]
     fn the_failures_of_many_lock_out_nobody_else() {
-        let table = FailureTable::new([7; 16]);
+        let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         let address = |number: u32| IpAddr::V4(Ipv4Addr::from_bits(0x0a00_0000 + number));
         for number in 0..20_000 {
@@ -340,7 +360,7 @@ mod tests {
 
     #[test]
     fn success_clears_the_account_but_not_the_address() {
-        let table = FailureTable::new([7; 16]);
+        let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         for name in 0..FAILURES_PER_ADDRESS_MAX {
             table.failed(&format!("name{name}"), HERE, now);
@@ -351,7 +371,7 @@ mod tests {
 
     #[test]
     fn addresses_of_one_subscriber_are_one() {
-        let table = FailureTable::new([7; 16]);
+        let table = FailureTable::new([7; 16], AddressLimits::default());
         let (now, address) = (LogTime(1_000_000), |text: &str| text.parse::<IpAddr>().unwrap());
         for host in 1..=FAILURES_PER_ACCOUNT_MAX {
             table.failed("a", address(&format!("2001:db8::{host}")), now);

@@ -288,6 +288,10 @@ pub(crate) fn weight(item: &Item) -> usize {
         | Command::TouchSession
         | Command::EndSessions(_) => 0,
         Command::Found { name, .. } => name.len(),
+        Command::DefineEarlier { results, .. } => sum(&mut results.iter().flat_map(|result| {
+            let names = result.contestants.iter().map(|contestant| &contestant.name);
+            names.chain([&result.name]).map(|name| name.len().saturating_add(16))
+        })),
         Command::DefineSeats(plan) => plan.constituencies.len().saturating_mul(24),
         Command::NoteStart { release, .. } => release.len(),
         Command::DefineRegions(regions) => {

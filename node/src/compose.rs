@@ -215,7 +215,10 @@ impl Listeners<'_> {
             scanner: gateway.scanner(),
         };
         let publisher = self.gateway.publish();
-        let api = api::Api::new(ports, Arc::clone(&publisher));
+        let common_url =
+            self.settings.tls.common_url.as_ref().map(|url| url.trim_end_matches('/').to_owned());
+        let settings = api::ApiSettings { address_limits: self.settings.limits.of_address(), common_url };
+        let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));
         runtimes.publisher.spawn(api.read_names());
         let limits = &self.settings.limits;

@@ -70,6 +70,8 @@ const SEAT_PLAN: u8 = 0x24;
 /// From level 4 on.
 const AMENDMENT: u8 = 0x25;
 const SET_ASIDE: u8 = 0x26;
+/// From level 5 on.
+const EARLIER_RESULT: u8 = 0x27;
 
 /// Bytes of a key by family; a user name takes as many as it has.
 const fn length(family: u8) -> Option<usize> {
@@ -83,7 +85,7 @@ const fn length(family: u8) -> Option<usize> {
         SESSION => Some(1 + 16),
         TALLY | COMPLAINTS | SET_ASIDE => Some(1 + CONTEST_ID_BYTES_MAX + CODE),
         EVENT | COMPLAINT => Some(1 + CONTEST_ID_BYTES_MAX + CODE + 4),
-        AGGREGATE | NEIGHBOURHOOD => Some(1 + CONTEST_ID_BYTES_MAX + REGION_CODE),
+        AGGREGATE | NEIGHBOURHOOD | EARLIER_RESULT => Some(1 + CONTEST_ID_BYTES_MAX + REGION_CODE),
         AMENDMENT => Some(1 + 1 + CONTEST_ID_BYTES_MAX + CODE + 2),
         AUDIT => Some(1 + CODE + 2 + 4),
         CHANGE => Some(1 + CODE + 2),
@@ -198,6 +200,9 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
             Key::of(AUDIT).number(*index).with(&item.to_be_bytes()).with(&number.to_be_bytes())
         }
         RowKey::Epoch(epoch) => Key::of(EPOCH).number(*epoch),
+        RowKey::EarlierResult(contest, region) => {
+            Key::of(EARLIER_RESULT).with(contest.bytes()).region(*region)
+        }
         RowKey::SeatPlan(election) => Key::of(SEAT_PLAN).with(election.bytes()),
         RowKey::Amendment(subject, index, item) => {
             Key::of(AMENDMENT).subject(*subject).number(*index).with(&item.to_be_bytes())
@@ -282,6 +287,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
             u32::from_be_bytes(parts.take()?),
         ),
         EPOCH => RowKey::Epoch(parts.number()?),
+        EARLIER_RESULT => RowKey::EarlierResult(parts.contest()?, parts.region()?),
         SEAT_PLAN => RowKey::SeatPlan(parts.contest()?),
         AMENDMENT => RowKey::Amendment(parts.subject()?, parts.number()?, u16::from_be_bytes(parts.take()?)),
         SET_ASIDE => RowKey::SetAside(parts.contest()?, parts.station()?),
@@ -344,6 +350,7 @@ mod tests {
             RowKey::Amendment(Subject::Region(region), 70, 2),
             RowKey::Amendment(Subject::Station(station), 70, 2),
             RowKey::SetAside(contest, station),
+            RowKey::EarlierResult(contest, region),
         ]
     }
 

@@ -25,17 +25,38 @@ async function beside(page, name, texts) {
   return values;
 }
 
-/** Fails when the page scrolls sideways. */
+/** The elements that reach furthest to the right, outside any box that scrolls by itself. */
+const WIDEST = `[...document.body.querySelectorAll("*")].filter((one) => !one.parentElement.closest(".scroll, .window, svg"))
+  .map((one) => [one.getBoundingClientRect().left + Math.max(one.getBoundingClientRect().width, one.matches(".scroll, .window") ? 0 : one.scrollWidth), one])
+  .sort((left, right) => right[0] - left[0]).slice(0, 6).map(([right, one]) => Math.round(right) + " " + one.cloneNode().outerHTML.slice(0, 60))`;
+
+/** Fails when the page scrolls sideways. A phone widens `innerWidth` to its content, so the window's own size counts. */
 export async function fits(page, name) {
-  const [wide] = await beside(page, name, ["document.scrollingElement.scrollWidth - innerWidth"]);
-  if (wide > 0) throw new Error(`${name} is ${wide} pixels too wide`);
+  const [width] = await beside(page, name, ["document.scrollingElement.scrollWidth"]);
+  const wide = width - page.viewportSize().width;
+  if (wide > 0) throw new Error(`${name} is ${wide} pixels too wide: ${await beside(page, name, [WIDEST])}`);
 }
 
-/** Fails when axe finds something, or the page scrolls sideways. */
+/** The same at 320 pixels with doubled text. */
+async function fitsDoubled(page, name) {
+  const size = page.viewportSize();
+  const textSize = (value) => beside(page, name, [`document.documentElement.style.fontSize = "${value}"`]);
+  await page.setViewportSize({ ...size, width: 320 });
+  await textSize("200%");
+  try {
+    await fits(page, `${name} with doubled text`);
+  } finally {
+    await textSize("");
+    await page.setViewportSize(size);
+  }
+}
+
+/** Fails when axe finds something (a contrast below 4.5:1, for one), or the page scrolls sideways. */
 export async function accessible(page, name) {
   const asked = `axe.run(document, { runOnly: { type: "tag", values: ${JSON.stringify(RULES)} }, resultTypes: ["violations"] })
     .then((result) => JSON.stringify(result.violations.map((one) => [one.id, one.nodes.map((node) => node.html.slice(0, 160))])))`;
   const [, found] = await beside(page, name, [`${AXE};0`, asked]);
   equal(JSON.parse(found), [], `axe about ${name}`);
   await fits(page, name);
+  if (page.viewportSize().width <= 360) await fitsDoubled(page, name);
 }

@@ -8,7 +8,7 @@ import { connect, createServer } from "node:net";
 const CONNECT_MS_MAX = 2000;
 
 export class Door {
-  static async before(addresses) {
+  static async before(addresses, port = 0) {
     const door = new Door();
     door.addresses = addresses;
     door.open = true;
@@ -16,7 +16,7 @@ export class Door {
     door.withheld = false;
     door.pairs = new Set();
     door.server = createServer((client) => door.enter(client));
-    await new Promise((resolve) => door.server.listen(0, "127.0.0.1", resolve));
+    await new Promise((resolve) => door.server.listen(port, "127.0.0.1", resolve));
     door.base = `https://127.0.0.1:${door.server.address().port}`;
     return door;
   }

@@ -31,14 +31,14 @@ export function numbers(votes, invalid = 5) {
 }
 
 /** Pointers and numbers of a form. */
-function leaves(value, at = "") {
+export function leaves(value, at = "") {
   if (typeof value !== "object") return [[at, value]];
   return Object.entries(value).flatMap(([key, inner]) => leaves(inner, `${at}/${key}`));
 }
 
 export class Phone {
-  /** `spki`: the key of the authority that signed the nodes' certificates; this browser trusts nothing else that is not public. */
-  static async on(profile, { base, spki, dark = false, width = 360, height = 740 }) {
+  /** `spki`: the key of the authority that signed the nodes' certificates; this browser trusts nothing else that is not public. Without it, warnings are tapped away. */
+  static async on(profile, { base, spki, dark = false, width = 360, height = 740, zone = "Asia/Jakarta" }) {
     const phone = new Phone();
     phone.base = base;
     phone.profile = profile;
@@ -48,7 +48,7 @@ export class Phone {
     phone.context = await chromium.launchPersistentContext(profile, {
       executablePath: program(),
       args: ["--no-sandbox", `--ignore-certificate-errors-spki-list=${spki}`, "--disable-background-networking"],
-      viewport: { width, height }, deviceScaleFactor: 2, hasTouch: true, isMobile: true, locale: "id-ID", timezoneId: "Asia/Jakarta",
+      viewport: { width, height }, deviceScaleFactor: 2, hasTouch: true, isMobile: true, locale: "id-ID", timezoneId: zone, ignoreHTTPSErrors: !spki,
       colorScheme: dark ? "dark" : "light",
     });
     phone.context.setDefaultTimeout(PATIENCE_MS);
@@ -143,7 +143,7 @@ export class Phone {
   /** Asks the app to try now, unless it has done so by itself already. */
   async sendNow(page = this.page) {
     const button = page.getByRole("button", { name: "Coba kirim sekarang" });
-    await button.or(page.getByRole("heading", { name: /^Diterima #|^Sudah ada versi|^Isi formulir$/ })).first().waitFor();
+    await button.or(page.getByRole("heading", { name: /^Diterima #|^Sudah ada revisi|^Isi formulir$/ })).first().waitFor();
     // The button goes when the app was quicker; what comes of it is looked at by whoever asks.
     await button.click({ timeout: 3000 }).catch(() => undefined);
   }

@@ -25,7 +25,7 @@ async function ask(what) {
 }
 
 /** The hash by which a browser can be told to trust one key. */
-function keyHash(certificate) {
+export function keyHash(certificate) {
   return createHash("sha256").update(certificate.publicKey.export({ type: "spki", format: "der" })).digest("base64");
 }
 
@@ -61,7 +61,7 @@ export class Stage {
     stage.authority = readFileSync(settings.authority);
     stage.addresses = settings.officers.map((url) => ({ host: new URL(url).hostname, port: Number(new URL(url).port) }));
     stage.spki = (await Promise.all(stage.addresses.map((address) => keyOfNode(address, stage.authority)))).join(",");
-    stage.door = await Door.before(stage.addresses);
+    stage.door = await Door.before(stage.addresses, settings.doorPort);
     stage.phones = [];
     stage.tokens = new Map();
     return stage;
@@ -79,7 +79,7 @@ export class Stage {
 
   /** Somebody who reads the public site of a node, without any account. */
   async reader(more = {}) {
-    const reader = await Reader.on({ base: this.public[more.node ?? 0], ...more });
+    const reader = await Reader.on({ base: this.public?.[more.node ?? 0], ...more });
     this.phones.push(reader);
     return reader;
   }

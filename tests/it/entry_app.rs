@@ -10,7 +10,7 @@ use tests::browser;
 use tests::clamd::Clamd;
 use tests::cluster::Cluster;
 use tests::program::{rakit, write_file};
-use tests::register::{contests_json, regions_csv};
+use tests::register::{contests_json, load_tables, regions_csv};
 use tokio::process::Command;
 
 /// Where the officer works, and how many stations are there.
@@ -118,6 +118,11 @@ async fn every_screen_can_be_used_by_everybody() {
 }
 
 #[tokio::test]
+async fn odd_phones_work_or_say_why_not() {
+    play("odd-phones").await;
+}
+
+#[tokio::test]
 async fn photos_are_scaled_and_kept_on_the_phone() {
     play("photos").await;
 }
@@ -127,18 +132,32 @@ async fn photos_are_uploaded_before_the_form_that_names_them() {
     play_with_scanner("upload").await;
 }
 
-/// The nodes reach the scanner through a link that the script makes and removes.
 #[tokio::test]
 async fn numbers_go_first_and_photos_follow() {
+    play_with_outage("numbers-first", VILLAGE.1).await;
+}
+
+#[tokio::test]
+#[ignore = "takes a quarter of an hour"]
+async fn fifty_phones_outlast_ten_minutes_without_a_scanner() {
+    play_with_outage("outage", 50).await;
+}
+
+/// The nodes reach the scanner through a link that the script makes and removes.
+async fn play_with_outage(file: &str, stations: u32) {
     let (scanner, folder) = (Clamd::start().await, tempfile::tempdir().unwrap());
     let link = folder.path().join("clamd.sock");
     let cluster =
         cluster(vec![("RAKIT_SCANNER_ADDRESS".to_owned(), format!("unix:{}", link.display()))]).await;
     cluster.raise_level(5).await;
+    let table = regions_csv(&[(VILLAGE.0, stations), NEIGHBOUR_VILLAGE]);
+    load_tables(cluster.folder(), &cluster.file_path(), (&table, &contests())).await;
     let mut settings = settings(&cluster);
+    settings["stations"] = (1..=stations).map(|number| format!("{}{number:03}", VILLAGE.0)).collect();
     settings["scanner"] = json!({"socket": scanner.address().strip_prefix("unix:"), "link": link});
+    settings["patience_s"] = json!(if file == "outage" { Some(1_500) } else { None });
     settings["ops"] = json!(cluster.nodes()[0].ops);
-    browser::play(cluster, "numbers-first", &settings).await;
+    browser::play(cluster, file, &settings).await;
 }
 
 #[tokio::test]

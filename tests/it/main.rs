@@ -15,6 +15,7 @@ mod accounts;
 mod asking;
 mod bad_input;
 mod command_line;
+mod common_name;
 mod complaints;
 mod crash;
 mod damage;

@@ -56,7 +56,8 @@ pub async fn play(mut cluster: Cluster, file: &str, settings: &Value) {
     let mut lines = BufReader::new(script.stdout.take().expect("a pipe")).lines();
     let mut failed = Vec::new();
     let mut passed = 0;
-    let played = tokio::time::timeout(FILE_PATIENCE, async {
+    let patience = settings["patience_s"].as_u64().map_or(FILE_PATIENCE, Duration::from_secs);
+    let played = tokio::time::timeout(patience, async {
         while let Some(line) = lines.next_line().await.expect("lines of text") {
             let said: Value = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
             if let Some(measured) = said.get("measured") {

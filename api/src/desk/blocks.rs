@@ -9,6 +9,14 @@ use crate::export::{Column, Sheet, Value};
 pub(super) struct Section {
     pub(super) heading: String,
     pub(super) blocks: Vec<Block>,
+    pub(super) side: Option<Side>,
+}
+
+/// The column of a section on a wide screen.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Side {
+    Photo,
+    Numbers,
 }
 
 /// Something in a section.
@@ -28,8 +36,8 @@ pub(super) enum Block {
     Form(Form),
     /// Addresses with their words.
     Links(Vec<Link>),
-    /// Pictures of a form.
-    Pictures(Vec<Link>),
+    /// Addresses of the photos of a form.
+    Pictures(Vec<String>),
     /// A square to scan: sides of the square in modules, and the dark ones as a path.
     Square { side: usize, path: String, label: String },
 }
@@ -88,6 +96,8 @@ pub(super) struct Form {
     pub(super) groups: Vec<Group>,
     /// Rows to pick.
     pub(super) table: Option<Table>,
+    /// The sums that the script checks, as JSON; empty for none.
+    pub(super) sums: String,
     pub(super) button: String,
 }
 
@@ -105,6 +115,8 @@ pub(super) struct Field {
     pub(super) label: String,
     pub(super) value: String,
     pub(super) hint: String,
+    /// What is wrong with its value.
+    pub(super) error: String,
     pub(super) kind: Kind,
     pub(super) required: bool,
     /// What a browser may fill in: a token of HTML's `autocomplete`.
@@ -120,6 +132,8 @@ pub(super) enum Kind {
     /// Several lines.
     Lines,
     File,
+    /// A box to tick, which then sends its value.
+    Check,
     /// One of these: value and words.
     Choice(Vec<(String, String)>),
     /// Not shown.
@@ -128,7 +142,11 @@ pub(super) enum Kind {
 
 impl Section {
     pub(super) fn new(heading: &str, blocks: Vec<Block>) -> Self {
-        Self { heading: heading.to_owned(), blocks }
+        Self { heading: heading.to_owned(), blocks, side: None }
+    }
+
+    pub(super) fn on(self, side: Side) -> Self {
+        Self { side: Some(side), ..self }
     }
 }
 
@@ -145,6 +163,7 @@ impl Field {
             label: label.to_owned(),
             value: String::new(),
             hint: String::new(),
+            error: String::new(),
             kind,
             required: true,
             fills: "off",

@@ -13,11 +13,11 @@ use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
 use super::address::escaped;
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Side, Table, columns};
 use super::contests;
 use super::frame::{self, Failure, Frame};
 use super::gate::{Posted, Visitor};
-use super::{Desk, paper};
+use super::{Desk, paper, reading};
 use crate::client::{Call, ClientError};
 use crate::dto::contests::Contest;
 use crate::dto::outcome::Moved;
@@ -75,21 +75,39 @@ pub(super) async fn page(
 ) -> Result<Response, Failure> {
     let shown = shown(&visitor, &contest, &station).await?;
     let Shown { contest, station, tally, frame } = shown;
+    let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
+    if visitor.is(&["reviewer"]) && reading::is_unread(&tally) {
+        return Ok(Redirect::to(&format!("{address}/baca")).into_response());
+    }
     let mut sections = vec![state(&contest, &station, &tally)];
     let steps = steps(&visitor, &contest, &tally);
     if !steps.is_empty() {
         sections.push(Section::new("Langkah", steps));
     }
-    if !tally.attachments.is_empty() {
-        sections.push(Section::new("Foto formulir", photos(&tally)));
+    let photographed = !tally.attachments.is_empty();
+    if photographed {
+        let side = tally.form.as_ref().map(|_| Side::Photo);
+        sections.push(Section { side, ..Section::new("Foto formulir", photos(&tally)) });
     }
     if let Some(form) = &tally.form {
-        let tables = paper::tables(form, &contest).into_iter().map(Block::Table).collect();
-        sections.push(Section::new("Isi formulir C.Hasil", tables));
+        let dispute = dispute(&tally)
+            .and_then(|event| Some(paper::differences(&contest, [form, event.reading.as_ref()?])));
+        let tables = dispute.into_iter().chain(paper::tables(form, &contest)).map(Block::Table).collect();
+        sections.push(Section {
+            side: photographed.then_some(Side::Numbers),
+            ..Section::new("Isi formulir C.Hasil", tables)
+        });
     }
     sections.push(Section::new("Riwayat", vec![Block::Table(history(&contest, &tally))]));
     let heading = frame.title.clone();
     Ok(frame::page(frame, &heading, sections))
+}
+
+/// The reading that differs from the current revision, while no third one has settled it.
+fn dispute(tally: &TallyPage) -> Option<&HistoryEntry> {
+    let last = tally.history.iter().rev().find(|event| event.reading.is_some())?;
+    let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == tally.revision;
+    Some(last).filter(|last| open && !last.differences.is_empty() && last.reading != tally.form)
 }
 
 fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section {
@@ -107,8 +125,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
     if tally.approval_pending {
         blocks.push(Block::Warning("Koreksi besar menunggu persetujuan orang kedua (R27).".to_owned()));
     }
-    let disputed = tally.history.iter().rev().find(|event| !event.differences.is_empty());
-    if let Some(event) = disputed.filter(|_| tally.state == "disputed") {
+    if let Some(event) = dispute(tally) {
         let names = paper::names(contest, &event.differences).join("; ");
         blocks.push(Block::Warning(format!("Dua bacaan berbeda pada: {names}.")));
     }
@@ -125,8 +142,8 @@ pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
         (picture, Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}")))
     });
     let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
-    let links = |all: Vec<(bool, Link)>| all.into_iter().map(|(_, link)| link).collect::<Vec<_>>();
-    vec![Block::Pictures(links(pictures)), Block::Links(links(documents))]
+    let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();
+    vec![Block::Pictures(pictures), Block::Links(documents.into_iter().map(|(_, link)| link).collect())]
 }
 
 fn steps(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Vec<Block> {
@@ -148,7 +165,10 @@ fn steps(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Vec<Block> 
     let certifies = visitor.is(&["certifier", "super_admin"]);
     let reviews = visitor.is(&["reviewer", "super_admin"]);
     if reviews && tally.state != "certified" {
-        blocks.push(Block::Links(vec![Link::new(format!("{address}/baca"), "Baca kedua kali dari foto")]));
+        blocks.push(Block::Links(vec![
+            Link::new(format!("{address}/berikut"), "Formulir berikutnya"),
+            Link::new(format!("{address}/baca"), "Baca kedua kali dari foto"),
+        ]));
     }
     if certifies && tally.approval_pending {
         blocks.push(step("approvals", "Setujui koreksi", Vec::new()));

@@ -72,12 +72,12 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = files::asked(&visitor)? {
         let found = files::gathered::<Forms>(&visitor, |limit, next| asked.path(limit, next)).await?;
         let name = format!("formulir-{}-{}", asked.contest, asked.region);
-        return file.of(&table(&asked, found.rows), &name, (found.index, found.cut)).await;
+        return file.of(&table(&asked, found.rows, false), &name, (found.index, found.cut)).await;
     }
     let next = Some(visitor.asked("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Forms>(asked.path(PAGE, next)).await?;
     let (node, index) = (answer.node, answer.index);
-    let mut blocks = vec![Block::Table(table(&asked, answer.value.forms))];
+    let mut blocks = vec![Block::Table(table(&asked, answer.value.forms, visitor.is(&["reviewer"])))];
     if let Some(next) = &answer.value.next {
         blocks
             .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
@@ -106,7 +106,8 @@ fn filter(visitor: &Visitor, contests: &Menu, asked: &Asked) -> Form {
     Form::looking("/meja/formulir", fields)
 }
 
-fn table(asked: &Asked, forms: Vec<FormEntry>) -> Table {
+/// `blind` leads past the numbers of forms that wait for a reading.
+fn table(asked: &Asked, forms: Vec<FormEntry>, blind: bool) -> Table {
     let rows = forms.into_iter().map(|form| {
         let at = form.updated_at.as_deref().map_or(Value::Unknown, |at| when(at, &form.station).into());
         let state = if form.approval_pending {
@@ -114,7 +115,12 @@ fn table(asked: &Asked, forms: Vec<FormEntry>) -> Table {
         } else {
             state_words(&form.state).to_owned()
         };
-        let address = Some(format!("/meja/formulir/{}/{}", asked.contest, form.station));
+        let page = if blind && matches!(form.state.as_str(), "reported" | "disputed" | "held") {
+            "/baca"
+        } else {
+            ""
+        };
+        let address = Some(format!("/meja/formulir/{}/{}{page}", asked.contest, form.station));
         let cells = vec![
             form.station.into(),
             form.name.into(),

@@ -1,16 +1,16 @@
 //! What stands around every page of the desk, and the pages that say that something did not work.
 //!
-//! Invariant: a page of the desk is kept by nobody, framed by nobody, runs no script, and sends its forms to this host.
+//! Invariant: a page of the desk is kept by nobody, framed by nobody, runs no script but the check of sums, and sends its forms to this host.
 
 use askama::Template;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use http::{HeaderName, HeaderValue, StatusCode, header};
 
-use super::blocks::{Block, Kind, Link, Section, Sending};
+use super::blocks::{Block, Kind, Link, Section, Sending, Side};
 use super::gate::Visitor;
 use crate::client::ClientError;
 use crate::error::{Code, Problem};
-use crate::web::{asset_addresses, role_words};
+use crate::web::{DeskAssets, role_words};
 
 const POLICY: &str = "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
@@ -61,9 +61,8 @@ pub(super) struct Read {
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub(super) title: String,
-    pub(super) style: &'static str,
-    pub(super) desk_style: &'static str,
-    pub(super) icon: &'static str,
+    pub(super) assets: DeskAssets,
+    pub(super) runs_script: bool,
     pub(super) who: Option<Who>,
     pub(super) links: Vec<Link>,
     pub(super) here: String,
@@ -80,9 +79,9 @@ const MESSAGES: [(&str, &str); 14] = [
     ("dilepas", "Penahanan dicabut; formulir ikut dijumlahkan."),
     ("disahkan", "Formulir disahkan."),
     ("disetujui", "Koreksi besar disetujui."),
-    ("sesuai", "Bacaan kedua sama dengan formulir. Terima kasih."),
-    ("berbeda", "Bacaan ini berbeda dari formulir. Formulir ditandai dan menunggu pembaca lain."),
-    ("menentukan", "Bacaan ini sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai."),
+    ("sesuai", "Bacaan kedua sama dengan formulir tadi. Terima kasih."),
+    ("berbeda", "Bacaan ini berbeda dari formulir. Formulir ditandai dan menunggu pemeriksa lain."),
+    ("menentukan", "Bacaan tadi sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai."),
     ("laporan-dijawab", "Laporan dijawab; jawabannya tampil di halaman TPS."),
     ("akun-diubah", "Akun diubah."),
     ("sesi-diakhiri", "Semua sesi akun itu diakhiri."),
@@ -103,12 +102,10 @@ impl Notice {
 impl Frame {
     /// Around a page for whoever is not signed in.
     pub(super) fn outside(title: &str, csrf: String) -> Self {
-        let (style, desk_style, icon) = asset_addresses();
         Self {
             title: title.to_owned(),
-            style,
-            desk_style,
-            icon,
+            assets: DeskAssets::current(),
+            runs_script: false,
             who: None,
             links: Vec::new(),
             here: String::new(),
@@ -179,6 +176,12 @@ pub(super) fn page(frame: Frame, heading: &str, sections: Vec<Section>) -> Respo
     rendered(&SectionsPage { frame, heading: heading.to_owned(), sections })
 }
 
+/// The same with the script that checks sums.
+pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
+    let page = page(Frame { runs_script: true, ..frame }, heading, sections);
+    ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()
+}
+
 /// Renders any page of the desk.
 pub(super) fn rendered(page: &impl Template) -> Response {
     match page.render() {
@@ -198,6 +201,8 @@ pub(super) struct Failure {
     detail: String,
     /// What is wrong in which field.
     places: Vec<String>,
+    /// The JSON pointers of those fields.
+    pointers: Vec<String>,
     /// Whether the way out is to sign in.
     signed_out: bool,
     /// Whether the same form may still be taken, or was taken already.
@@ -211,6 +216,7 @@ impl Failure {
             title: code.title().to_owned(),
             detail: detail.to_owned(),
             places: Vec::new(),
+            pointers: Vec::new(),
             signed_out: false,
             open: code.retryable(),
         }
@@ -269,6 +275,7 @@ impl Failure {
         match error {
             ClientError::Refused(problem) => {
                 let places = problem.extra.errors.unwrap_or_default();
+                let pointers = places.iter().map(|place| place.pointer.clone()).collect();
                 let flags = problem.extra.flags.unwrap_or_default();
                 let places = places.into_iter().map(|place| format!("{}: {}", place.pointer, place.detail));
                 let flags = flags.into_iter().map(|flag| format!("{}: {}", flag.rule, flag.message));
@@ -277,6 +284,7 @@ impl Failure {
                     title: problem.title,
                     detail: problem.detail,
                     places: places.chain(flags).collect(),
+                    pointers,
                     signed_out: false,
                     open: problem.retryable,
                 }
@@ -303,6 +311,10 @@ impl Failure {
         } else {
             format!("{} {}", self.detail, self.places.join(" "))
         }
+    }
+
+    pub(super) fn pointers(&self) -> &[String] {
+        &self.pointers
     }
 
     /// Whether the way out is another page.

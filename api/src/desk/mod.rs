@@ -1,4 +1,4 @@
-//! The desk at `/meja/`: pages for reviewers, certifiers, admins and auditors, rendered on the server, without a script.
+//! The desk at `/meja/`: pages for reviewers, certifiers, admins and auditors, rendered on the server. All work without a script.
 //!
 //! Invariant: the desk can do nothing that the API does not let the same account do. Every look and every change is a call
 //! of the API's routes, in this process, with the token of the session; what the desk leaves out it leaves out for
@@ -6,6 +6,7 @@
 
 mod address;
 mod again;
+mod audit_words;
 mod backstage;
 mod blocks;
 mod certify;
@@ -24,6 +25,7 @@ mod profile;
 mod reading;
 mod recap;
 mod records;
+mod sums;
 mod upkeep;
 mod uploads;
 
@@ -56,6 +58,7 @@ pub(crate) fn router(routes: Router) -> Router {
         .route("/meja/formulir/{contest}/{station}", get(form::page))
         .route("/meja/formulir/{contest}/{station}/langkah", post(form::step))
         .route("/meja/formulir/{contest}/{station}/baca", get(reading::blank).post(reading::send))
+        .route("/meja/formulir/{contest}/{station}/berikut", get(reading::next))
         .route("/meja/lampiran/{sha256}", get(form::attachment))
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))

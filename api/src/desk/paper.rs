@@ -127,14 +127,36 @@ pub(super) fn filled(contest: &Contest, held: impl Fn(&str) -> String) -> Json {
     Json::Object(form)
 }
 
-/// What the boxes at these pointers are called.
-pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
+/// The boxes in which two readings differ, with both numbers.
+pub(super) fn differences(contest: &Contest, readings: [&Form; 2]) -> Table {
+    let [first, second] = readings.map(|form| serde_json::to_value(form).unwrap_or_default());
+    let differing =
+        boxes(contest).into_iter().filter(|(pointer, _)| first.pointer(pointer) != second.pointer(pointer));
+    let row = |(pointer, name): (String, String)| Row {
+        cells: vec![name.into(), at(&first, &pointer), at(&second, &pointer)],
+        ..Row::default()
+    };
+    Table {
+        caption: "Kotak yang dibaca berbeda".to_owned(),
+        columns: columns(&["Kotak", "#Bacaan pertama", "#Bacaan kedua"]),
+        rows: differing.map(row).collect(),
+        empty: String::new(),
+    }
+}
+
+/// Pointer and name of every box.
+fn boxes(contest: &Contest) -> Vec<(String, String)> {
     let people = PEOPLE.iter().flat_map(|(_, pointer, name)| {
         PARTS.map(|(part, label)| (format!("{pointer}/{part}"), format!("{name} ({label})")))
     });
     let fixed =
         BALLOTS.iter().chain(&SUMS).map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned()));
-    let all: Vec<(String, String)> = people.chain(fixed).chain(options(contest)).collect();
+    people.chain(fixed).chain(options(contest)).collect()
+}
+
+/// What the boxes at these pointers are called.
+pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
+    let all = boxes(contest);
     let named = pointers.iter().map(|pointer| {
         all.iter()
             .find(|(other, _)| other == pointer)

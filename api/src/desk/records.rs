@@ -7,9 +7,9 @@ use axum::response::Response;
 
 use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
-use super::files;
 use super::frame::{self, Failure, Frame};
 use super::gate::Visitor;
+use super::{audit_words, files};
 use crate::dto::audit::{AuditLine, AuditPage};
 use crate::dto::changes::Changes;
 use crate::dto::requests::RequestFound;
@@ -67,16 +67,13 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let (mut found, cut) = lines(&visitor, (after, upto)).await?;
     found.reverse();
-    let table = table(&found, (after, upto));
     if let Some(file) = files::asked(&visitor)? {
-        return file.of(&table, "log-audit", (newest, cut)).await;
+        return file.of(&table(found.iter().map(file_row), (after, upto)), "log-audit", (newest, cut)).await;
     }
+    let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_words::EVENTS).collect();
     let fields = vec![
         Field::new("akun", "Akun", Kind::Text).optional().holding(visitor.asked("akun")),
-        Field::new("kejadian", "Kejadian", Kind::Text)
-            .optional()
-            .holding(visitor.asked("kejadian"))
-            .with_hint("misalnya signed_in, sign_in_failed, account_changed"),
+        Field::choice("kejadian", "Kejadian", &events, visitor.asked("kejadian")),
         Field::new("dari", "Dari indeks", Kind::Text).optional().holding(visitor.asked("dari")),
         Field::new("sampai", "Sampai indeks", Kind::Text).optional().holding(visitor.asked("sampai")),
     ];
@@ -85,7 +82,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         let text = "Jendela ini terlalu ramai; sebagian baris terbaru tidak terbaca. Persempit indeksnya.";
         blocks.push(Block::Warning(text.to_owned()));
     }
-    blocks.push(Block::Table(table));
+    blocks.push(Block::Table(table(found.iter().map(page_row), (after, upto))));
     if after > 0 {
         let address = address::with(&visitor, "sampai", &after.to_string());
         blocks.push(Block::Links(vec![Link::new(address, "Yang lebih lama")]));
@@ -95,19 +92,29 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame::page(frame, "Log audit", vec![Section::new("", blocks)]))
 }
 
-fn table(lines: &[AuditLine], (after, upto): (u64, u64)) -> Table {
-    let rows = lines.iter().map(|line| {
-        let details = line.details.iter().map(|(name, value)| format!("{name}={value}"));
-        let cells = vec![
-            Value::Text(when(&line.at, "0")),
-            line.actor.as_str().into(),
-            line.event.as_str().into(),
-            line.subject.clone().unwrap_or_default().into(),
-            details.collect::<Vec<_>>().join(", ").into(),
-            line.index.into(),
-        ];
-        Row { cells, ..Row::default() }
-    });
+fn row(line: &AuditLine, (actor, event): (&str, &str), detail: fn(&str, &str) -> String) -> Row {
+    let details: Vec<String> = line.details.iter().map(|(name, value)| detail(name, value)).collect();
+    let cells = vec![
+        Value::Text(when(&line.at, "0")),
+        actor.into(),
+        event.into(),
+        line.subject.clone().unwrap_or_default().into(),
+        details.join(", ").into(),
+        line.index.into(),
+    ];
+    Row { cells, ..Row::default() }
+}
+
+/// Files keep the names of the API, which programs read.
+fn file_row(line: &AuditLine) -> Row {
+    row(line, (&line.actor, &line.event), |name, value| format!("{name}={value}"))
+}
+
+fn page_row(line: &AuditLine) -> Row {
+    row(line, (audit_words::actor(&line.actor), audit_words::event(&line.event)), audit_words::detail)
+}
+
+fn table(rows: impl Iterator<Item = Row>, (after, upto): (u64, u64)) -> Table {
     Table {
         caption: format!("Log audit, indeks {} sampai {upto}, yang terbaru di atas", after.saturating_add(1)),
         columns: columns(&["Waktu", "Pelaku", "Kejadian", "Tentang", "Rincian", "#Indeks"]),

@@ -118,6 +118,9 @@ fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<Worded, ReadError>
                 vec![("seats", seats.to_string()), ("threshold_basis_points", threshold.to_string())];
             ("seats_defined", Some(election.to_string()), details)
         }
+        AuditEvent::EarlierDefined { contest, created, changed } => {
+            ("earlier_results_defined", Some(contest.to_string()), counts(created, changed))
+        }
         AuditEvent::Amended { subject, reason, .. } => amended(*subject, reason),
         AuditEvent::Rehearsal { running, reason } => (
             if *running { "rehearsal_began" } else { "rehearsal_ended" },

@@ -14,6 +14,7 @@ pub mod changes;
 pub mod cluster;
 pub mod complaints;
 pub mod contests;
+pub mod earlier;
 pub mod epochs;
 pub mod flags;
 pub mod form;

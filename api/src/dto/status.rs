@@ -27,6 +27,12 @@ pub struct Status {
     /// Log index at which the rehearsal began, until its last form is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<u64>,
+    /// Where the public reads results; on the officers' listener only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_url: Option<String>,
+    /// The officers' URL that all nodes share, if one is set; on the officers' listener only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub common_url: Option<String>,
 }
 
 /// A member.
@@ -68,6 +74,8 @@ impl From<ClusterStatus> for Status {
             index: status.index,
             master_data_index: None,
             rehearsal: None,
+            public_url: None,
+            common_url: None,
         }
     }
 }

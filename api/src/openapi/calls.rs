@@ -187,7 +187,7 @@ pub(super) fn administration() -> Vec<Call> {
         change(
             HttpMethod::Post,
             "/api/v1/accounts",
-            "Buat akun dengan kode sekali pakai",
+            "Buat akun dengan kode aktivasi",
             Some("NewAccountBody"),
             &[("201", Some("CodeIssued"))],
         ),
@@ -201,7 +201,7 @@ pub(super) fn administration() -> Vec<Call> {
         change(
             HttpMethod::Post,
             "/api/v1/accounts/{name}/reset",
-            "Atur ulang: kode sekali pakai baru",
+            "Atur ulang: kode aktivasi baru",
             None,
             &[("200", Some("CodeIssued"))],
         ),
@@ -232,6 +232,11 @@ pub(super) fn master_data() -> Vec<Call> {
             listeners: OFFICER,
             headers: KEY,
             ..write("/api/v1/master/seats", "Atur perkiraan kursi", Some("SeatsBody"), defined)
+        },
+        Call {
+            listeners: OFFICER,
+            headers: KEY,
+            ..write("/api/v1/master/earlier-results", "Muat hasil terdahulu", Some("EarlierBody"), defined)
         },
         Call {
             headers: KEY,

@@ -46,6 +46,10 @@ pub trait StateView: Send + Sync {
     fn confirmed(&self) -> Confirmed;
     /// Where the public reaches this node, without a slash at the end: for what is read away from its pages.
     fn public_url(&self) -> &str;
+    /// The same for the whole cluster, so that a page that names it is equal on all nodes.
+    fn site_url(&self) -> String {
+        self.public_url().to_owned()
+    }
     /// The ledger row.
     fn ledger(&self) -> Result<Ledger, ReadError>;
     /// All contests that are not retired, by id.

@@ -16,6 +16,8 @@ use crate::serve::{ReadyBody, ReadyRequest};
 
 /// Content security policy of every page: nothing but our own style, script, images and data.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+/// The same for the one page that other sites may frame. It has no form.
+const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
 /// Results may be kept by any cache for two seconds, shown a little longer while it asks again, and for a
 /// day when no node answers at all.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
@@ -43,6 +45,10 @@ const BROTLI_WINDOW: u32 = 18;
 pub enum Kind {
     /// A page for people about results.
     Html,
+    /// The same for a frame on another site.
+    Embedded,
+    /// The same as a PNG.
+    Picture,
     /// The same for programs.
     Json,
     /// A page that says that there is nothing to show; not kept by caches for long.
@@ -56,7 +62,8 @@ pub enum Kind {
 impl Kind {
     const fn media_type(self) -> &'static str {
         match self {
-            Self::Html | Self::Notice => "text/html; charset=utf-8",
+            Self::Html | Self::Embedded | Self::Notice => "text/html; charset=utf-8",
+            Self::Picture => "image/png",
             Self::Json => "application/json",
             Self::Asset(media_type) | Self::AssetOfNow(media_type) => media_type,
         }
@@ -64,7 +71,7 @@ impl Kind {
 
     const fn cache_control(self) -> &'static str {
         match self {
-            Self::Html | Self::Json => RESULTS_CACHE,
+            Self::Html | Self::Embedded | Self::Picture | Self::Json => RESULTS_CACHE,
             Self::Notice | Self::AssetOfNow(_) => "public, max-age=2",
             Self::Asset(_) => "public, max-age=31536000, immutable",
         }
@@ -244,7 +251,7 @@ fn headers(kind: Kind, encoding: Encoding, etag: &HeaderValue) -> HeaderMap {
     set(header::VARY, "Accept-Encoding");
     set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
     if kind != Kind::Json {
-        set(header::CONTENT_SECURITY_POLICY, POLICY);
+        set(header::CONTENT_SECURITY_POLICY, if kind == Kind::Embedded { EMBEDDED_POLICY } else { POLICY });
         set(header::REFERRER_POLICY, "no-referrer");
     }
     if let Some(name) = encoding.name() {

@@ -58,6 +58,8 @@ impl Source {
                 | Target::Station(_)
                 | Target::Form(..)
                 | Target::Seats(..)
+                | Target::Embed(..)
+                | Target::Picture(..)
                 | Target::About,
             )
             | Self::Sirekap(_) => &[],
@@ -74,6 +76,8 @@ impl Source {
                 Target::Station(_)
                 | Target::Form(..)
                 | Target::Seats(..)
+                | Target::Embed(..)
+                | Target::Picture(..)
                 | Target::Anomalies(..)
                 | Target::About,
             )
@@ -86,9 +90,14 @@ impl Source {
         let quiet = Conditions::quiet(0);
         match self {
             Self::Html(
-                Target::Home | Target::Region(..) | Target::Station(_) | Target::Form(..) | Target::Seats(..),
+                Target::Home
+                | Target::Region(..)
+                | Target::Station(_)
+                | Target::Form(..)
+                | Target::Seats(..)
+                | Target::Embed(..),
             ) => conditions,
-            Self::Html(Target::Anomalies(..) | Target::About) => {
+            Self::Html(Target::Anomalies(..) | Target::Picture(..) | Target::About) => {
                 Conditions { next_poll_ms: quiet.next_poll_ms, ..conditions }
             }
             Self::Json(..) => Conditions { stale: quiet.stale, ..conditions },
@@ -106,7 +115,10 @@ impl Source {
             Self::Html(target) => {
                 let Some(rendered) = web::render(view, target, conditions)? else { return Ok(None) };
                 let version = version(view, rendered.subject)?;
-                let page = Page::compressed(Kind::Html, rendered.body);
+                let page = match target.kind() {
+                    kind if kind == Kind::Picture => Page::plain(kind, rendered.body),
+                    kind => Page::compressed(kind, rendered.body),
+                };
                 Ok(Some(Made { subject: rendered.subject, version, page }))
             }
             Self::Json(contest, region) => {

@@ -55,8 +55,8 @@ async fn lead(State(surface): State<Surface>, Path((station, contest)): Path<(St
     let here = status.nodes.iter().find(|member| member.id == own && has_page(member));
     // A node that only reads has no such listener.
     let member = here.or_else(|| status.nodes.iter().find(|member| member.reachable && has_page(member)));
-    let Some(member) = member else { return not_found() };
-    let base = member.officer_url.trim_end_matches('/');
+    let base = surface.api.0.common_url.as_ref().or_else(|| member.map(|member| &member.officer_url));
+    let Some(base) = base.map(|base| base.trim_end_matches('/')) else { return not_found() };
     Redirect::temporary(&format!("{base}/lapor/{station}/{contest}")).into_response()
 }
 

@@ -123,6 +123,19 @@ pub(super) async fn seats_by_account(
     define(&surface, caller.principal(), (&parts, key, &value), commands).await
 }
 
+/// `POST /master/earlier-results` by a super admin.
+pub(super) async fn earlier_by_account(
+    State(surface): State<Surface>,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (parts, key, value) = asked(request).await?;
+    allowed(&caller)?;
+    let command = crate::dto::earlier::parse(&*surface.linearizable().await?, &value)?;
+    let commands = Commands::of(vec![Part { command, list: "regions", offset: 0 }]);
+    define(&surface, caller.principal(), (&parts, key, &value), commands).await
+}
+
 /// `POST /master/accounts` by a super admin.
 pub(super) async fn accounts_by_account(
     State(surface): State<Surface>,

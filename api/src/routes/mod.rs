@@ -65,7 +65,7 @@ use crate::intake::Intake;
 use crate::intake::rescan::Rescan;
 use crate::invitations::Invitations;
 use crate::limits::{
-    DOWNLOADS_OFFICER_MAX, DOWNLOADS_PER_ADDRESS_MAX, DOWNLOADS_PUBLIC_MAX, EVENTS_MAX,
+    AddressLimits, DOWNLOADS_OFFICER_MAX, DOWNLOADS_PER_ADDRESS_MAX, DOWNLOADS_PUBLIC_MAX, EVENTS_MAX,
     EVENTS_PER_ADDRESS_MAX, FEEDS_MAX, FEEDS_PER_ADDRESS_MAX, FailureTable, TOUCHES_MAX, WAITING_READS_MAX,
     WALKERS_MAX, WALKS_MAX, WALKS_PER_ADDRESS_MAX,
 };
@@ -75,6 +75,7 @@ use crate::publisher::Publisher;
 use crate::search::Search;
 use crate::serve::{Aside, Crowd, ListenerCounters, Places};
 use crate::sightings::Sightings;
+use crate::trend::Trends;
 use crate::web::public_pages;
 use meters::Meters;
 use params::Params;
@@ -101,12 +102,23 @@ impl Listener {
     }
 }
 
+/// What an operator may set.
+#[derive(Clone, Debug, Default)]
+pub struct ApiSettings {
+    /// How much one client address may do.
+    pub address_limits: AddressLimits,
+    /// The officers' URL that all nodes share, without a slash at the end.
+    pub common_url: Option<String>,
+}
+
 /// What the routers of one node share: its ports, its counters, its limits.
 #[derive(Clone)]
 pub struct Api(Arc<Shared>);
 
 struct Shared {
     ports: Ports,
+    common_url: Option<String>,
+    trends: Arc<Trends>,
     passwords: PasswordDesk,
     failures: FailureTable,
     complaints: Gate,
@@ -152,12 +164,15 @@ impl Api {
 
     /// The HTTP side of a node over its ports and its rendered pages.
     #[must_use]
-    pub fn new(ports: Ports, publisher: Arc<Publisher>) -> Self {
+    pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
+        let ApiSettings { address_limits, common_url } = settings;
         Self(Arc::new(Shared {
             ports,
+            common_url,
+            trends: Arc::default(),
             passwords: PasswordDesk::default(),
-            failures: FailureTable::new(uuid::Uuid::new_v4().into_bytes()),
-            complaints: Gate::new(uuid::Uuid::new_v4().into_bytes()),
+            failures: FailureTable::new(uuid::Uuid::new_v4().into_bytes(), address_limits),
+            complaints: Gate::new(uuid::Uuid::new_v4().into_bytes(), address_limits.complaints),
             pace: PaceTable::default(),
             sightings: Sightings::default(),
             touches: Arc::new(Semaphore::new(TOUCHES_MAX)),
@@ -195,9 +210,9 @@ impl Api {
 
     /// The pages that are not kept ready, for a listener that shows them.
     fn pages(&self) -> Router {
-        let Shared { ports, publisher, search, walks, .. } = &*self.0;
+        let Shared { ports, publisher, search, trends, walks, .. } = &*self.0;
         let ports = (Arc::clone(&ports.queries), Arc::clone(&ports.operations));
-        public_pages(ports, Arc::clone(publisher), Arc::clone(search), walks.clone())
+        public_pages(ports, Arc::clone(publisher), (Arc::clone(search), Arc::clone(trends)), walks.clone())
     }
 }
 

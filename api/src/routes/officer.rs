@@ -69,6 +69,7 @@ fn calls(surface: &Surface) -> Router {
         .route("/api/v1/batches", post(batches::submit))
         .route("/api/v1/master/regions", post(master::regions_by_account))
         .route("/api/v1/master/contests", post(master::contests_by_account))
+        .route("/api/v1/master/earlier-results", post(master::earlier_by_account))
         .route("/api/v1/master/seats", post(master::seats_by_account))
         .route("/api/v1/master/amendments", post(amendments::amend))
         .route("/api/v1/master/accounts", post(master::accounts_by_account))

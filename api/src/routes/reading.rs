@@ -139,9 +139,13 @@ async fn tally(
 async fn status(State(surface): State<Surface>, params: Params) -> Result<Response, Problem> {
     let view = surface.view(params.read_options()?).await?;
     let master_data = view.ledger()?.master_data;
+    // The public is given no addresses.
+    let for_officers = surface.listener == super::Listener::Officer;
     let status = Status {
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
+        public_url: for_officers.then(|| view.public_url().to_owned()),
+        common_url: surface.api.0.common_url.clone().filter(|_| for_officers),
         ..Status::from(surface.ports().operations.status())
     };
     page(Pinned::of(view.as_ref()), &status)

@@ -12,8 +12,9 @@ pub(super) fn of(level: Level, words: &[String]) -> Vec<String> {
     if !matches!(level, Level::Province | Level::Regency) {
         return Vec::new();
     }
-    // The ministry writes "KOTA ADM. JAKARTA SELATAN".
-    let words: Vec<&str> = words.iter().map(String::as_str).filter(|word| *word != "adm").collect();
+    // Registers write "KOTA ADM. JAKARTA SELATAN", or spell that word out.
+    let words: Vec<&str> =
+        words.iter().map(String::as_str).filter(|word| !["adm", "administrasi"].contains(word)).collect();
     let name = words.join(" ");
     let listed = TABLE.lines().filter_map(|line| line.split_once(": ")).filter(|(known, _)| *known == name);
     let mut aliases: Vec<String> =

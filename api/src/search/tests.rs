@@ -79,6 +79,7 @@ fn places_are_found_as_people_call_them() {
     let regions = [
         ("34", "DAERAH ISTIMEWA YOGYAKARTA"),
         ("3174", "KOTA ADM. JAKARTA SELATAN"),
+        ("3175", "KOTA ADMINISTRASI JAKARTA TIMUR"),
         ("3372", "KOTA SURAKARTA"),
         ("3211", "BOGOR"),
         ("3271", "KOTA BOGOR"),
@@ -103,6 +104,7 @@ fn places_are_found_as_people_call_them() {
         ("DIY", "34"),
         ("jogja", "34"),
         ("jaksel", "3174"),
+        ("jaktim", "3175"),
         ("solo", "3372"),
         ("kab bogor", "3211"),
         ("kota bogor", "3271"),

@@ -57,7 +57,7 @@ impl PublicFile {
 }
 
 /// All files as they are answered.
-pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 4]> = LazyLock::new(|| all().map(PublicFile::new));
+pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 7]> = LazyLock::new(|| all().map(PublicFile::new));
 
 /// The style sheet.
 pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
@@ -74,6 +74,21 @@ pub(super) static SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/rakit.js"))
 });
 
+/// The style sheet of photos and charts, which the first page does without.
+pub(super) static DETAIL_STYLE: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/rinci.css", "text/css; charset=utf-8", include_bytes!("../../assets/rinci.css"))
+});
+
+/// The script that checks the sums of a second reading.
+pub(super) static DESK_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/meja.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/meja.js"))
+});
+
+/// The script that compares a receipt with a station's form.
+pub(super) static RECEIPT_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/bukti.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/bukti.js"))
+});
+
 /// The icon.
 pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.svg", "image/svg+xml", include_bytes!("../../assets/rakit.svg"))
@@ -81,8 +96,8 @@ pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
 
 /// All files.
 #[must_use]
-pub(super) fn all() -> [&'static Asset; 4] {
-    [&STYLE, &DESK_STYLE, &SCRIPT, &ICON]
+pub(super) fn all() -> [&'static Asset; 7] {
+    [&STYLE, &DESK_STYLE, &DETAIL_STYLE, &SCRIPT, &DESK_SCRIPT, &RECEIPT_SCRIPT, &ICON]
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use crate::ports::{ReadError, StateView};
 
 use super::amendments::{self, Entry};
 use super::complaints::{self, ComplaintLine};
-use super::frame::{Conditions, Frame};
+use super::frame::{Conditions, Frame, Preview};
 use super::moment::{self, Zone};
 use super::paper;
 use super::trail::{self, Choice, Step};
@@ -34,7 +34,9 @@ const UNKNOWN: &str = "\u{2013}";
 #[template(path = "form.html")]
 pub(super) struct FormPage {
     frame: Frame,
+    contest: String,
     contest_name: String,
+    receipt_script: &'static str,
     choices: Vec<Choice>,
     above: Vec<Step>,
     name: String,
@@ -140,10 +142,13 @@ pub(super) fn render(
     }
     let kept = tally.as_ref().map(|tally| tally.state);
     let (state, state_meaning) = withdrawn.unwrap_or((words::state(kept), words::state_meaning(kept)));
+    frame.preview = Some(preview(tally.as_ref(), contest, state_meaning));
     let told = view.complaints(&contest.id, code)?;
     let (complaints, complaints_older) = complaints::lines(&told, contest, zone);
     Ok(Some(FormPage {
         frame,
+        contest: contest.id.to_string(),
+        receipt_script: &super::assets::RECEIPT_SCRIPT.address,
         contest_name: contest.name.clone(),
         choices,
         above,
@@ -171,6 +176,12 @@ pub(super) fn render(
             &code.to_string(),
         )?,
     }))
+}
+
+fn preview(tally: Option<&Tally>, contest: &Contest, state_meaning: &str) -> Preview {
+    let short = tally.filter(|_| contest.options.len() <= super::region::COLUMNS_MAX);
+    let votes = short.map(|tally| format!("Suara menurut nomor urut {}. ", votes_line(&tally.form, contest)));
+    Preview { description: format!("{}{state_meaning}", votes.unwrap_or_default()), picture: None }
 }
 
 /// Addresses of the form's photos.

@@ -31,6 +31,14 @@ impl Conditions {
     }
 }
 
+/// What a messenger shows of a shared link, beside the title.
+#[derive(Clone, Debug)]
+pub(super) struct Preview {
+    pub(super) description: String,
+    /// A whole URL.
+    pub(super) picture: Option<String>,
+}
+
 /// The frame of a page.
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
@@ -46,6 +54,9 @@ pub(super) struct Frame {
     pub(super) notices: Vec<Notice>,
     /// Address of the same data as JSON, if there is one.
     pub(super) data_address: Option<String>,
+    pub(super) preview: Option<Preview>,
+    /// Address of the style sheet for photos and charts.
+    pub(super) detail_style: &'static str,
     /// Address of the style sheet.
     pub(super) style: &'static str,
     /// Address of the script.
@@ -55,6 +66,15 @@ pub(super) struct Frame {
 }
 
 impl Frame {
+    /// The one warning that stands beside numbers shown away from their page.
+    pub(super) fn caveat(&self) -> &str {
+        match self.notices.first() {
+            Some(notice) => &notice.text,
+            None if self.stale => "Data tertunda. Hasil sementara, bukan hasil resmi.",
+            None => "Hasil sementara, bukan hasil resmi.",
+        }
+    }
+
     /// A frame around a page about results.
     #[must_use]
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
@@ -65,6 +85,8 @@ impl Frame {
             index: 0,
             notices: Vec::new(),
             data_address: None,
+            preview: None,
+            detail_style: &assets::DETAIL_STYLE.address,
             style: &assets::STYLE.address,
             script: &assets::SCRIPT.address,
             icon: &assets::ICON.address,

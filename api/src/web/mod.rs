@@ -9,6 +9,7 @@ mod anomalies;
 mod assets;
 pub(crate) mod board;
 mod children;
+mod comparison;
 mod complaints;
 mod docs;
 mod embedded;
@@ -23,14 +24,17 @@ mod number;
 mod options;
 mod pages;
 pub(crate) mod paper;
+mod picture;
 mod region;
 mod search;
 mod seats;
+mod sharing;
 mod stand_in;
 mod status;
 mod target;
 mod tiles;
 mod trail;
+mod trend;
 mod words;
 
 #[cfg(test)]
@@ -59,9 +63,20 @@ pub(crate) use pages::{asset_routes, not_found, nowhere, public_pages, refusal_s
 pub use stand_in::StandIn;
 pub use target::Target;
 
-/// Addresses of the style sheet, of that of the desk, and of the icon.
-pub(crate) fn asset_addresses() -> (&'static str, &'static str, &'static str) {
-    (&assets::STYLE.address, &assets::DESK_STYLE.address, &assets::ICON.address)
+/// Addresses of the files that the back office needs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DeskAssets {
+    pub(crate) styles: [&'static str; 3],
+    pub(crate) script: &'static str,
+    pub(crate) icon: &'static str,
+}
+
+impl DeskAssets {
+    pub(crate) fn current() -> Self {
+        let styles =
+            [&assets::STYLE, &assets::DESK_STYLE, &assets::DETAIL_STYLE].map(|asset| asset.address.as_str());
+        Self { styles, script: &assets::DESK_SCRIPT.address, icon: &assets::ICON.address }
+    }
 }
 
 /// Paths of the files that pages need.
@@ -141,7 +156,7 @@ pub enum Subject {
 pub struct Rendered {
     /// What it is about.
     pub subject: Subject,
-    /// The HTML.
+    /// The HTML, or the picture.
     pub body: Bytes,
 }
 
@@ -179,6 +194,19 @@ pub fn render(
         Target::Seats(id, region) => {
             let page = seats::render(view, id, region, conditions)?;
             page.map(|page| rendered(Subject::Region(id, region), &page)).transpose()
+        }
+        Target::Embed(id, code) | Target::Picture(id, code) => {
+            let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
+            let contest =
+                if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
+            let subject = Subject::Region(contest.id, code);
+            match region::render(view, contest, code, conditions)? {
+                Some(page) if matches!(target, Target::Picture(..)) => {
+                    Ok(Some(Rendered { subject, body: picture::png(&page)? }))
+                }
+                Some(page) => rendered(subject, &sharing::EmbedPage::of(page, code)).map(Some),
+                None => Ok(None),
+            }
         }
         Target::About => rendered(Subject::MasterData, &about::page(conditions)).map(Some),
         Target::Form(station, id) => match elections::find(view, &id)? {

@@ -43,3 +43,11 @@ pub(super) static NOTHING_YET: LazyLock<Bytes> = LazyLock::new(|| {
 pub static UNAVAILABLE: LazyLock<Bytes> = LazyLock::new(|| {
     notice("Sedang penuh", "Simpul ini belum dapat menampilkan halaman itu. Muat ulang beberapa detik lagi.")
 });
+
+/// The change feed is still being read.
+pub(super) static TREND_EARLY: LazyLock<Bytes> = LazyLock::new(|| {
+    notice(
+        "Tren sedang disusun",
+        "Simpul ini sedang membaca riwayat penghitungan. Halaman ini memuat ulang sendiri.",
+    )
+});

@@ -31,6 +31,12 @@ impl Share {
         Some(Self { basis_points })
     }
 
+    /// In hundredths of a percent.
+    #[must_use]
+    pub(super) fn basis_points(self) -> i64 {
+        i64::try_from(self.basis_points).unwrap_or(i64::MAX)
+    }
+
     /// As people read it: `58,59 %`.
     #[must_use]
     pub(super) fn text(self) -> String {
@@ -43,6 +49,17 @@ impl Share {
         let shown = self.basis_points.min(WHOLE);
         format!("{}.{:02}%", shown / 100, shown % 100)
     }
+}
+
+/// A difference of shares in percentage points, with its sign: `+3,10`.
+#[must_use]
+pub(super) fn points_between(basis_points: i64) -> String {
+    let sign = match basis_points {
+        ..0 => "\u{2212}",
+        0 => "",
+        1.. => "+",
+    };
+    format!("{sign}{},{:02}", basis_points.unsigned_abs() / 100, basis_points.unsigned_abs() % 100)
 }
 
 /// A share as text, or a dash where there is none.

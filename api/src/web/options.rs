@@ -10,7 +10,7 @@ use crate::dto::text::grouped;
 
 /// KPU's neutral colours, for options that name none.
 const COLORS: [&str; 6] = ["#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483"];
-/// Patterns in `region.html`, numbered from 1.
+/// Patterns in `options.html`, numbered from 1.
 const PATTERNS: usize = 6;
 
 /// One bar.
@@ -18,6 +18,7 @@ pub(super) struct OptionLine {
     pub(super) number: String,
     pub(super) name: String,
     pub(super) party: Option<String>,
+    pub(super) count: u64,
     pub(super) votes: String,
     pub(super) percent: String,
     pub(super) length: String,
@@ -41,10 +42,22 @@ pub(super) struct List<'c> {
 }
 
 impl List<'_> {
-    pub(super) fn votes(&self, totals: &Totals) -> u64 {
-        let choices = self.candidates.iter().chain([&self.head]);
-        choices.map(|choice| votes_at(totals, choice.position)).fold(0, u64::saturating_add)
+    pub(super) fn positions(&self) -> impl Iterator<Item = usize> {
+        self.candidates.iter().chain([&self.head]).map(|choice| choice.position)
     }
+
+    pub(super) fn votes(&self, totals: &Totals) -> u64 {
+        self.positions().map(|position| votes_at(totals, position)).fold(0, u64::saturating_add)
+    }
+}
+
+/// The `count_max` entries with the most votes, in their given order.
+pub(super) fn strongest<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T) -> u64) -> Vec<T> {
+    let mut ranked: Vec<(usize, T)> = entries.into_iter().enumerate().collect();
+    ranked.sort_by_key(|(_, entry)| std::cmp::Reverse(votes(entry)));
+    ranked.truncate(count_max);
+    ranked.sort_by_key(|(position, _)| *position);
+    ranked.into_iter().map(|(_, entry)| entry).collect()
 }
 
 /// The lists of a contest, in the order of the ballot.
@@ -75,6 +88,7 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
             number: list.head.number(),
             name: option.name.clone(),
             party: option.party.clone().filter(|_| !option.is_party()),
+            count: votes,
             votes: grouped(votes),
             percent: percent(votes, whole),
             length: Share::of(votes, whole).map_or_else(|| "0%".to_owned(), Share::length),

@@ -7,11 +7,12 @@ use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::body::Body;
-use axum::extract::{Query, Request, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::response::Response;
 use axum::routing::get;
 use http::{HeaderValue, StatusCode, header};
-use tally::region::StationCode;
+use tally::ids::ContestId;
+use tally::region::{RegionCode, StationCode};
 
 use askama::Template;
 
@@ -24,8 +25,9 @@ use crate::publisher::Publisher;
 use crate::publisher::page::{Kind, Page};
 use crate::search::{Outcome, Search};
 use crate::serve::Aside;
+use crate::trend::Trends;
 
-use super::{AFTER, Conditions, Rendered, Target, assets, docs, kiosk, notice, search, status};
+use super::{AFTER, Conditions, Rendered, Target, assets, docs, kiosk, notice, search, status, trend};
 
 /// When a page that cannot be made now may be there, in seconds.
 const SOON_S: u32 = 2;
@@ -33,6 +35,7 @@ const SOON_S: u32 = 2;
 /// What the handlers need.
 #[derive(Clone)]
 struct Pages {
+    trends: Arc<Trends>,
     queries: Arc<dyn Queries>,
     operations: Arc<dyn Operations>,
     publisher: Arc<Publisher>,
@@ -44,7 +47,7 @@ struct Pages {
 pub(crate) fn public_pages(
     (queries, operations): (Arc<dyn Queries>, Arc<dyn Operations>),
     publisher: Arc<Publisher>,
-    search: Arc<Search>,
+    (search, trends): (Arc<Search>, Arc<Trends>),
     walks: Aside,
 ) -> Router {
     let mut router = Router::new()
@@ -54,6 +57,9 @@ pub(crate) fn public_pages(
         .route("/tps/{station}/{contest}", get(state_page))
         .route("/janggal/{contest}/{region}", get(state_page))
         .route("/kursi/{contest}/{region}", get(state_page))
+        .route("/sisip/{contest}/{region}", get(state_page))
+        .route("/gambar/{contest}/{file}", get(state_page))
+        .route("/tren/{contest}/{region}", get(trend_page))
         .route("/tentang", get(state_page))
         .route("/cari", get(search_page))
         .route("/pemilu/{*file}", get(sirekap_file))
@@ -62,7 +68,7 @@ pub(crate) fn public_pages(
         .route("/status", get(status_page));
     router = router.merge(kiosk::routes());
     router = router.merge(asset_routes());
-    router.with_state(Pages { queries, operations, publisher, search, walks })
+    router.with_state(Pages { trends, queries, operations, publisher, search, walks })
 }
 
 /// The files that pages need, GET and HEAD.
@@ -88,7 +94,7 @@ async fn state_page(State(pages): State<Pages>, request: Request) -> Response {
         queries.local().and_then(|view| rendered(&*view, target, after, conditions))
     });
     match page.await {
-        Ok(Ok(Some(rendered))) => answer(&Page::plain(Kind::Html, rendered.body), &request),
+        Ok(Ok(Some(rendered))) => answer(&Page::plain(target.kind(), rendered.body), &request),
         Ok(Ok(None)) => not_found(),
         Ok(Err(error)) => refused(&error.into()),
         Err(problem) => refused(&problem),
@@ -107,6 +113,37 @@ fn rendered(
             None => Ok(None),
         },
         (target, _) => super::render(view, target, conditions),
+    }
+}
+
+async fn trend_page(
+    State(pages): State<Pages>,
+    Path(path): Path<(String, String)>,
+    request: Request,
+) -> Response {
+    static EARLY: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::TREND_EARLY.clone()));
+    let Some(place) = ContestId::parse(&path.0).zip(RegionCode::parse(&path.1)) else { return not_found() };
+    let address = client_address(request.extensions());
+    let page = async {
+        let view = pages.queries.local()?;
+        let Some(contest) = trend::find(&*view, place)? else { return Ok(Err(not_found())) };
+        if !pages.trends.reach(&pages.queries, view.index()).await {
+            let mut early = not_now(&EARLY, StatusCode::SERVICE_UNAVAILABLE, SOON_S);
+            early.headers_mut().insert(header::REFRESH, HeaderValue::from(SOON_S));
+            return Ok(Err(early));
+        }
+        let (trends, conditions) = (Arc::clone(&pages.trends), pages.publisher.conditions());
+        let page = pages.walks.run(address, move || {
+            let page = trend::render(&*view, &trends, (&contest, place.1), conditions)?;
+            let page = page.map(|page| super::rendered(super::Subject::Nothing, &page)).transpose()?;
+            Ok::<_, ReadError>(page.map(|page| Page::compressed(Kind::Html, page.body)))
+        });
+        Ok::<_, Problem>(page.await??.ok_or_else(not_found))
+    };
+    match page.await {
+        Ok(Ok(page)) => answer(&page, &request),
+        Ok(Err(instead)) => instead,
+        Err(problem) => refused(&problem),
     }
 }
 

@@ -9,7 +9,7 @@ use askama::Template;
 use tally::amendment::Subject;
 use tally::contest::Contest;
 use tally::election::Constituency;
-use tally::ids::LogTime;
+use tally::ids::{ContestId, LogTime};
 use tally::region::{Level, RegionCode};
 
 use crate::ballot;
@@ -21,13 +21,14 @@ use crate::ports::{ReadError, StateView};
 
 use super::amendments::{self, Entry};
 use super::children::{self, Child};
+use super::comparison::{self, Comparison};
 use super::frame::{Conditions, Frame};
 use super::moment::{self, Zone};
 use super::number::Share;
-use super::options::{self, OptionLine};
+use super::options::{self, List, OptionLine};
 use super::tiles::{self, TileMap};
 use super::trail::{self, Choice, Step};
-use super::{seats, words};
+use super::{seats, sharing, trend, words};
 
 /// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
 pub(super) const COLUMNS_MAX: usize = 6;
@@ -38,18 +39,24 @@ const CONSTITUENCIES_MAX: usize = 100;
 #[derive(Template)]
 #[template(path = "region.html")]
 pub(super) struct RegionPage {
-    frame: Frame,
-    contest_name: String,
+    pub(super) frame: Frame,
+    pub(super) contest: ContestId,
+    code: RegionCode,
+    pub(super) stations: u64,
+    /// Address of the count over time.
+    trend: Option<String>,
+    comparison: Option<Comparison>,
+    pub(super) contest_name: String,
     choices: Vec<Choice>,
     /// The regions above.
     above: Vec<Step>,
-    name: String,
+    pub(super) name: String,
     level: Option<&'static str>,
-    state_time: String,
-    version: String,
+    pub(super) state_time: String,
+    pub(super) version: String,
     index: String,
-    progress: Progress,
-    options: Vec<OptionLine>,
+    pub(super) progress: Progress,
+    pub(super) options: Vec<OptionLine>,
     has_candidates: bool,
     /// Names and addresses.
     constituencies: Vec<(String, String)>,
@@ -57,7 +64,7 @@ pub(super) struct RegionPage {
     seats: Option<String>,
     sums: Vec<SumLine>,
     columns: Vec<Column>,
-    long_ballot: bool,
+    pub(super) long_ballot: bool,
     children_word: &'static str,
     children: Vec<Child>,
     children_are_stations: bool,
@@ -78,10 +85,10 @@ struct FileLink {
 }
 
 /// How far the count is.
-struct Progress {
+pub(super) struct Progress {
     reported: String,
     stations: String,
-    percent: String,
+    pub(super) percent: String,
     length: String,
     held: Option<String>,
     flagged: Option<String>,
@@ -114,11 +121,8 @@ pub(super) fn render(
     };
     let mut above = trail::steps(view, contest, code)?;
     let choices = trail::choices(view, contest, code, |other| trail::region_address(other, code));
-    let mut lists = options::lists(contest);
     let parts = view.catalog().election(&contest.id).map(|election| election.constituencies_in(code));
-    if let Some(parts) = parts {
-        lists.retain(|list| parts.iter().any(|part| part.has_party(list.head.position)));
-    }
+    let lists = standing(contest, parts);
     let options = options::lines(&lists, &page.totals);
     // One constituency among several of the region must not be taken for the region's result.
     let whole = elections::covering(view, contest, code);
@@ -131,20 +135,21 @@ pub(super) fn render(
     } else {
         (contest.name.clone(), page.region.name.clone())
     };
-    let zone = Zone::of(code);
+    let level =
+        partial.then_some("Daerah pemilihan").or_else(|| code.parent().map(|_| words::level(code.level())));
     let time = page.as_of.at.as_deref().and_then(parse_time).unwrap_or(LogTime(0));
-    Ok(Some(RegionPage {
+    let mut rendered = RegionPage {
+        contest: contest.id,
+        code,
+        stations: page.progress.stations,
+        trend: trend::address(view, contest, code).filter(|_| !partial || whole.options.is_empty()),
+        comparison: if partial { None } else { comparison::read(view, (contest, code), &options)? },
         frame: frame(view, contest, &page, code, conditions)?,
         contest_name,
         choices,
         above,
-        level: if partial {
-            Some("Daerah pemilihan")
-        } else {
-            code.parent().map(|_| words::level(code.level()))
-        },
-
-        state_time: moment::written(time, zone),
+        level,
+        state_time: moment::written(time, Zone::of(code)),
         version: grouped(page.as_of.version),
         index: grouped(page.as_of.index),
         progress: progress(&page.progress),
@@ -164,7 +169,18 @@ pub(super) fn render(
         withdrawn: amendments::withdrawn_stations(view, code)?,
         amendments: history(view, contest, code)?,
         name,
-    }))
+    };
+    rendered.frame.preview = Some(sharing::preview(&rendered, &view.site_url(), code));
+    Ok(Some(rendered))
+}
+
+/// The lists of a contest; of an election, those that stand in one of these constituencies.
+fn standing<'c>(contest: &'c Contest, parts: Option<&[Arc<Constituency>]>) -> Vec<List<'c>> {
+    let mut lists = options::lists(contest);
+    if let Some(parts) = parts {
+        lists.retain(|list| parts.iter().any(|part| part.has_party(list.head.position)));
+    }
+    lists
 }
 
 fn frame(

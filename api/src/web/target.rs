@@ -5,6 +5,8 @@
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 
+use crate::publisher::page::Kind;
+
 /// A page about the state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Target {
@@ -20,11 +22,31 @@ pub enum Target {
     Anomalies(ContestId, RegionCode),
     /// `/kursi/{election}/{region}`: the estimated seats of a council.
     Seats(ContestId, RegionCode),
+    /// `/sisip/{contest}/{region}`: the result for a frame on another site.
+    Embed(ContestId, RegionCode),
+    /// `/gambar/{contest}/{region}.png`: the result as a picture.
+    Picture(ContestId, RegionCode),
     /// `/tentang`.
     About,
 }
 
 impl Target {
+    /// The kind of its bytes.
+    #[must_use]
+    pub const fn kind(self) -> Kind {
+        match self {
+            Self::Embed(..) => Kind::Embedded,
+            Self::Picture(..) => Kind::Picture,
+            Self::Home
+            | Self::Region(..)
+            | Self::Station(_)
+            | Self::Form(..)
+            | Self::Anomalies(..)
+            | Self::Seats(..)
+            | Self::About => Kind::Html,
+        }
+    }
+
     /// The page at a path; `None` for paths that are no page about the state.
     #[must_use]
     pub fn parse(path: &str) -> Option<Self> {
@@ -50,6 +72,12 @@ impl Target {
             }
             ("kursi", Some(region)) => {
                 Some(Self::Seats(ContestId::parse(second)?, RegionCode::parse(region)?))
+            }
+            ("sisip", Some(region)) => {
+                Some(Self::Embed(ContestId::parse(second)?, RegionCode::parse(region)?))
+            }
+            ("gambar", Some(file)) => {
+                Some(Self::Picture(ContestId::parse(second)?, RegionCode::parse(file.strip_suffix(".png")?)?))
             }
             (contest, None) => Some(Self::Region(ContestId::parse(contest)?, RegionCode::parse(second)?)),
             (_, Some(_)) => None,

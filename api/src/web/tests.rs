@@ -106,7 +106,8 @@ fn no_page_names_another_host_or_needs_more_than_the_policy_allows() {
     let code = station_codes()[0];
     for path in ["/", "/ppwp/11", "/ppwp/1101011001", &format!("/tps/{code}")] {
         let shown = page(&country, path);
-        assert!(!shown.contains("://"), "{path}");
+        let own_picture = "<meta property=\"og:image\" content=\"https://hitung.example/gambar/";
+        assert!(!shown.replace(own_picture, "").contains("://"), "{path}");
         assert!(!shown.contains(" style="), "{path}");
         assert!(!shown.contains("<style"), "{path}");
         assert!(!shown.contains(" on"), "{path} has an event handler or the word");
@@ -125,7 +126,9 @@ fn every_link_within_the_state_leads_to_a_page() {
         let shown = page(&country, path);
         let links = shown.split("<a href=\"").skip(1).map(|rest| rest.split('"').next().unwrap());
         let elsewhere = ["/", "/cari", "/docs", "/kios", "/status"];
-        let links = links.filter(|link| !link.starts_with("/api/") && !elsewhere.contains(link));
+        let links = links.filter(|link| !elsewhere.contains(link));
+        let links =
+            links.filter(|link| !["/api/", "/tren/", "/gambar/"].iter().any(|start| link.starts_with(start)));
         let links: Vec<&str> = links.collect();
         assert!(!links.is_empty(), "{path}");
         for link in links {
@@ -213,7 +216,12 @@ fn a_station_without_a_form_says_so() {
 /// Asks the routes; answers status, tag and text.
 async fn ask(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, String, String) {
     let (publisher, walks) = (Publisher::new(country.clone()), Aside::new(Places::new(1, 1), 1));
-    let routes = super::public_pages((country.clone(), country.clone()), publisher, Arc::default(), walks);
+    let routes = super::public_pages(
+        (country.clone(), country.clone()),
+        publisher,
+        (Arc::default(), Arc::default()),
+        walks,
+    );
     let request = Request::get(path).header("if-none-match", tag).body(Body::empty()).unwrap();
     let response = routes.oneshot(request).await.unwrap();
     let status = response.status();

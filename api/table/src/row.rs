@@ -123,13 +123,13 @@ impl Row {
             return Ok(());
         } else if cells < width {
             cause!(
-                "{cells} sel, padahal kepala tabel punya {width}; baris terpotong, lengkapi atau hapus",
+                "{cells} sel, padahal ada {width} judul kolom; baris terpotong, lengkapi atau hapus",
                 "{cells} cells, but the header has {width}; the row is cut off, complete or remove it"
             )
         } else {
             let separator = char::from(self.header.separator);
             cause!(
-                "{cells} sel, padahal kepala tabel punya {width}; beri tanda kutip pada teks yang memuat {separator:?}",
+                "{cells} sel, padahal ada {width} judul kolom; beri tanda kutip pada teks yang memuat {separator:?}",
                 "{cells} cells, but the header has {width}; put text that contains {separator:?} in quotes"
             )
         };

@@ -157,6 +157,12 @@ fn maintenance() -> Vec<Asked> {
         ),
         write(
             "POST",
+            "/api/v1/master/earlier-results",
+            json!({"contest": "ppwp", "name": "2019", "regions": []}),
+            false,
+        ),
+        write(
+            "POST",
             "/api/v1/master/seats",
             json!({"election": "pdpr", "threshold_basis_points": 400, "seats": {}}),
             false,

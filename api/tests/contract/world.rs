@@ -140,7 +140,7 @@ impl World {
             scanner: photos.clone(),
         };
         let publisher = Publisher::new(ports.queries.clone());
-        let api = Api::new(ports, publisher.clone());
+        let api = Api::new(ports, publisher.clone(), api::ApiSettings::default());
         Self {
             public: api::public_router(&api),
             officer: api::officer_router(&api),

@@ -42,6 +42,7 @@ pub(crate) fn naming(item: &Item) -> Option<Naming<'_>> {
         | Command::SetSecondFactor(_)
         | Command::Observe(_)
         | Command::DefineSeats(_)
+        | Command::DefineEarlier { .. }
         | Command::Amend { .. }
         | Command::NoteStart { .. }
         | Command::Hold { .. }

@@ -225,7 +225,7 @@ fn tell_code(output: &Output, issued: &CodeIssued) -> Result<(), Failure> {
     };
     output.answer(issued, || {
         text!(
-            "{name}: kode sekali pakai {code}\nKode ini hanya tampil sekali. Dengan kode ini {name} masuk dan memilih kata sandi.",
+            "{name}: kode aktivasi {code}\nKode ini hanya tampil sekali. Dengan kode ini {name} masuk dan memilih kata sandi.",
             "{name}: one-time code {code}\nIt is shown only now. {name} signs in with it and chooses a password."
         )
     });

@@ -22,13 +22,14 @@ pub(super) struct NodeView {
     view: View<RocksEngine>,
     confirmed: Confirmed,
     public_url: Arc<str>,
+    cluster: Cluster<RocksEngine>,
 }
 
 impl NodeView {
     /// What is applied now. The age is taken first: what is applied in between makes the view younger than it says.
     pub(super) fn pin(cluster: &Cluster<RocksEngine>, public_url: &Arc<str>) -> Self {
         let confirmed = Confirmed::by(|| cluster.leader_age_ms());
-        Self { view: cluster.view(), confirmed, public_url: Arc::clone(public_url) }
+        Self { view: cluster.view(), confirmed, public_url: Arc::clone(public_url), cluster: cluster.clone() }
     }
 }
 
@@ -49,6 +50,13 @@ impl StateView for NodeView {
 
     fn public_url(&self) -> &str {
         &self.public_url
+    }
+
+    fn site_url(&self) -> String {
+        let voters =
+            self.cluster.status().members.into_iter().filter(|member| member.role == cluster::Role::Voter);
+        let first = voters.min_by_key(|voter| voter.member.id).map(|voter| voter.member.public_url);
+        first.as_deref().unwrap_or(&self.public_url).trim_end_matches('/').to_owned()
     }
 
     fn ledger(&self) -> Result<Ledger, ReadError> {

@@ -10,6 +10,7 @@ pub mod constituencies;
 mod contest_corrections;
 pub mod contests;
 pub mod contests_file;
+pub mod earlier;
 pub mod feed;
 pub mod file;
 pub mod mapping;

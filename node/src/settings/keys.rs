@@ -3,7 +3,7 @@
 //! Invariant: the list is the file's shape exactly; a test compares it with a serialised [`super::Settings`].
 
 /// Every settings key, in the order of the file. Its variable is `RAKIT_` and the name in capitals with `_` for `.`.
-pub const KEYS: [&str; 40] = [
+pub const KEYS: [&str; 46] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -25,12 +25,18 @@ pub const KEYS: [&str; 40] = [
     "tls.server_key",
     "tls.public",
     "tls.crl",
+    "tls.common_url",
+    "tls.common_certificate",
+    "tls.common_key",
     "timers.profile",
     "limits.public_connections",
     "limits.officer_connections",
     "limits.ops_connections",
     "limits.public_threads",
     "limits.drain_ms",
+    "limits.sign_in_failures_per_address",
+    "limits.sign_in_failures_per_account",
+    "limits.complaints_per_address",
     "log.entries_kept",
     "log.bytes_kept",
     "scrub.interval_s",

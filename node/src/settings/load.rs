@@ -68,6 +68,8 @@ pub fn load(path: &Path, flags: &[String]) -> Result<Settings, Failure> {
     ]
     .into_iter()
     .chain(&mut settings.tls.crl)
+    .chain(&mut settings.tls.common_certificate)
+    .chain(&mut settings.tls.common_key)
     {
         *relative = directory.join(&*relative);
     }
@@ -183,12 +185,18 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
             "{name}: telemetry.otlp_percent = {percent}; must be 0 to 100"
         )));
     }
+    common(settings, name)?;
     let limits = &settings.limits;
+    let (of_address, count) =
+        (limits.of_address(), |count: u32| usize::try_from(count).unwrap_or(usize::MAX));
     for (key, value, most) in [
         ("public_connections", limits.public_connections, 1_000_000),
         ("officer_connections", limits.officer_connections, 1_000_000),
         ("ops_connections", limits.ops_connections, 10_000),
         ("public_threads", limits.public_threads, 256),
+        ("sign_in_failures_per_address", count(of_address.failures), 1_000_000),
+        ("sign_in_failures_per_account", count(of_address.failures_per_account), 100),
+        ("complaints_per_address", count(of_address.complaints), 600),
     ] {
         if value == 0 || value > most {
             return Err(Failure::usage(text!(
@@ -225,6 +233,37 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
         return Err(Failure::usage(text!(
             "{name}: listeners.peer.advertised \"{advertised}\" bukan host:porta",
             "{name}: listeners.peer.advertised \"{advertised}\" is not host:port"
+        )));
+    }
+    Ok(())
+}
+
+fn common(settings: &Settings, name: &str) -> Result<(), Failure> {
+    let tls = &settings.tls;
+    let origin = |url: &String| {
+        let uri = url.parse::<http::Uri>();
+        url.starts_with("https://") && uri.is_ok_and(|uri| uri.path() == "/" && uri.query().is_none())
+    };
+    if !tls.common_url.iter().all(origin) {
+        return Err(Failure::usage(text!(
+            "{name}: tls.common_url harus seperti https://petugas.contoh.id, tanpa jalur",
+            "{name}: tls.common_url must look like https://petugas.example, without a path"
+        )));
+    }
+    let named = tls
+        .common_name()
+        .is_some_and(|host| !host.starts_with('[') && host.parse::<std::net::IpAddr>().is_err());
+    if tls.common_certificate.is_some() != tls.common_key.is_some() || (tls.common_key.is_some() && !named) {
+        return Err(Failure::usage(text!(
+            "{name}: tls.common_certificate perlu tls.common_key, dan tls.common_url dengan nama, bukan alamat IP",
+            "{name}: tls.common_certificate needs tls.common_key, and tls.common_url with a name, not an IP address"
+        )));
+    }
+    let own = settings.listeners.officer_url().parse::<http::Uri>().ok();
+    if tls.common_key.is_some() && own.as_ref().and_then(http::Uri::host) == tls.common_name().as_deref() {
+        return Err(Failure::usage(text!(
+            "{name}: listeners.officer.url harus memakai nama simpul ini sendiri, bukan nama di tls.common_url",
+            "{name}: listeners.officer.url must use this node's own name, not the one in tls.common_url"
         )));
     }
     Ok(())

@@ -61,10 +61,13 @@ fn the_list_of_keys_is_the_shape_of_the_file() {
         }
     }
     // With all that may be left out.
-    let content = WHOLE.replace("server_key = ", "crl = \"crl.pem\"\nserver_key = ");
+    let tls = "crl = 'crl.pem'\ncommon_url = 'https://a.example'\ncommon_certificate = 'a'\ncommon_key = 'b'";
+    let content = WHOLE.replace("server_key = ", &format!("{tls}\nserver_key = "));
+    let limits = KEYS.iter().filter(|key| key.starts_with("limits.") && key.contains("_per_"));
+    let limits: Vec<Override> = limits.map(|key| changed(key, "7")).collect();
     let content =
         format!("{content}\n[telemetry]\notlp_endpoint = \"http://127.0.0.1:4318\"\notlp_percent = 5\n");
-    let settings = parse(&content, "rakit.toml", &[]).expect("valid");
+    let settings = parse(&content, "rakit.toml", &limits).expect("valid");
     let mut found = Vec::new();
     leaves("", &Value::try_from(settings).expect("serialises"), &mut found);
     let mut known: Vec<String> = KEYS.iter().map(|key| (*key).to_owned()).collect();

@@ -132,7 +132,7 @@ pub struct Tls {
     pub peer_certificate: PathBuf,
     /// Its key.
     pub peer_key: PathBuf,
-    /// The certificate officers' browsers see; also used on `ops` when that is not on loopback.
+    /// The certificate for this node's own names on `officer`, and on `ops` when that is not on loopback.
     pub server_certificate: PathBuf,
     /// Its key.
     pub server_key: PathBuf,
@@ -142,6 +142,23 @@ pub struct Tls {
     /// Certificates that are not accepted any more, if there are any: the authority's revocation list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crl: Option<PathBuf>,
+    /// The officers' URL that all nodes share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub common_url: Option<String>,
+    /// A certificate for its name, with its chain, from an authority that phones trust.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub common_certificate: Option<PathBuf>,
+    /// Its key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub common_key: Option<PathBuf>,
+}
+
+impl Tls {
+    /// The host of `common_url`.
+    #[must_use]
+    pub fn common_name(&self) -> Option<String> {
+        Some(self.common_url.as_ref()?.parse::<http::Uri>().ok()?.host()?.to_owned())
+    }
 }
 
 /// How patient the cluster is.
@@ -172,6 +189,29 @@ pub struct Limits {
     pub public_threads: usize,
     /// Longest time a planned stop waits for open requests, in milliseconds.
     pub drain_ms: u64,
+    /// Failed sign-ins from one address in ten minutes. Like the next two it is left out of new files, which
+    /// earlier releases must still read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sign_in_failures_per_address: Option<u32>,
+    /// The same for one account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sign_in_failures_per_account: Option<u32>,
+    /// Complaints from one address in ten minutes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub complaints_per_address: Option<u32>,
+}
+
+impl Limits {
+    /// The limits of one client address.
+    #[must_use]
+    pub fn of_address(&self) -> api::limits::AddressLimits {
+        let usual = api::limits::AddressLimits::default();
+        api::limits::AddressLimits {
+            failures_per_account: self.sign_in_failures_per_account.unwrap_or(usual.failures_per_account),
+            failures: self.sign_in_failures_per_address.unwrap_or(usual.failures),
+            complaints: self.complaints_per_address.unwrap_or(usual.complaints),
+        }
+    }
 }
 
 impl Default for Limits {
@@ -182,6 +222,9 @@ impl Default for Limits {
             ops_connections: 64,
             public_threads: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
             drain_ms: 5_000,
+            sign_in_failures_per_address: None,
+            sign_in_failures_per_account: None,
+            complaints_per_address: None,
         }
     }
 }

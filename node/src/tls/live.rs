@@ -79,7 +79,8 @@ fn hash(files: &settings::Tls) -> [u8; 32] {
         hasher.update(u64::try_from(content.len()).unwrap_or(u64::MAX).to_be_bytes());
         hasher.update(&content);
     };
-    for path in always.into_iter().chain(&files.crl) {
+    for path in always.into_iter().chain(&files.crl).chain(&files.common_certificate).chain(&files.common_key)
+    {
         add(path);
     }
     hasher.finalize().into()

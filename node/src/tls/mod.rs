@@ -4,6 +4,7 @@
 //! rustls set-up of the whole tree is here.
 
 pub mod accept;
+mod by_name;
 pub mod dial;
 pub mod identity;
 pub mod live;
@@ -51,7 +52,7 @@ pub struct NodeTls {
 /// When a certificate ends.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CertificateEnd {
-    /// Which: `authority`, `peer` or `server`.
+    /// Which: `authority`, `peer`, `server` or `common`.
     pub name: &'static str,
     /// Seconds since 1970.
     pub at_s: i64,
@@ -121,8 +122,7 @@ impl NodeTls {
             .with_protocol_versions(COMPATIBLE)
             .map_err(unfit(&files.server_certificate))?
             .with_no_client_auth()
-            .with_single_cert(server.clone(), server_key.clone_key())
-            .map_err(unfit(&files.server_key))?;
+            .with_cert_resolver(Arc::new(by_name::ByName::load(files, &mut ends)?));
         officer.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let mut operators = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(MODERN)

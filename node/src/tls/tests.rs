@@ -22,6 +22,9 @@ fn files(directory: &Path) -> settings::Tls {
         server_key: directory.join(ca::SERVER_KEY),
         public: false,
         crl: None,
+        common_url: None,
+        common_certificate: None,
+        common_key: None,
     }
 }
 

@@ -86,6 +86,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Epoch(row) => seal(Format::RowV1, &v1::EpochV1::of(row)),
         Row::Complaint(row) => seal(Format::RowV1, &v1::ComplaintV1::of(row)),
         Row::Complaints(row) => seal(Format::RowV1, &v1::ComplaintsV1::of(row)),
+        Row::EarlierResult(row) => seal(Format::RowV1, &v1::EarlierResultV1::of(row)),
         Row::SeatPlan(row) => seal(Format::RowV1, &v1::SeatPlanV1::of(row)),
         Row::Amendment(row) => seal(Format::RowV1, &v1::AmendmentRecordV1::of(row)),
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
@@ -137,6 +138,9 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         }
         RowKey::Audit(..) => Row::Audit(unseal::<v1::AuditRecordV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Epoch(_) => Row::Epoch(unseal::<v1::EpochV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::EarlierResult(..) => {
+            Row::EarlierResult(unseal::<v1::EarlierResultV1>(Format::RowV1, bytes)?.restore()?)
+        }
         RowKey::SeatPlan(_) => Row::SeatPlan(unseal::<v1::SeatPlanV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Amendment(..) => {
             Row::Amendment(unseal::<v1::AmendmentRecordV1>(Format::RowV1, bytes)?.restore()?)

@@ -67,6 +67,7 @@ impl Kinds {
             | RowKey::Audit(..)
             | RowKey::Epoch(_)
             | RowKey::SeatPlan(_)
+            | RowKey::EarlierResult(..)
             | RowKey::Node(_) => {}
         }
     }

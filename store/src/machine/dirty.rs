@@ -40,6 +40,7 @@ impl Dirty {
             | RowKey::Station(_)
             | RowKey::Contest(_)
             | RowKey::SeatPlan(_)
+            | RowKey::EarlierResult(..)
             | RowKey::Amendment(..) => {
                 *self = Self::All;
             }

@@ -103,6 +103,7 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Session(_)
         | RowKey::Epoch(_)
         | RowKey::SeatPlan(_)
+        | RowKey::EarlierResult(..)
         | RowKey::Node(_) => 0,
         RowKey::Change(..) | RowKey::Attachment(_) | RowKey::Audit(..) | RowKey::Amendment(..) => 1,
         RowKey::Request(..) | RowKey::RequestQueue(_) => 2,

@@ -49,6 +49,7 @@ fn kept(key: &RowKey) -> bool {
         | RowKey::Node(_)
         | RowKey::Contest(_)
         | RowKey::SeatPlan(_)
+        | RowKey::EarlierResult(..)
         | RowKey::Complaint(..)
         | RowKey::Complaints(..) => false,
     }

@@ -186,6 +186,15 @@ pub enum AuditEvent {
         /// The threshold, in hundredths of a percent.
         threshold_basis_points: u32,
     },
+    /// Totals of an earlier election were stored or removed.
+    EarlierDefined {
+        /// Today's contest or election.
+        contest: ContestId,
+        /// Regions that had none.
+        created: u32,
+        /// Regions whose totals changed or were removed.
+        changed: u32,
+    },
     /// Stored master data was changed.
     Amended {
         /// What.

@@ -10,6 +10,7 @@ use crate::amendment::Amendment;
 use crate::audit::{Address, Observation};
 use crate::complaint::{ComplaintVerdict, NewComplaint};
 use crate::contest::Contest;
+use crate::earlier::EarlierResult;
 use crate::form::Form;
 use crate::ids::{AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
 use crate::region::{Level, RegionCode, StationCode};
@@ -222,6 +223,13 @@ pub enum Command {
     },
     /// Replaces the seat plan of an election. From level 3 on.
     DefineSeats(SeatPlan),
+    /// Replaces or removes totals of an earlier election. From level 5 on.
+    DefineEarlier {
+        /// Today's contest or election.
+        contest: ContestId,
+        /// Each region once.
+        results: Vec<EarlierResult>,
+    },
     /// Changes stored master data, or begins or ends a rehearsal. From level 4 on.
     Amend {
         /// The change.

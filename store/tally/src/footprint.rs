@@ -10,6 +10,7 @@ use crate::command::{
     ATTACHMENTS_MAX, AccountDefinition, Command, EXPIRED_SESSIONS_MAX, Header, Item, Principal,
 };
 use crate::decide::{request, review};
+use crate::earlier::{EarlierResult, REGIONS_MAX};
 use crate::ids::{AttachmentId, ContestId};
 use crate::region::{RegionCode, StationCode};
 use crate::row::{Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
@@ -29,6 +30,10 @@ pub fn footprint(ledger: &Ledger, header: &Header, item: &Item) -> Vec<RowKey> {
     keys.into_iter().collect()
 }
 
+fn earlier_rows(contest: ContestId, results: &[EarlierResult], keys: &mut BTreeSet<RowKey>) {
+    keys.extend(results.iter().take(REGIONS_MAX).map(|result| RowKey::EarlierResult(contest, result.region)));
+}
+
 fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
     match command {
         Command::Mark
@@ -44,6 +49,7 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
         Command::NoteStart { node, .. } => {
             keys.insert(RowKey::Node(*node));
         }
+        Command::DefineEarlier { contest, results } => earlier_rows(*contest, results, keys),
         Command::DefineSeats(plan) => {
             keys.insert(RowKey::SeatPlan(plan.election));
         }
@@ -167,6 +173,7 @@ fn pointed_to(rows: &WorkingSet, command: &Command, keys: &mut BTreeSet<RowKey>)
         | Command::SetSecondFactor(_)
         | Command::Observe(_)
         | Command::DefineSeats(_)
+        | Command::DefineEarlier { .. }
         | Command::Amend { .. }
         | Command::NoteStart { .. }
         | Command::Report { .. }

@@ -33,6 +33,7 @@ pub mod contest;
 pub mod contest_changes;
 pub mod decide;
 pub mod digest;
+pub mod earlier;
 pub mod election;
 pub mod epoch;
 pub mod footprint;

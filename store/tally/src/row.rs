@@ -11,6 +11,7 @@ use crate::amendment::{AmendmentRecord, MasterData, Subject};
 use crate::audit::AuditRecord;
 use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
+use crate::earlier::EarlierResult;
 use crate::epoch::EpochRecord;
 use crate::ids::{AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
 use crate::neighbourhood::Neighbourhood;
@@ -68,6 +69,8 @@ pub enum RowKey {
     Amendment(Subject, u64, u16),
     /// The form of a withdrawn station; from level 4 on.
     SetAside(ContestId, StationCode),
+    /// An earlier election's result in a region; from level 5 on.
+    EarlierResult(ContestId, RegionCode),
 }
 
 /// A row. Each variant goes with the [`RowKey`] of the same name.
@@ -119,6 +122,8 @@ pub enum Row {
     Amendment(AmendmentRecord),
     /// The form as it would count.
     SetAside(Tally),
+    /// See [`EarlierResult`].
+    EarlierResult(EarlierResult),
 }
 
 /// What a node runs, as it told when its process last started with another release than before.

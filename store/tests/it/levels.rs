@@ -6,7 +6,9 @@ use store::engine::Disk as _;
 use store::{MemoryDisk, NextStep, Options, StoreError, create_on, open_on};
 use tally::audit::{Actor, AuditEvent, AuditRecord};
 use tally::command::{Command, Item};
+use tally::earlier::{Contestant, EarlierResult};
 use tally::ids::{ContestId, LogTime, NodeId};
+use tally::region::RegionCode;
 use tally::row::{NodeRelease, Row, RowKey};
 use tally::seats::{ConstituencySeats, SeatPlan};
 
@@ -135,4 +137,21 @@ fn the_bytes_of_level_3_do_not_change() {
     assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
     assert_eq!(decode_row(&RowKey::Audit(90, 1, 0), &frames[1]).unwrap(), audit);
     assert_eq!(decode_row(&RowKey::SeatPlan(election), &frames[2]).unwrap(), row);
+}
+
+#[test]
+fn the_bytes_of_earlier_results_do_not_change() {
+    let (contest, region) = (ContestId::parse("ppwp").unwrap(), RegionCode::parse("31").unwrap());
+    let contestants = vec![Contestant { name: "A".to_owned(), votes: 3_066_137, number_now: Some(2) }];
+    let result = EarlierResult { region, name: "2019".to_owned(), contestants };
+    let command = Command::DefineEarlier { contest, results: vec![result.clone()] };
+    let proposed = proposal(1, vec![Item { request: None, command }]);
+    let event = AuditEvent::EarlierDefined { contest, created: 1, changed: 2 };
+    let audit = Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::System, event });
+    let row = Row::EarlierResult(result);
+    let frames = [encode_proposal(&proposed).to_vec(), encode_row(&audit), encode_row(&row)];
+    golden("earlier-results-v1", &frames);
+    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
+    assert_eq!(decode_row(&RowKey::Audit(90, 1, 0), &frames[1]).unwrap(), audit);
+    assert_eq!(decode_row(&RowKey::EarlierResult(contest, region), &frames[2]).unwrap(), row);
 }

@@ -65,6 +65,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Neighbourhood(..)
             | RowKey::Epoch(_)
             | RowKey::Amendment(..)
+            | RowKey::EarlierResult(..)
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };
         assert_eq!(found.as_ref(), Some(expected), "{key:?}");

@@ -29,9 +29,9 @@ async function signedIn(stage, account, more = {}) {
 }
 
 /** A form with a photo, sent by the officer. */
-async function reported(stage, page, station) {
+async function reported(stage, page, station, height) {
   const token = await stage.token(0, stage.officer);
-  const photo = await picture(page, 900, 700);
+  const photo = await picture(page, 900, height);
   const uploaded = await stage.bytes(0, "/api/v1/attachments", { token, kind: "image/jpeg", bytes: photo });
   equal(uploaded.status, 201, `the photo ${createHash("sha256").update(photo).digest("hex").slice(0, 8)}`);
   const body = { form: numbers({ 100025: 41, 100026: 60, 100027: 40 }), confirm: [], reason: null, attachments: [uploaded.body.sha256], observed_at: null };
@@ -48,18 +48,43 @@ async function typed(page, value, at = "") {
   }
 }
 
-async function lifeOfAForm(stage) {
-  const [station] = stage.stations;
-  const { phone, page } = await signedIn(stage, stage.reviewer);
-  await reported(stage, page, station);
-  const address = `${stage.door.base}/meja/formulir/${PPWP}/${station}`;
-  await page.goto(`${address}/baca`);
-  await page.locator(".photo img").waitFor();
-  const drawn = await page.locator(".photo img").evaluate((image) => image.decode().then(() => image.naturalWidth));
-  equal(drawn, 900, "the photo's width");
-  await typed(page, numbers({ 100025: 41, 100026: 60, 100027: 40 }));
-  await page.getByRole("button", { name: "Kirim bacaan" }).click();
+/** From the list to the photo and empty boxes, then to the next form, whose reading does not add up. */
+async function readings(stage, page, [first, second]) {
+  await page.getByRole("link", { name: /Belum dibaca dua kali \(ppwp\)/ }).click();
+  await page.getByRole("link", { name: first }).click();
+  const photo = page.locator(".viewer img");
+  equal(await photo.evaluate((image) => image.decode().then(() => image.naturalWidth)), 900, "the photo's width");
+  const beside = async (other) => {
+    const [left, right] = [await page.locator(".window").boundingBox(), await other.boundingBox()];
+    equal([left.x + left.width < right.x, left.y >= 0 && left.y < 900], [true, true], "the photo is beside the numbers, and in view");
+  };
+  const send = page.getByRole("button", { name: "Kirim bacaan" });
+  const sound = numbers({ 100025: 41, 100026: 60, 100027: 40 });
+  await typed(page, sound);
+  await beside(page.locator('[name="/total"]'));
+  await send.click();
   await page.getByText("Bacaan kedua sama").waitFor();
+  equal(new URL(page.url()).pathname, `/meja/formulir/${PPWP}/${second}/baca`, "the next form");
+  await typed(page, { ...sound, votes: { ...sound.votes, 100025: 91 } });
+  await page.getByText("Jumlah perolehan suara = 191, tetapi kotak ini berisi 141.").waitFor();
+  await send.click();
+  await page.getByRole("alert").waitFor();
+  await judged(page, "baca-tidak-cocok");
+  await page.getByRole("checkbox").check();
+  await send.click();
+  const differences = page.getByRole("table", { name: "Kotak yang dibaca berbeda" });
+  await differences.scrollIntoViewIfNeeded();
+  equal(await differences.locator("td").allTextContents(), ["41", "91"], "both readings");
+  await beside(differences);
+  await judged(page, "beda");
+}
+
+async function lifeOfAForm(stage) {
+  const [station, , next] = stage.stations;
+  const { phone, page } = await signedIn(stage, stage.reviewer);
+  await reported(stage, page, station, 700);
+  await reported(stage, page, next, 1200);
+  await readings(stage, page, [station, next]);
   await phone.close();
 
   const certifier = await signedIn(stage, stage.certifier);
@@ -101,7 +126,7 @@ async function walk(stage, dark, width) {
   const headers = { "idempotency-key": randomUUID(), "if-none-match": "*" };
   await stage.call(0, "PUT", `/api/v1/tallies/${PPWP}/${station}`, { token, headers, body });
   const pages = {
-    ringkasan: "", formulir: "formulir", satu: `formulir/${PPWP}/${station}`, baca: `formulir/${PPWP}/${station}/baca`, sahkan: "sahkan",
+    ringkasan: "", formulir: "formulir", satu: `formulir/${PPWP}/${station}`, baca: `formulir/${PPWP}/${stage.stations[2]}/baca`, sahkan: "sahkan",
     rekap: "rekap", desa: `rekap?pemilihan=${PPWP}&wilayah=${station.slice(0, 10)}`, akun: "akun", sesi: "sesi", catatan: "catatan",
     transaksi: "transaksi?indeks=12", perawatan: "perawatan", profil: "profil", tiada: "tiada",
   };

@@ -151,11 +151,11 @@ async function anotherVersion(stage) {
   const stored = await stage.call(0, "PUT", `/api/v1/tallies/${PPWP}/${station}`, { token: await stage.token(0, stage.officer), headers, body });
   equal(stored.status, 201, "the other form");
   await phone.send();
-  await phone.shows("Sudah ada versi lain untuk TPS ini");
+  await phone.shows("Sudah ada revisi lain untuk TPS ini");
   await phone.page.getByRole("row", { name: /Suara nomor 1.*36 35/ }).waitFor();
-  await phone.tap("Jadikan koreksi atas versi 1");
+  await phone.tap("Jadikan koreksi atas revisi 1");
   await phone.heading("Isi formulir");
-  await phone.page.getByLabel(/Mengapa/).fill("Versi 1 salah baca.");
+  await phone.page.getByLabel(/Mengapa/).fill("Revisi 1 salah baca.");
   await phone.readBack();
   await phone.shows("berubah, sebelumnya 36");
   await phone.send();

@@ -110,14 +110,14 @@ async function confirmed(stage) {
   equal([seen.history[0].reason, flags(seen)], ["Ketua KPPS salah menjumlah, saksi setuju.", ["R12"]], "what the server has");
   // A correction begins with what is there, marks what changed, and counts on top.
   await phone.tap("Koreksi", "link");
-  await phone.shows("Koreksi atas versi 1");
+  await phone.shows("Koreksi atas revisi 1");
   equal(await phone.box("/disabled/total").inputValue(), "3", "the number to correct");
   await phone.type("/disabled/total", 2);
   await phone.tap("Baca ulang");
   await phone.shows("Tulis alasan koreksi.");
   await phone.page.getByLabel(/Mengapa/).fill("Salah ketik.");
   await phone.readBack();
-  await phone.shows("1 angka berubah dari versi 1");
+  await phone.shows("1 angka berubah dari revisi 1");
   await phone.shows("sebelumnya 3");
   await phone.send();
   const corrected = await until("the second revision", async () => {

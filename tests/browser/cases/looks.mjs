@@ -58,7 +58,7 @@ async function walk(stage, dark, [sound, broken, contested], width = 360) {
   await phone.receipt();
   await judged(phone, "tanda-terima");
   await phone.tap("Koreksi", "link");
-  await phone.shows("Koreksi atas versi 1");
+  await phone.shows("Koreksi atas revisi 1");
   await judged(phone, "koreksi");
   await phone.type("/votes/100025", 42);
   await phone.type("/votes/100026", 59);
@@ -85,7 +85,7 @@ async function walk(stage, dark, [sound, broken, contested], width = 360) {
   await phone.shows("Mungkin salah baca");
   await judged(phone, "isi-usulan");
   await conflict(stage, phone, contested);
-  await judged(phone, "versi-lain");
+  await judged(phone, "revisi-lain");
   await phone.goto("isi", "pdpr", broken);
   await phone.page.getByRole("group", { name: "Partai Melati" }).waitFor();
   await judged(phone, "isi-partai");
@@ -106,7 +106,7 @@ async function conflict(stage, phone, station) {
   equal(stored.status, 201, "the other form");
   await phone.readBack();
   await phone.send();
-  await phone.shows("Sudah ada versi lain untuk TPS ini");
+  await phone.shows("Sudah ada revisi lain untuk TPS ini");
 }
 
 export const cases = {

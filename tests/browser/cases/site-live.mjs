@@ -118,8 +118,7 @@ async function byKeyboard(stage) {
   equal(await page.locator(`#baris a[href="${first}"]`).count(), 1, "a square of the map and a row of the table lead to one place");
   await tabTo(page, `.map a[href="/${PPWP}/31"]`);
   await tabTo(page, ".scroll");
-  await page.keyboard.press("ArrowRight");
-  await until("the table to move", () => page.evaluate(() => document.activeElement.scrollLeft > 0));
+  equal(await page.evaluate(() => document.activeElement.scrollWidth - document.activeElement.clientWidth), 0, "pixels of the table out of view");
   await tabTo(page, "thead th:nth-child(3) .sort");
   await page.keyboard.press("Space");
   equal(await page.locator("thead th").nth(2).getAttribute("aria-sort"), "descending", "sorting by keyboard");

@@ -1,6 +1,7 @@
 // Every page of the public site, narrow and wide, light and dark, on paper, and without a script.
 
 import { mkdir } from "node:fs/promises";
+import { createServer } from "node:http";
 import { accessible, fits, PICTURES } from "../accessible.mjs";
 import { equal } from "../stage.mjs";
 
@@ -10,6 +11,7 @@ function pages({ places }) {
   return {
     nasional: "/", provinsi: `/ppwp/${province}`, kabupaten: `/ppwp/${regency}`, desa: `/ppwp/${village}`, tps: `/tps/${photographed}`,
     "tps-belum": `/tps/${absent}`, cari: "/cari", "cari-hasil": "/cari?q=kebon+jeruk", "cari-nihil": "/cari?q=zzzzzz", janggal: "/janggal/ppwp/0",
+    tren: "/tren/ppwp/0", sisip: "/sisip/ppwp/31",
     status: "/status", tentang: "/tentang", docs: "/docs", kios: "/kios", lapor: `/lapor/${photographed}/ppwp`, "lapor-belum": `/lapor/${absent}/ppwp`,
   };
 }
@@ -134,11 +136,56 @@ async function complaint(stage) {
   await reader.close();
 }
 
+/** Votes come first, and the photo turns and grows without a script. */
+async function station(stage) {
+  const reader = await stage.reader({ script: false, width: 360, height: 640 });
+  const { page } = reader;
+  await reader.open(`/tps/${stage.places.photographed}`);
+  equal((await page.locator("caption").first().textContent()).includes("perolehan suara"), true, "the first table");
+  const photo = page.locator(".photos img");
+  await photo.scrollIntoViewIfNeeded();
+  const { width } = await photo.boundingBox();
+  await page.getByText("2×").click();
+  await page.getByText("90°").click();
+  const grown = await photo.boundingBox();
+  equal([grown.width, grown.height].map(Math.round), [2 * width, 2 * width].map(Math.round), "the photo, turned and doubled");
+  await reader.open("/");
+  const progress = await page.locator("#baris .status").first().boundingBox();
+  equal(progress.x + progress.width <= 360, true, "a province's progress is in view");
+  await reader.close();
+}
+
+/** A link has a preview with a picture, and another site can frame the result but no other page. */
+async function shared(stage) {
+  const reader = await stage.reader();
+  const { page, base } = reader;
+  await reader.open("/");
+  const share = await page.locator("#nomor-2 .got strong").textContent();
+  const change = (Number(share.replace(/\D/g, "")) - 2500) / 100;
+  const earlier = await page.locator("#banding tbody tr").evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.firstChild.textContent)));
+  equal(earlier, [["<b>A</b>", "75,00\u00a0%", "–", "–"], ["B", "25,00\u00a0%", share, `+${change.toFixed(2).replace(".", ",")}`]], "the comparison");
+  const tag = (name) => page.locator(`meta[property="og:${name}"]`).getAttribute("content");
+  equal((await tag("description")).includes(share), true, "the preview names the shares");
+  const picture = await fetch(await tag("image"));
+  const bytes = Buffer.from(await picture.arrayBuffer());
+  equal([picture.headers.get("content-type"), bytes.readUInt32BE(16), bytes.length < 40_000], ["image/png", 720, true], "the preview's picture");
+  const news = createServer((_, answer) => answer.setHeader("content-type", "text/html").end(`<iframe src="${base}/sisip/ppwp/0"></iframe><iframe src="${base}/ppwp/0"></iframe>`));
+  await new Promise((resolve) => news.listen(0, "127.0.0.1", resolve));
+  await page.goto(`http://127.0.0.1:${news.address().port}/`);
+  equal(await page.frameLocator("iframe >> nth=0").locator("#nomor-2 .got strong").textContent(), share, "the share in the frame");
+  equal(await page.frameLocator("iframe >> nth=1").locator("#suara").count(), 0, "results in a frame of another page");
+  reader.complaints = reader.complaints.filter((said) => !said.includes("frame-ancestors 'none'"));
+  await reader.close();
+  news.close();
+}
+
 export const cases = {
   light: (stage) => walk(stage, { widths: [320, 1440] }),
   dark: (stage) => walk(stage, { dark: true, widths: [320, 1440] }),
   between: (stage) => walk(stage, { widths: [768, 3840], judged: fits }),
   operators,
+  station,
+  shared,
   complaint,
   paper,
   withoutScript,

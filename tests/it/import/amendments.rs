@@ -33,6 +33,14 @@ fn forms() -> String {
 async fn counted(cluster: &Cluster, region: &str) -> Value {
     let page = read(cluster, &format!("results/ppwp/{region}")).await;
     let progress = &page["progress"];
+    let votes = |option: &str| page["totals"]["votes"][option].as_u64().unwrap();
+    if region == "0" && votes("100025") > 0 {
+        // The trend is summed from the change feed, so it must follow every amendment too.
+        let lead = votes("100025") - votes("100026");
+        let lead =
+            if lead < 1_000 { lead.to_string() } else { format!("{}.{:03}", lead / 1_000, lead % 1_000) };
+        drop(shows(cluster, "/tren/ppwp/0", &format!("Nomor 1 unggul {lead} suara")).await);
+    }
     json!([progress["stations"], progress["reported"], progress["held"], page["totals"]["votes"]["100025"]])
 }
 

@@ -10,7 +10,7 @@ use tests::clamd::Clamd;
 use tests::client::Officer;
 use tests::cluster::Cluster;
 use tests::country::{self, Named};
-use tests::program::run;
+use tests::program::{rakit, run, write_file};
 use tests::register::load_tables;
 use tests::{browser, form, pictures};
 use tokio::process::Command;
@@ -124,7 +124,20 @@ async fn play(scanner: Option<Clamd>, file: &str) {
 
 #[tokio::test]
 async fn every_page_can_be_read_by_everybody() {
-    play(Some(Clamd::start().await), "site-looks").await;
+    let nation = Nation::with(Some(Clamd::start().await)).await;
+    nation.cluster.raise_level(5).await;
+    let (earlier, cluster) = (nation.cluster.folder().join("2019.csv"), nation.cluster.file_path());
+    write_file(
+        &earlier,
+        "kode_wilayah;peserta;suara;nomor_sekarang\n31;<b>A</b>;1.500;\n31;B;400;2\n32;B;100;2\n",
+    );
+    let [earlier, cluster] = [&earlier, &cluster].map(|path| path.to_str().unwrap());
+    let import =
+        ["import", "earlier", earlier, "--contest", "ppwp", "--name", "Pilpres 2019", "--cluster", cluster];
+    drop(rakit(import).await.expect_code(0));
+    nation.counted().await;
+    let settings = nation.settings();
+    browser::play(nation.cluster, "site-looks", &settings).await;
 }
 
 #[tokio::test]

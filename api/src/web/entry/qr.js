@@ -7,10 +7,10 @@ const QUIET = 4;
 
 /**
  * What a receipt's QR says: the public page of the station, and behind the # (which no server sees) contest, revision and
- * digest, so that whoever scans it can compare them with the page.
+ * digest, which that page compares with the stored form.
  */
-export function receiptAddress({ host, contest, station, receipt }) {
-  return `https://${host}/tps/${station}#pemilihan=${contest}&revisi=${receipt.revision}&sidik=${receipt.digest}`;
+export function receiptAddress({ site, contest, station, receipt }) {
+  return `${site}/tps/${station}#pemilihan=${contest}&revisi=${receipt.revision}&sidik=${receipt.digest}`;
 }
 
 /** An SVG of that text, named for those who cannot see it. */

@@ -7,7 +7,7 @@
 import { changed } from "./bus.js";
 import { canonical, digestOf, keyOf } from "./canonical.js";
 import { reasonAsked, workId } from "./drafts.js";
-import { level, rehearsal } from "./rehearsal.js";
+import { level, rehearsal, site } from "./rehearsal.js";
 import { read, readAll, transact } from "./store.js";
 
 /** From this feature level on a form goes ahead of its photos, and says so by confirming this rule. */
@@ -112,11 +112,11 @@ export async function update(item, change) {
 export async function accept(item, receipt, more) {
   const record = {
     id: `${item.id}|${String(receipt.revision).padStart(6, "0")}|${item.key}`, work: item.id, account: item.account, contest: item.contest,
-    station: item.station, kind: item.kind, base_revision: item.base_revision, receipt, form: item.content.form, confirmed: item.content.confirm, host: location.host, kept_at: Date.now(), ...more,
+    station: item.station, kind: item.kind, base_revision: item.base_revision, receipt, form: item.content.form, confirmed: item.content.confirm, host: location.host, site: await site(), kept_at: Date.now(), ...more,
     photos: item.photos_follow ? { ids: item.photos, state: "waiting", revision: receipt.revision, failures: 0, not_before: 0 } : null,
   };
   await transact(["queue", "receipts", "drafts", "photos"], async ({ queue, receipts, drafts, photos }) => {
-    // New photos take the place of those that still wait for an older version.
+    // New photos take the place of those that still wait for an older revision.
     for (const older of item.photos.length > 0 ? await receipts.all(`${item.id}|`) : []) {
       if (!older.photos || older.photos.state === "attached") continue;
       for (const id of older.photos.ids) if (!item.photos.includes(id)) await photos.remove(id);

@@ -21,7 +21,7 @@ function differences(record, contest) {
   const list = h("ul", {}, places.map((pointer) => h("li", {}, `${names.get(pointer) ?? pointer}: bacaan Anda ${grouped(numberAt(valuesOf(record.form, contest), pointer) ?? 0)}`)));
   // A third reading that equals the second takes the form's place, as a revision of its own.
   const decided = record.receipt.revision > record.base_revision;
-  const outlook = decided ? "Bacaan Anda sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai." : "Pembaca lain akan menentukan. Anda tidak perlu mengubah apa-apa.";
+  const outlook = decided ? "Bacaan Anda sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai." : "Pemeriksa lain akan menentukan. Anda tidak perlu mengubah apa-apa.";
   return notice(decided ? "good" : "warn", `${places.length} angka berbeda dari bacaan pertama`, list, h("p", {}, outlook));
 }
 
@@ -37,14 +37,14 @@ function numbers(record, contest) {
 export function receiptCard(record, contest) {
   const { receipt } = record;
   const flags = (record.flags ?? []).filter((flag) => flag.rule !== PHOTOS_FOLLOW).map((flag) => h("li", {}, flag.message));
-  const address = receiptAddress({ host: record.host, contest: record.contest, station: record.station, receipt });
+  const address = receiptAddress({ site: record.site ?? `https://${record.host}`, contest: record.contest, station: record.station, receipt });
   return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },
     h("h2", { id: "tanda-terima" }, `Diterima #${grouped(receipt.index)}`),
     h("p", {}, h("span", { class: `chip ${stateKind(record.state)}` }, stateWords(record.state))), differences(record, contest),
     record.late && h("p", { class: "hint" }, "Server sudah menerima kiriman ini sebelumnya; dikenali dari sidik datanya."),
     flags.length > 0 && notice("warn", "Dicatat bersama tanda", h("ul", {}, flags)),
-    h("dl", { class: "facts" }, fact("Versi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total)),
+    h("dl", { class: "facts" }, fact("Revisi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total)),
       fact("Sidik data", h("code", {}, receipt.digest))),
-    numbers(record, contest), picture(address, "Kode QR tanda terima: alamat halaman TPS, versi, dan sidik data"),
-    h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini untuk membandingkan dengan halaman TPS."));
+    numbers(record, contest), picture(address, "Kode QR tanda terima: alamat halaman TPS, revisi, dan sidik data"),
+    h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini. Halaman TPS lalu mencocokkan sidik datanya."));
 }

@@ -17,12 +17,18 @@ export async function level() {
   return (await read("meta", "level"))?.level ?? 1;
 }
 
+/** Where the public reads, as last heard. */
+export async function site() {
+  return (await read("meta", "site"))?.url;
+}
+
 /** Asks the server, and forgets the work of a rehearsal that is over. Answers whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
   if (answer?.status !== 200 || !answer.body?.index) return false;
   const { rehearsal: since, index } = answer.body;
   if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
+  if (answer.body.public_url !== (await site())) await write("meta", { id: "site", url: answer.body.public_url });
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");

@@ -76,7 +76,7 @@ function toFirstMark() {
 function headNotes(work, draft, item) {
   const notes = [];
   if (work.kind === "review") notes.push(notice("info", "Bacaan kedua", h("p", {}, "Isi dari kertas formulir, tanpa melihat angka orang lain. Hasilnya dibandingkan setelah dikirim.")));
-  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas versi ${grouped(draft.base.revision)}`, h("p", {}, "Ubah hanya angka yang salah, lalu tulis alasannya di bawah. Versi lama tetap tercatat.")));
+  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, "Ubah hanya angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
   if (item?.state === "refused") {
     const { title, action, detail } = problemWords(item.problem, work.kind);
     const places = (item.problem.errors ?? []).map((error) => h("li", {}, error.detail));

@@ -17,26 +17,26 @@ import { grouped } from "./words.js";
 /** Another version is there: what differs, and a way to send upon it. */
 async function conflict(work, contest, item) {
   const latest = await numbersLatest(work.contest, work.station);
-  if (!latest?.fresh || !latest.value.form) return h("p", {}, "Versi itu belum bisa dimuat; perlu sinyal.");
+  if (!latest?.fresh || !latest.value.form) return h("p", {}, "Revisi itu belum bisa dimuat; perlu sinyal.");
   const [theirs, ours] = [valuesOf(latest.value.form, contest), valuesOf(item.content.form, contest)];
   const different = boxesOf(contest).filter((box) => numberAt(theirs, box.pointer) !== numberAt(ours, box.pointer));
   const rows = different.map((box) => h("tr", {}, h("th", { scope: "row" }, box.name), h("td", {}, grouped(numberAt(theirs, box.pointer) ?? 0)), h("td", {}, grouped(numberAt(ours, box.pointer) ?? 0))));
-  const upon = button(`Jadikan koreksi atas versi ${grouped(latest.value.revision)}`, async () => {
+  const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.value.revision)}`, async () => {
     const draft = await draftOf(work);
     if (!draft || !(await takeBack(item.id))) return;
     await save({ ...draft, base: { revision: latest.value.revision, form: latest.value.form } });
     // By way of the form: a correction has to say why.
     location.hash = `#/isi/${work.contest}/${work.station}`;
   }, { class: different.length > 0 && "main" });
-  const drop = button("Pakai versi yang sudah ada", async () => {
+  const drop = button("Pakai revisi yang sudah ada", async () => {
     const draft = await draftOf(work);
     if (!(await takeBack(item.id))) return;
     if (draft) await discard(draft);
     location.hash = "#/";
   }, { class: different.length === 0 && "main" });
-  return h("div", {}, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan versi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
-    h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Versi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
-    different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di versi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
+  return h("div", {}, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
+    h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Revisi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
+    different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di revisi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
 }
 
 async function waitingCard(work, contest, item, signedIn) {
@@ -117,10 +117,10 @@ export async function outcomeScreen(context) {
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
     const state = accepted && (there?.revision ?? 0) < accepted.revision ? accepted : (there ?? accepted);
-    const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada versi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Keadaan sekarang: ${stateWords(state.state)}.`));
+    const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Keadaan sekarang: ${stateWords(state.state)}.`));
     const nodes = item
       ? [await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest)]
-      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Versi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
     if (context.alive()) place.replaceChildren(...nodes.filter(Boolean));
     if (receipt && !item) void stationsLatest(work.contest);
   }

@@ -86,14 +86,14 @@ export async function readbackScreen(context) {
       return;
     }
     if (!(await enqueue(draft, formOf(draft.values, contest)))) {
-      stop.replaceChildren(notice("bad", "Angka di layar ini tidak dikirim", h("p", {}, "Versi lain dari formulir ini sedang dikirim dari HP ini. Catat angka ini, lalu kirim sebagai koreksi setelah versi itu diterima.")));
+      stop.replaceChildren(notice("bad", "Angka di layar ini tidak dikirim", h("p", {}, "Revisi lain dari formulir ini sedang dikirim dari HP ini. Catat angka ini, lalu kirim sebagai koreksi setelah revisi itu diterima.")));
       return;
     }
     location.replace(there);
     void drain();
   }, { class: "main" });
   show("Baca ulang", placeOf(station, contest), h("p", { class: "lead" }, "Bacakan keras-keras dan cocokkan setiap angka dengan kertas, juga hurufnya."),
-    before !== null && notice("info", changes === 0 ? "Tidak ada yang berubah" : `${changes} angka berubah dari versi ${grouped(draft.base.revision)}`), ...outlook(flags, draft),
+    before !== null && notice("info", changes === 0 ? "Tidak ada yang berubah" : `${changes} angka berubah dari revisi ${grouped(draft.base.revision)}`), ...outlook(flags, draft),
     missing.length > 0 && notice("warn", "Foto belum lengkap", h("p", {}, `Belum ada halaman ${missing.map(({ label }) => label).join(", ")}.`)),
     partsOf(contest).map((part) => partNode(part, draft.values, before)), draft.photos.length > 0 && h("p", {}, `${draft.photos.length} foto ikut dikirim.`),
     h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, h("a", { class: "button", href: form }, "Perbaiki"), send)));

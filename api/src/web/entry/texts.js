@@ -22,7 +22,7 @@ export function stateKind(state) {
 
 const ROLES = {
   officer: "petugas KPPS",
-  reviewer: "pembaca kedua",
+  reviewer: "pemeriksa",
   certifier: "pengesah",
   auditor: "pengawas",
   admin: "admin",
@@ -60,7 +60,7 @@ const PROBLEMS = {
   "not-found": ["TPS atau pemilihan ini tidak ada di daftar", "Kembali ke daftar TPS dan muat ulang. Kalau TPS Anda hilang dari daftar, hubungi PPK."],
   "invalid-state": ["Formulir ini sudah disahkan atau sedang dikunci", "Kalau ada yang salah, sampaikan koreksi ke PPK saat rekapitulasi. Setelah PPK membuka kuncinya, buka isian lalu kirim lagi."],
   gone: ["Layanan di alamat ini sudah tidak dipakai", "Muat ulang aplikasi. Isian tetap tersimpan di HP."],
-  "stale-revision": ["Sudah ada versi lain untuk TPS ini", "Bandingkan dengan versi itu di bawah. Kalau isian Anda yang benar, kirim sebagai koreksi."],
+  "stale-revision": ["Sudah ada revisi lain untuk TPS ini", "Bandingkan dengan revisi itu di bawah. Kalau isian Anda yang benar, kirim sebagai koreksi."],
   "too-large": ["Kiriman terlalu besar", "Hapus foto yang tidak perlu lalu kirim lagi."],
   "unsupported-media-type": ["Jenis berkas tidak diterima", "Ambil foto lagi dengan kamera HP."],
   "idempotency-mismatch": ["Kiriman ini bertabrakan dengan kiriman lain", "Buka isian, periksa, lalu kirim lagi."],

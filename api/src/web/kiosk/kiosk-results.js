@@ -31,9 +31,9 @@ function trouble(found, atHome) {
     found.status !== 404 && h("button", { type: "button", class: "button", "data-act": "again" }, "Coba lagi sekarang"));
 }
 
-function asOf({ at, version, index, kind }) {
+function asOf({ at, kind }) {
   if (!at) return h("p", { class: "as-of" }, kind === "region" ? "Belum ada formulir yang masuk" : "");
-  return h("p", { class: "as-of" }, h("span", {}, "Data per ", h("strong", {}, at)), " ", h("span", {}, version), " ", h("span", {}, index));
+  return h("p", { class: "as-of" }, "Data per ", h("strong", {}, at));
 }
 
 function way({ path }) {

@@ -92,7 +92,10 @@ async fn every_page_is_there_for_whom_it_is_for_and_closed_in_itself() {
                 (reply.header("cache-control"), reply.header("x-frame-options")),
                 ("no-store", "DENY")
             );
-            assert!(!reply.text.contains("<script") && !reply.text.contains("style=\""), "{path}");
+            let scripts =
+                [reply.text.contains("<script"), reply.header("content-security-policy").contains("script")];
+            assert_eq!(scripts, [path.ends_with("/baca"); 2], "{path}");
+            assert!(!reply.text.contains("style=\""), "{path}");
             assert!(reply.text.contains("lang=\"id\"") && reply.text.contains("<h1>"), "{path}");
         }
     }

@@ -31,6 +31,16 @@ async fn read(browser: &mut Browser<'_>, form: &Value) -> Reply {
     browser.fill(&path, (&path, "revisi"), &fields).await
 }
 
+/// A reading that does not add up: it is stored only after the box is ticked.
+async fn confirmed(browser: &mut Browser<'_>, form: &Value) -> Reply {
+    let asked = read(browser, form).await;
+    assert!(asked.status == 422 && asked.text.contains("= 206, tetapi kotak ini berisi 200."), "{asked:?}");
+    let tick = asked.text.split_once("name=\"yakin\" value=\"").unwrap().1.split_once('"').unwrap().0;
+    let (path, boxes) = (format!("/meja/formulir/ppwp/{STATION}/baca"), boxes(form));
+    let typed = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    browser.answer(&asked, (&path, "revisi"), &typed.chain([("yakin", tick)]).collect::<Vec<_>>()).await
+}
+
 async fn reported() -> World {
     let world = World::new().await;
     let officer = world.token("petugas").await;
@@ -52,18 +62,22 @@ async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
     for number in ["value=\"41\"", "value=\"99\"", ">41<", ">99<", ">200<"] {
         assert!(!blank.text.contains(number), "{number} in {}", blank.text);
     }
+    let unread = reader.get(&format!("/meja/formulir/ppwp/{STATION}")).await;
+    assert!(unread.header("location").ends_with("/baca"), "{unread:?}");
+    let empty = read(&mut reader, &serde_json::json!({})).await.text;
+    assert!(empty.contains(">Kotak ini belum diisi.") && !empty.contains("/form/"), "{empty}");
     let mut wrong = form();
     wrong["votes"]["100025"] = "empat".into();
     let refused = read(&mut reader, &wrong).await;
     assert_eq!(refused.status, 400, "{refused:?}");
     assert!(
-        refused.text.contains("value=\"99\"") && refused.text.contains("role=\"alert\""),
+        refused.text.contains("value=\"99\"") && refused.text.contains(">Tulis angka saja"),
         "{}",
         refused.text
     );
     assert_eq!(state(&world, STATION).await, "reported");
     let same = read(&mut reader, &form()).await;
-    let address = format!("/meja/formulir/ppwp/{STATION}?pesan=sesuai");
+    let address = format!("/meja/formulir/ppwp/{SECOND}/baca?pesan=sesuai");
     assert_eq!(same.header("location"), address, "{same:?}");
     assert_eq!(state(&world, STATION).await, "reviewed");
     assert!(reader.get(&address).await.text.contains("Bacaan kedua sama"));
@@ -71,14 +85,14 @@ async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
     let mut other = form();
     other["votes"]["100025"] = 47.into();
     let mut second = signed_in(&world, "pembaca-dua").await;
-    let differs = read(&mut second, &other).await;
+    let differs = confirmed(&mut second, &other).await;
     assert!(differs.header("location").ends_with("pesan=berbeda"), "{differs:?}");
     let page = second.get(&format!("/meja/formulir/ppwp/{STATION}")).await;
     assert!(page.text.contains("Dua bacaan berbeda pada: 1. Paslon 1"), "{}", page.text);
 
     let mut third = signed_in(&world, "pembaca-tiga").await;
-    let decides = read(&mut third, &other).await;
-    let address = format!("/meja/formulir/ppwp/{STATION}?pesan=menentukan");
+    let decides = confirmed(&mut third, &other).await;
+    let address = format!("/meja/formulir/ppwp/{SECOND}/baca?pesan=menentukan");
     assert_eq!(decides.header("location"), address, "{decides:?}");
     assert_eq!(state(&world, STATION).await, "reviewed");
     assert!(third.get(&address).await.text.contains("sama dengan bacaan kedua"));

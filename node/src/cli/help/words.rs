@@ -220,6 +220,16 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Mengaktifkan perkiraan kursi, dari tabel dapil (CSV)",
         "Turn seat estimates on, from the table of constituencies (CSV)",
     ),
+    (
+        "Memuat hasil pemilihan terdahulu, untuk perbandingan (CSV)",
+        "Load the totals of an earlier election, for comparison (CSV)",
+    ),
+    ("Kontes atau pemilihan yang sekarang", "Today's contest or election"),
+    ("Nama pemilihan terdahulu, seperti dilihat pembaca", "Name of the earlier election, as readers see it"),
+    (
+        "Menghapus perbandingan dari wilayah dalam berkas",
+        "Remove the comparison from the regions of the file",
+    ),
     ("Tabel dapil (CSV)", "Table of constituencies (CSV)"),
     ("Tabel partai (CSV)", "Table of parties (CSV)"),
     ("Hari pemungutan suara", "Day of the poll"),
@@ -240,8 +250,8 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Directory for the codes and the sheets to print; read again when the import is run again",
     ),
     (
-        "Alamat aplikasi entri pada lembar; bila tidak, alamat simpul",
-        "Address of the entry app, for the sheets; else that of the node",
+        "Alamat aplikasi entri pada lembar; bila tidak, nama bersama atau alamat simpul",
+        "Address of the entry app, for the sheets; else the common name, or that of the node",
     ),
     (
         "Memberi kode baru juga kepada akun yang sudah ada: sesinya berakhir",

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use api::dto::master::Defined;
+use api::dto::status::Status;
 use api::loading::accounts::{AccountList, shape};
 use clap::Args;
 use serde_json::json;
@@ -14,7 +15,7 @@ use crate::cli::output::{Output, complain, progress};
 use crate::client::Client;
 use crate::failure::Failure;
 use crate::import::accounts;
-use crate::import::codes::{Issued, print};
+use crate::import::codes::{Issued, place_names, print};
 use crate::text;
 
 #[derive(Debug, Args)]
@@ -24,7 +25,7 @@ pub(super) struct Arguments {
     /// Directory for the codes and the sheets to print; read again when the import is run again
     #[arg(long, value_name = "DIR")]
     codes: Option<PathBuf>,
-    /// Address of the entry app, for the sheets; else that of the node
+    /// Address of the entry app, for the sheets; else the common name, or that of the node
     #[arg(long, value_name = "URL", requires = "codes")]
     url: Option<String>,
     /// Give a new code to accounts that are there, too: they are signed out
@@ -92,5 +93,7 @@ async fn store(
             "{count} accounts, such as {first}, keep a code or password that is not in {shown}; --reset gives them new codes"
         ));
     }
-    print(&list.rows, &issued, directory, &arguments.url.clone().unwrap_or_else(|| client.address()))
+    let common = client.get::<Status>("/api/v1/status").await?.value.common_url;
+    let url = arguments.url.clone().or(common).unwrap_or_else(|| client.address());
+    print(&list.rows, &issued, directory, (&url, &place_names(client, &list.rows).await?))
 }

@@ -1,6 +1,7 @@
 //! `rakit import`: loads a cluster through its officers' listener.
 
 mod accounts;
+mod earlier;
 mod elections;
 mod register;
 mod report;
@@ -41,6 +42,8 @@ enum Verb {
     Candidates(elections::CandidatesArguments),
     /// Turn seat estimates on, from the table of constituencies (CSV)
     Seats(elections::SeatsArguments),
+    /// Load the totals of an earlier election, for comparison (CSV)
+    Earlier(earlier::Arguments),
     /// Load tallies by station (CSV)
     Tallies(tallies::Arguments),
     /// Load accounts (CSV: username,password,role,scope; without a password they get a one-time code)
@@ -106,6 +109,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             Verb::Contests(arguments) => elections::contests(arguments, output).await,
             Verb::Candidates(arguments) => elections::candidates(arguments, output).await,
             Verb::Seats(arguments) => elections::seats(arguments, output).await,
+            Verb::Earlier(arguments) => earlier::run(arguments, output).await,
             Verb::Tallies(arguments) => Box::pin(tallies::run(arguments, output)).await,
             Verb::Accounts(arguments) => accounts::run(arguments, output).await,
         }

@@ -6,6 +6,8 @@ use tally::account::{Role, Scope};
 
 use api::loading::accounts::AccountRow;
 
+use super::places::{PlaceNames, region_of};
+
 /// A card.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Card {
@@ -15,6 +17,8 @@ pub(super) struct Card {
     pub(super) role: &'static str,
     /// Where, in words.
     pub(super) place: String,
+    /// Its village or region, and the region above; empty if they are not known.
+    pub(super) names: [String; 2],
     /// The code as it is typed.
     pub(super) code: String,
     /// What the square says.
@@ -25,12 +29,13 @@ pub(super) struct Card {
 
 impl Card {
     /// The card of an account.
-    pub(super) fn of(row: &AccountRow, code: &str, url: &str) -> Self {
+    pub(super) fn of(row: &AccountRow, code: &str, url: &str, names: &PlaceNames) -> Self {
         let app = format!("{}/entri/", url.trim_end_matches('/').trim_end_matches("/entri"));
         Self {
             username: row.username.clone(),
             role: role(row.role),
             place: place(row.scope),
+            names: names.get(&region_of(row.scope)).cloned().unwrap_or_default(),
             code: code.to_owned(),
             address: format!("{app}#akun={}&kode={code}", row.username),
             app,
@@ -70,9 +75,12 @@ mod tests {
             scope,
             active: None,
         };
-        let card = Card::of(&row, "ABCD-EFGH-JKMN-PQRS", "https://petugas.contoh/");
+        let card = Card::of(&row, "ABCD-EFGH-JKMN-PQRS", "https://petugas.contoh/", &PlaceNames::new());
         assert_eq!(card.address, "https://petugas.contoh/entri/#akun=kpps.1&kode=ABCD-EFGH-JKMN-PQRS");
-        assert_eq!(Card::of(&row, &card.code, "https://petugas.contoh/entri/").address, card.address);
+        assert_eq!(
+            Card::of(&row, &card.code, "https://petugas.contoh/entri/", &PlaceNames::new()).address,
+            card.address
+        );
         assert_eq!((card.role, card.place.as_str()), ("petugas KPPS", "TPS 087, kode 3175091001087"));
     }
 }

@@ -4,6 +4,7 @@
 //! the file, so nobody who has signed in is signed out. Files with codes are for their owner's eyes only.
 
 mod card;
+mod places;
 mod sheet;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ use crate::durable::{self, Access};
 use crate::failure::Failure;
 use crate::text;
 use card::Card;
+pub use places::{PlaceNames, place_names};
 
 /// Name of the file with all codes.
 const CODES_FILE: &str = "kode.csv";
@@ -106,11 +108,16 @@ impl Issued {
 }
 
 /// Prints a sheet for each district of the accounts that have a code; answers how many cards there are.
-pub fn print(rows: &[AccountRow], issued: &Issued, directory: &Path, url: &str) -> Result<u64, Failure> {
+pub fn print(
+    rows: &[AccountRow],
+    issued: &Issued,
+    directory: &Path,
+    (url, names): (&str, &PlaceNames),
+) -> Result<u64, Failure> {
     let mut districts: BTreeMap<String, Vec<Card>> = BTreeMap::new();
     for row in rows {
         let Some(code) = issued.code(&row.username) else { continue };
-        districts.entry(district(row.scope)).or_default().push(Card::of(row, code, url));
+        districts.entry(district(row.scope)).or_default().push(Card::of(row, code, url, names));
     }
     let mut printed = 0_u64;
     for (district, cards) in districts {
@@ -179,7 +186,11 @@ mod tests {
         for row in rows.iter().take(3) {
             issued.digest_for(&row.username).expect("a code");
         }
-        assert_eq!(print(&rows, &issued, directory.path(), "https://petugas.contoh").expect("prints"), 3);
+        assert_eq!(
+            print(&rows, &issued, directory.path(), ("https://petugas.contoh", &PlaceNames::new()))
+                .expect("prints"),
+            3
+        );
         let names: Vec<String> = sheets(directory.path())
             .iter()
             .filter_map(|path| Some(path.file_name()?.to_string_lossy().into_owned()))

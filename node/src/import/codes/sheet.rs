@@ -24,6 +24,8 @@ const CARD_HEIGHT: f32 = 196.5;
 /// Side of the square, its quiet zone apart.
 const SQUARE: f32 = 112.0;
 const PADDING: f32 = 12.0;
+/// Letters of a name that fit beside the square.
+const NAME_CHARS_MAX: usize = 26;
 
 const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
@@ -103,15 +105,18 @@ fn draw(content: &mut Content, card: &Card, (left, top): (f32, f32)) -> io::Resu
         content.show(Str(&encoded(text))).end_text();
         line -= step;
     };
-    write(BOLD, 11.0, 14.0, "Rakit - kartu akun");
-    write(PLAIN, 9.0, 11.0, card.role);
-    write(PLAIN, 9.0, 16.0, &card.place);
+    let [own, above] =
+        card.names.each_ref().map(|name| name.chars().take(NAME_CHARS_MAX).collect::<String>());
+    write(BOLD, 9.0, 12.0, &format!("Rakit - {}", card.role));
+    write(PLAIN, 8.0, 11.0, &card.place);
+    write(FIXED, 8.0, 9.0, &own);
+    write(FIXED, 8.0, 15.0, &above);
     write(PLAIN, 8.0, 11.0, "Nama akun");
-    write(FIXED, 11.0, 16.0, &card.username);
-    write(PLAIN, 8.0, 12.0, "Kode (sekali pakai)");
+    write(FIXED, 11.0, 15.0, &card.username);
+    write(PLAIN, 8.0, 12.0, "Kode aktivasi (berlaku satu kali)");
     let (first, last) = card.code.split_at(card.code.len().min(10));
     write(FIXED, 12.0, 14.0, first.trim_end_matches('-'));
-    write(FIXED, 12.0, 18.0, last);
+    write(FIXED, 12.0, 20.0, last);
     write(PLAIN, 8.0, 10.0, "Pindai kotak ini dengan kamera telepon, atau buka");
     write(BOLD, 8.0, 10.0, &card.app);
     write(PLAIN, 8.0, 10.0, "lalu ketik nama akun dan kode. Jangan difoto,");

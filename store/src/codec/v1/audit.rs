@@ -60,6 +60,8 @@ choice! {
         // From level 4 on.
         18 => Amended { subject: SubjectV1, reason: String, changes: Vec<ValueChangeV1> },
         19 => Rehearsal { running: bool, reason: String },
+        // From level 5 on.
+        20 => EarlierDefined { contest: String, created: u32, changed: u32 },
     }
 }
 

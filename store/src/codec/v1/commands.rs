@@ -9,7 +9,7 @@ use super::amendments::AmendmentV1;
 use super::audit::ObservationV1;
 use super::complaints::NewComplaintV1;
 use super::form::{FormV1, SubmissionV1};
-use super::rows::{ContestV1, SeatPlanV1, SecondFactorV1};
+use super::rows::{ContestV1, EarlierResultV1, SeatPlanV1, SecondFactorV1};
 use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{
     CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored, no_variant, put_number,
@@ -122,6 +122,7 @@ choice! {
         28 => Amend { amendment: AmendmentV1, reason: String },
         // From level 5 on.
         29 => Attach { contest: String, station: u64, revision: u32, attachments: Vec<[u8; 32]>, holders: Vec<u64> },
+        30 => DefineEarlier { contest: String, results: Vec<EarlierResultV1> },
     }
 }
 

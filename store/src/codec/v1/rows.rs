@@ -3,6 +3,7 @@
 use tally::account::{Account, ActivationCode, CodeUse, SecondFactor, Session};
 use tally::aggregate::{Aggregate, Totals};
 use tally::contest::{Contest, ContestOption, Exemption};
+use tally::earlier::{Contestant, EarlierResult};
 use tally::epoch::EpochRecord;
 use tally::neighbourhood::{NeighbourForm, Neighbourhood};
 use tally::region::Region;
@@ -258,6 +259,16 @@ record! {
 record! {
     /// See [`NodeRelease`]; from level 2 on.
     NodeReleaseV1 for NodeRelease { release: String, since: u64 }
+}
+
+record! {
+    /// See [`Contestant`].
+    ContestantV1 for Contestant { name: String, votes: u32, number_now: Option<u32> }
+}
+
+record! {
+    /// See [`EarlierResult`]; from level 5 on.
+    EarlierResultV1 for EarlierResult { region: RegionCodeV1, name: String, contestants: Vec<ContestantV1> }
 }
 
 record! {

@@ -16,6 +16,7 @@ mod complain;
 mod correct;
 mod define_accounts;
 mod define_contest;
+mod define_earlier;
 mod define_regions;
 mod define_seats;
 mod define_stations;
@@ -237,6 +238,7 @@ const fn level_required(command: &Command) -> u32 {
         | Command::Complain { .. }
         | Command::AnswerComplaint { .. } => 1,
         Command::NoteStart { .. } => 2,
+        Command::DefineEarlier { .. } => crate::earlier::EARLIER_LEVEL,
         Command::DefineSeats(_) => crate::seats::SEATS_LEVEL,
     }
 }
@@ -256,6 +258,9 @@ fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> Verdict {
         Command::DefineRegions(regions) => define_regions::decide(edit, draft, regions),
         Command::DefineStations(stations) => define_stations::decide(edit, draft, stations),
         Command::DefineContest(contest) => define_contest::decide(case, &caller, draft, contest),
+        Command::DefineEarlier { contest, results } => {
+            define_earlier::decide(case, &caller, draft, *contest, results)
+        }
         Command::DefineSeats(plan) => define_seats::decide(case, &caller, draft, plan),
         Command::Amend { amendment, reason } => {
             amend::decide(Edit { reason: Some(reason), ..edit }, draft, amendment)
@@ -369,6 +374,7 @@ fn step_on_form(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft, command
         | Command::SetSecondFactor(_)
         | Command::Observe(_)
         | Command::DefineSeats(_)
+        | Command::DefineEarlier { .. }
         | Command::Amend { .. }
         | Command::NoteStart { .. } => Err(Refusal::Forbidden.into()),
     }

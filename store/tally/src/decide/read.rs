@@ -11,6 +11,7 @@ use crate::account::{Account, Session};
 use crate::aggregate::Aggregate;
 use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
+use crate::earlier::EarlierResult;
 use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, SessionId};
 use crate::neighbourhood::Neighbourhood;
 use crate::region::{Region, RegionCode, StationCode};
@@ -72,6 +73,14 @@ impl WorkingSet {
         station: StationCode,
     ) -> Result<Option<&Tally>, MissingRow> {
         row_of!(self, RowKey::SetAside(contest, station), SetAside)
+    }
+
+    pub(crate) fn earlier_result(
+        &self,
+        contest: ContestId,
+        region: RegionCode,
+    ) -> Result<Option<&EarlierResult>, MissingRow> {
+        row_of!(self, RowKey::EarlierResult(contest, region), EarlierResult)
     }
 
     pub(crate) fn seat_plan(&self, election: ContestId) -> Result<Option<&SeatPlan>, MissingRow> {

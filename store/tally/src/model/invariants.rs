@@ -176,6 +176,7 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::Audit(..), Row::Audit(_))
             | (RowKey::Epoch(_), Row::Epoch(_))
             | (RowKey::SeatPlan(_), Row::SeatPlan(_))
+            | (RowKey::EarlierResult(..), Row::EarlierResult(_))
             | (RowKey::Amendment(..), Row::Amendment(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::SetAside(contest, station), Row::SetAside(tally)) => {

@@ -8,6 +8,7 @@
 mod accounts;
 mod amendments;
 mod complaints;
+mod earlier;
 mod forms;
 mod life;
 mod master_data;

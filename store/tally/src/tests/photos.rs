@@ -19,7 +19,7 @@ use super::world::{
 const FIRST: &str = STATIONS[0];
 const OTHER: &str = STATIONS[2];
 
-fn at_level(newest: u32) -> World {
+pub(super) fn at_level(newest: u32) -> World {
     let mut world = World::new();
     for level in 2..=newest {
         world.accept(Principal::Operator, Command::RaiseLevel { level });

@@ -1,0 +1,47 @@
+// Compares a receipt with the stored form. The receipt's QR code names contest, revision and digest behind the #.
+"use strict";
+(() => {
+  const line = document.getElementById("bukti");
+
+  function say(good, heading, text, address) {
+    const strong = Object.assign(document.createElement("strong"), { textContent: heading });
+    const link = address && Object.assign(document.createElement("a"), { href: address, textContent: "Lihat angkanya" });
+    line.className = good ? "state" : "state disputed";
+    line.replaceChildren(strong, ` ${text} `, link || "");
+  }
+
+  function judge(form, revision, digest) {
+    const stored = form.history.filter((event) => event.revision === revision);
+    const page = `/tps/${form.station}/${form.contest}`;
+    const other = form.contest !== line.dataset.contest && page + location.hash;
+    if (stored.length === 0) {
+      say(false, "Tanda terima belum ditemukan.", `Revisi ${revision} belum ada di sini. Muat ulang sebentar lagi. Kalau tetap begini, laporkan kepada PPK.`, other);
+    } else if (!stored.some((event) => event.digest === digest)) {
+      say(false, "Tanda terima tidak cocok.", `Sidik datanya berbeda dari revisi ${revision} yang tersimpan. Simpan tanda terima itu dan laporkan kepada pengawas.`, other);
+    } else if (form.revision > revision) {
+      say(false, "Tanda terima cocok, tetapi formulir sudah dikoreksi.", `Revisi ${revision} tersimpan utuh. Yang berlaku sekarang revisi ${form.revision}; alasannya ada di riwayat.`, other);
+    } else {
+      say(true, "Tanda terima cocok.", `Sidik datanya sama dengan revisi ${revision} yang tersimpan.`, other);
+    }
+  }
+
+  async function compare() {
+    const receipt = new URLSearchParams(location.hash.slice(1));
+    if (!receipt.has("sidik")) return;
+    const [contest, revision, digest] = ["pemilihan", "revisi", "sidik"].map((name) => receipt.get(name)?.toLowerCase() ?? "");
+    if (!/^[a-z0-9_-]+$/.test(contest) || !/^[1-9]\d{0,8}$/.test(revision) || !/^[0-9a-f]{64}$/.test(digest)) {
+      say(false, "Tanda terima tidak terbaca.", "Alamatnya tidak lengkap. Pindai kodenya sekali lagi.");
+      return;
+    }
+    try {
+      const answer = await fetch(`/api/v1/stations/${line.dataset.station}/${contest}`, { cache: "no-cache" });
+      if (answer.status === 404) say(false, "Tanda terima tidak cocok.", "TPS ini tidak mengikuti pemilihan itu.");
+      else judge(await answer.json(), Number(revision), digest);
+    } catch {
+      say(false, "Tanda terima belum diperiksa.", "Server belum menjawab. Muat ulang halaman ini.");
+    }
+  }
+
+  addEventListener("hashchange", compare);
+  compare();
+})();

@@ -1,0 +1,57 @@
+//! A region's result for other sites: the text of a link preview, and a page for frames.
+
+use askama::Template;
+use tally::region::RegionCode;
+
+use super::frame::{Frame, Preview};
+use super::options::{self, OptionLine};
+use super::region::RegionPage;
+
+/// Most options in a preview and in its picture.
+const PREVIEW_OPTIONS_MAX: usize = 4;
+const PREVIEW_NAME_CHARS_MAX: usize = 36;
+
+/// The options that a preview names, in the order of the ballot.
+pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
+    options::strongest(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
+}
+
+/// A text of at most `chars_max` characters; dots mark a cut.
+pub(super) fn shortened(text: &str, chars_max: usize) -> String {
+    if text.chars().count() <= chars_max {
+        return text.to_owned();
+    }
+    let kept: String = text.chars().take(chars_max.saturating_sub(3)).collect();
+    format!("{}...", kept.trim_end())
+}
+
+/// The preview of a region's page. `site` is the address of the public site.
+pub(super) fn preview(page: &RegionPage, site: &str, code: RegionCode) -> Preview {
+    let shares = previewed(&page.options).into_iter().filter(|option| option.count > 0).map(|option| {
+        format!(
+            " {}. {}: {}.",
+            option.number,
+            shortened(&option.name, PREVIEW_NAME_CHARS_MAX),
+            option.percent
+        )
+    });
+    let description = format!("{} TPS masuk.{}", page.progress.percent, shares.collect::<String>());
+    // Messengers keep a picture by its address, so each version has its own.
+    let picture = format!("{site}/gambar/{}/{code}.png?v={}", page.contest, page.frame.index);
+    Preview { description, picture: Some(picture) }
+}
+
+/// The page that other sites put into a frame.
+#[derive(Template)]
+#[template(path = "embed.html")]
+pub(super) struct EmbedPage {
+    frame: Frame,
+    region: RegionPage,
+    code: RegionCode,
+}
+
+impl EmbedPage {
+    pub(super) fn of(region: RegionPage, code: RegionCode) -> Self {
+        Self { frame: Frame { preview: None, ..region.frame.clone() }, region, code }
+    }
+}

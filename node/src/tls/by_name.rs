@@ -1,0 +1,66 @@
+//! The certificate for the name that all nodes share, from an authority that phones trust.
+//!
+//! Invariant: a client that asks for one of the node's own names gets the cluster's certificate. So `rakit` commands
+//! need no authority but the cluster's.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use rustls_pki_types::ServerName;
+
+use super::{CertificateEnd, certificates, end, key, provider, wrong};
+use crate::failure::Failure;
+use crate::{settings, text};
+
+/// Chooses a certificate by the name that the client asks for (SNI).
+#[derive(Debug)]
+pub(super) struct ByName {
+    own: Arc<CertifiedKey>,
+    /// With the common name.
+    common: Option<(Arc<CertifiedKey>, String)>,
+}
+
+fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>, Failure> {
+    let pair = CertifiedKey::from_der(certificates(certificate)?, key(private_key)?, &provider());
+    pair.map(Arc::new).map_err(|error| wrong(private_key, &error.to_string()))
+}
+
+fn covers(pair: &CertifiedKey, name: &str) -> bool {
+    let certificate = pair.end_entity_cert().and_then(ParsedCertificate::try_from).ok();
+    certificate
+        .zip(ServerName::try_from(name).ok())
+        .is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
+}
+
+impl ByName {
+    /// Reads the certificates, and adds the end of the common one to `ends`.
+    pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
+        let own = certified(&files.server_certificate, &files.server_key)?;
+        let Some((path, private_key)) = files.common_certificate.as_ref().zip(files.common_key.as_ref())
+        else {
+            return Ok(Self { own, common: None });
+        };
+        let (pair, name) = (certified(path, private_key)?, files.common_name().unwrap_or_default());
+        if !covers(&pair, &name) {
+            let fault = text!(
+                "tidak berlaku untuk {name}, nama di tls.common_url; minta sertifikat untuk nama itu",
+                "is not valid for {name}, the name in tls.common_url; get a certificate for that name"
+            );
+            return Err(wrong(path, &fault));
+        }
+        ends.push(end("common", path, &pair.cert)?);
+        Ok(Self { own, common: Some((pair, name)) })
+    }
+}
+
+impl ResolvesServerCert for ByName {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
+            // A wildcard may cover the node's own name too.
+            asked.eq_ignore_ascii_case(name) || (covers(pair, asked) && !covers(&self.own, asked))
+        });
+        Some(Arc::clone(common.map_or(&self.own, |((pair, _), _)| pair)))
+    }
+}

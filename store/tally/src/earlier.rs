@@ -1,0 +1,43 @@
+//! Totals of an earlier election, kept for comparison. They enter no sum.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use crate::region::RegionCode;
+
+/// The feature level from which an [`EarlierResult`] can be stored.
+pub const EARLIER_LEVEL: u32 = 5;
+/// Most regions in one command, so that it fits a log entry.
+pub const REGIONS_MAX: usize = 32;
+/// Most contestants in one region.
+pub const CONTESTANTS_MAX: usize = 64;
+/// Longest name of an election or a contestant.
+pub const NAME_BYTES_MAX: usize = 200;
+
+/// What an earlier election gave in one region.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct EarlierResult {
+    /// The region, by today's code.
+    pub region: RegionCode,
+    /// Name of that election.
+    pub name: String,
+    /// In the order in which they are shown. An empty list removes the result.
+    pub contestants: Vec<Contestant>,
+}
+
+/// A party or candidate of an earlier election.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Contestant {
+    /// Its name then.
+    pub name: String,
+    /// Its votes then.
+    pub votes: u32,
+    /// The ballot number that it is compared with today.
+    pub number_now: Option<u32>,
+}
+
+/// Whether a text can be the name of an election or a contestant.
+#[must_use]
+pub fn is_name(text: &str) -> bool {
+    !text.trim().is_empty() && text.len() <= NAME_BYTES_MAX && !text.chars().any(char::is_control)
+}

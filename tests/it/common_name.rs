@@ -1,0 +1,126 @@
+//! One name for all nodes, with a certificate of an authority that is not the cluster's. `openssl` plays that authority.
+
+use std::path::Path;
+
+use serde_json::json;
+use tests::clamd::Clamd;
+use tests::client::{send, trusting};
+use tests::cluster::{Cluster, free_ports};
+use tests::guest::Guest;
+use tests::program::{rakit, run, write_file};
+use tests::register::{contests_json, load_tables, regions_csv};
+use tests::{browser, wait};
+use tokio::process::Command;
+
+use crate::joining::{Host, join};
+
+const VILLAGE: &str = "3101011001";
+
+/// Makes `root.pem`, `issuer.pem`, and `chain.pem` with `site.key` for the name `localhost`.
+async fn public_authority(folder: &Path) {
+    let script = "set -e; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30'
+        [ -e root.pem ] || $new -subj /CN=root -keyout root.key -out root.pem
+        [ -e issuer.pem ] || $new -subj /CN=issuer -keyout issuer.key -out issuer.pem -CA root.pem -CAkey root.key
+        $new -subj /CN=localhost -keyout site.key -out site.pem -CA issuer.pem -CAkey issuer.key \
+            -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost
+        cat site.pem issuer.pem > chain.pem";
+    drop(run(Command::new("sh").args(["-c", script]).current_dir(folder)).await.expect_code(0));
+}
+
+fn settings(folder: &Path, url: &str) -> Vec<(String, String)> {
+    let file = |name: &str| folder.join(name).display().to_string();
+    let values = [("URL", url.to_owned()), ("CERTIFICATE", file("chain.pem")), ("KEY", file("site.key"))];
+    values.map(|(key, value)| (format!("RAKIT_TLS_COMMON_{key}"), value)).into()
+}
+
+async fn command(cluster: &Cluster, words: &[&str]) -> serde_json::Value {
+    let file = cluster.file_path();
+    let more = ["--json", "--cluster", file.to_str().unwrap()];
+    rakit(words.iter().copied().chain(more)).await.expect_code(0).json()
+}
+
+/// The fingerprints of a node's certificates, by name.
+async fn fingerprint(cluster: &Cluster, node: usize, name: &str) -> Option<serde_json::Value> {
+    let status = cluster.ops(node, "/api/v1/cluster").await?.json();
+    Some(status["certificates"].as_array()?.iter().find(|entry| entry["name"] == name)?["sha256"].clone())
+}
+
+#[tokio::test]
+async fn commands_and_phones_each_get_the_certificate_that_they_trust() {
+    let folder = tempfile::tempdir().unwrap();
+    public_authority(folder.path()).await;
+    let mut environment = settings(folder.path(), "https://localhost");
+    environment.push(("RAKIT_LIMITS_SIGN_IN_FAILURES_PER_ACCOUNT".to_owned(), "1".to_owned()));
+    let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
+    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 1)]), &contests_json()))
+        .await;
+    drop(command(&cluster, &["status"]).await);
+    let common = cluster.nodes()[0].officer.replace("127.0.0.1", "localhost");
+    let phone = trusting(&std::fs::read(folder.path().join("root.pem")).unwrap());
+    let app = async || send(phone.get(format!("{common}/entri/"))).await.unwrap().status;
+    assert_eq!(app().await, 200);
+    for status in [401, 429] {
+        let wrong =
+            phone.post(format!("{common}/api/v1/session")).json(&json!({"username": "a", "password": "b"}));
+        drop(send(wrong).await.unwrap().expect_status(status));
+    }
+
+    let invitation = cluster.folder().join("invitation.json");
+    let mut host = Host::invite(&cluster, &invitation, &[]).await;
+    drop(join(&Guest::new(&cluster, "guest"), &invitation, &[]).await.expect_code(0));
+    assert_eq!(host.guest().await, 4);
+
+    // Both authorities renew while the node runs, and neither touches the other's certificate.
+    let before = (fingerprint(&cluster, 0, "server").await, fingerprint(&cluster, 0, "common").await);
+    let authority = cluster.authority_path().parent().unwrap().to_str().unwrap();
+    drop(rakit(["ca", "rotate", "--dir", authority]).await.expect_code(0));
+    for node in cluster.nodes() {
+        std::fs::copy(cluster.authority_path(), node.dir.join("tls/ca.pem")).unwrap();
+    }
+    let renewed = folder.path().join("renewed");
+    let issue = ["ca", "issue", "--dir", authority, "--node", "1", "--host", "127.0.0.1", "--out"];
+    drop(rakit(issue.into_iter().chain(renewed.to_str())).await.expect_code(0));
+    for name in ["server-key.pem", "server.pem"] {
+        std::fs::copy(renewed.join(name), cluster.nodes()[0].dir.join("tls").join(name)).unwrap();
+    }
+    public_authority(folder.path()).await;
+    wait::until("both new certificates", async || {
+        let now = (fingerprint(&cluster, 0, "server").await, fingerprint(&cluster, 0, "common").await);
+        (now.0 != before.0 && now.1 != before.1).then_some(())
+    })
+    .await;
+    assert_eq!(app().await, 200);
+    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 2)]), &contests_json()))
+        .await;
+}
+
+#[tokio::test]
+async fn an_officer_gets_from_the_printed_sheet_to_a_receipt_that_anybody_can_check() {
+    let (folder, scanner, port) = (tempfile::tempdir().unwrap(), Clamd::start().await, free_ports(1));
+    public_authority(folder.path()).await;
+    let url = format!("https://localhost:{port}");
+    let mut environment = settings(folder.path(), &url);
+    environment.push(("RAKIT_SCANNER_ADDRESS".to_owned(), scanner.address()));
+    let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
+    cluster.raise_level(5).await;
+    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 1)]), &contests_json()))
+        .await;
+    let (accounts, codes) = (folder.path().join("accounts.csv"), folder.path().join("codes"));
+    write_file(&accounts, &format!("username,password,role,scope\nkpps-1,,officer,{VILLAGE}001\n"));
+    let import = ["import", "accounts", accounts.to_str().unwrap(), "--codes", codes.to_str().unwrap()];
+    assert_eq!(command(&cluster, &import).await["printed"], 1);
+    let sheet = run(Command::new("pdftotext").arg(codes.join("kode-310101.pdf")).arg("-"))
+        .await
+        .expect_code(0)
+        .stdout;
+    let village = cluster.public(0, &format!("/api/v1/regions/{VILLAGE}")).await.json();
+    let name = village["name"].as_str().unwrap();
+    assert!(sheet.contains(&format!("{url}/entri/\n")) && sheet.contains(name), "{sheet}");
+    let (username, password) = cluster.admin_credentials();
+    let settings = json!({
+        "officers": cluster.nodes().iter().map(|node| node.officer.as_str()).collect::<Vec<_>>(),
+        "authority": cluster.authority_path(), "issuer": folder.path().join("issuer.pem"), "doorPort": port,
+        "sheet": sheet, "code": format!("{VILLAGE}001"), "admin": {"username": username, "password": password},
+    });
+    browser::play(cluster, "journey", &settings).await;
+}
