@@ -12,6 +12,7 @@ const RETURN_MS_MAX = 420_000;
 
 async function outage(stage) {
   rmSync(stage.scanner.link, { force: true });
+  await stage.token(0, stage.officer);
   const began = Date.now();
   const waits = [];
   for (const [position, station] of stage.stations.entries()) {

@@ -84,6 +84,10 @@ async fn every_page_is_there_for_whom_it_is_for_and_closed_in_itself() {
         for (path, for_whom) in PAGES {
             let reply = browser.get(path).await;
             let allowed = for_whom.is_empty() || for_whom.contains(&username);
+            if username == "pembaca" && path.ends_with(STATION) {
+                assert_eq!(reply.header("location"), format!("{path}/baca"), "a reviewer reads blind first");
+                continue;
+            }
             let expected = if allowed { 200 } else { 403 };
             assert_eq!(reply.status, expected, "{username} {path}: {}", reply.text);
             assert!(reply.header("content-security-policy").starts_with("default-src 'none'"), "{path}");
