@@ -126,7 +126,9 @@ fn read(html: &str) -> Option<(u64, Shown)> {
     let (version, index) = if as_of.contains("Belum ada formulir") {
         (0, 0)
     } else {
-        (number(part(as_of, "versi ", "<")?)?, number(part(as_of, "indeks ", "<")?)?)
+        // Releases before 0.3.0 have both in the heading.
+        let details = part(html, "id=\"asal\"", "</p>").unwrap_or(as_of);
+        (number(part(details, "versi ", "<")?)?, number(part(details, "indeks ", "<")?)?)
     };
     let (reported, stations) =
         part(part(html, "id=\"progres\"", "</p>")?, "</strong>", " TPS")?.split_once(" dari ")?;
