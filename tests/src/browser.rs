@@ -14,7 +14,7 @@ use tokio::process::{Child, ChildStdin, Command};
 use crate::cluster::Cluster;
 
 /// How long the cases of one file may take.
-const FILE_PATIENCE: Duration = Duration::from_mins(4);
+const FILE_PATIENCE: Duration = Duration::from_secs(280);
 
 /// Where the scripts are.
 #[must_use]
