@@ -1,6 +1,6 @@
 //! What stands around every page of the desk, and the pages that say that something did not work.
 //!
-//! Invariant: a page of the desk is kept by nobody, framed by nobody, runs no script but the check of sums, and sends its forms to this host.
+//! Invariant: a page is never cached or framed. Its only script checks sums, and its forms go to this host.
 
 use askama::Template;
 use axum::response::{Html, IntoResponse, Redirect, Response};

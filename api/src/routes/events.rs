@@ -33,7 +33,7 @@ const GREETING: &[u8] = b"retry: 3000\n\n";
 /// What keeps a quiet connection open.
 const COMMENT: &[u8] = b":\n\n";
 
-/// The shortest wait that a browser is told when it is turned away, in milliseconds. It is spread over as much again.
+/// The shortest `retry:` for a refused browser, in milliseconds. The longest is twice that.
 const BUSY_RETRY_MS: u32 = 15_000;
 
 /// `GET /events?contest=&region=`. A browser's `EventSource` gives up for good at any status but 200, so it is turned away

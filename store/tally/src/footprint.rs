@@ -113,7 +113,7 @@ fn username_row(definition: &AccountDefinition) -> RowKey {
 fn photo_rows(contest: ContestId, station: StationCode, named: &[AttachmentId], keys: &mut BTreeSet<RowKey>) {
     tally_rows(contest, station, keys);
     keys.insert(RowKey::Neighbourhood(contest, station.village()));
-    // More than that is refused before any of them is looked at.
+    // A longer list is refused before any row is read.
     keys.extend(named.iter().take(ATTACHMENTS_MAX).copied().map(RowKey::Attachment));
 }
 

@@ -1,6 +1,6 @@
 //! Certify: a committee declares that the form stands, level by level (PPK, KPU of the regency, the province, the nation).
 //!
-//! Invariant: only a form that two readings do not dispute, that nobody holds, that has its required photo and whose large
+//! Invariant: only a form that two readings do not dispute, that is not held, that has its required photo and whose large
 //! corrections were approved is certified; a level is never certified twice, nor a lower one after a higher.
 
 use crate::account::{Account, Role, Scope};

@@ -37,7 +37,7 @@ pub enum EventKind {
     Move,
     /// R16 was evaluated again, because the register changed.
     Reevaluation,
-    /// The photos that the form waited for arrived. From level 5 on.
+    /// The form's late photos were attached. From level 5 on.
     Photos,
 }
 
