@@ -1,8 +1,9 @@
-//! Measures the time to flush 4 KiB, the lower bound for any durable write on this disk.
+//! The disks of a run. Measures the time to flush 4 KiB, the lower bound for any durable write on this disk.
 
 use std::fs::File;
 use std::io::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Instant;
 
 use crate::load::percentile;
@@ -33,5 +34,36 @@ pub(crate) fn measure(folder: &Path, report: &mut Report) {
     for (name, share) in [("p50", 0.50), ("p99", 0.99)] {
         let value = f64::from(percentile(&mut micros, share)) / 1_000.0;
         report.add(Row::single("disk", &format!("append 4 KiB and fdatasync, {name}"), "ms", value));
+    }
+}
+
+/// An ext4 file system with a journal, on a loop device. Needs root. Unmounted on drop.
+pub(crate) struct JournaledDisk(tempfile::TempDir);
+
+impl JournaledDisk {
+    /// Creates its image in `folder`. The image is written once, so that the disk below allocates nothing later.
+    pub(crate) fn mount(folder: &Path) -> Self {
+        const SCRIPT: &str =
+            "set -e; mkdir disk; dd if=/dev/zero of=image bs=1M count=4096 conv=fsync status=none
+            mkfs.ext4 -q -F -O has_journal -E nodiscard,lazy_itable_init=0,lazy_journal_init=0 image
+            mount -o loop image disk";
+        let disk = Self(tempfile::tempdir_in(folder).expect("a folder for the image"));
+        let status = Command::new("sh").args(["-c", SCRIPT]).current_dir(&disk.0).status();
+        assert!(
+            status.is_ok_and(|status| status.success()),
+            "a disk with a journal needs root and loop devices"
+        );
+        disk
+    }
+
+    pub(crate) fn path(&self) -> PathBuf {
+        self.0.path().join("disk")
+    }
+}
+
+impl Drop for JournaledDisk {
+    fn drop(&mut self) {
+        // Lazy, because the last cluster may still be closing its files.
+        drop(Command::new("umount").arg("--lazy").arg(self.path()).status());
     }
 }

@@ -1,29 +1,13 @@
 //! The etcd side of the benchmarks: writers that put over gRPC, and the members' counters.
 
 use kit::etcd::{Etcd, MEMBERS};
-use reqwest::Client;
-use serde_json::Value;
 use tests::client::{send, trusting};
-use tests::process;
 
+use crate::connection::{Connection, Request};
+use crate::forms::Share;
 use crate::load::Writer;
-use crate::servers::form_of;
 
 const FLUSHES: &str = "etcd_disk_wal_fsync_duration_seconds_count ";
-
-/// Creates writers with one connection each, spread round-robin over `members`.
-pub(crate) fn writers(etcd: &Etcd, count: usize, members: &[usize]) -> Vec<PutWriter> {
-    let writer = |place| {
-        let base = etcd.url(members[place % members.len()]);
-        PutWriter { http: trusting(&etcd.authority), base, place, turn: 0 }
-    };
-    (0..count).map(writer).collect()
-}
-
-/// Processor time of all members.
-pub(crate) fn cpu_ms(etcd: &Etcd) -> u64 {
-    etcd.pids().filter_map(|pid| process::cpu_ms(i32::try_from(pid).ok()?)).sum()
-}
 
 /// Log flushes of all members.
 pub(crate) async fn flushes(etcd: &Etcd) -> Option<u64> {
@@ -37,11 +21,9 @@ pub(crate) async fn flushes(etcd: &Etcd) -> Option<u64> {
 }
 
 /// Puts a form under each station's key in turn.
-pub(crate) struct PutWriter {
-    http: Client,
-    base: String,
-    place: usize,
-    turn: u64,
+pub(crate) struct PutWriter<'a> {
+    pub(crate) connection: Connection,
+    pub(crate) share: Share<'a>,
 }
 
 /// A length-delimited field of a protobuf message; all numbers used here fit one tag byte.
@@ -67,24 +49,19 @@ fn put_frame(key: &str, value: &[u8]) -> Vec<u8> {
     frame
 }
 
-impl Writer for PutWriter {
+impl Writer for PutWriter<'_> {
     async fn write(&mut self) -> Result<u32, String> {
-        self.turn += 1;
-        let form: Value = form_of(self.turn);
-        let key = format!("tally/ppwp/{}/{}", self.place, self.turn % 300);
-        let response = self
-            .http
-            .post(format!("{}/etcdserverpb.KV/Put", self.base))
-            .header("content-type", "application/grpc")
-            .header("te", "trailers")
-            .body(put_frame(&key, form.to_string().as_bytes()))
-            .send()
-            .await
-            .map_err(|error| format!("{error:?}"))?;
-        let refused = response.headers().get("grpc-message").cloned();
-        let body = response.bytes().await.map_err(|error| format!("{error:?}"))?;
+        let station = self.share.scattered();
+        let body = put_frame(&format!("tally/ppwp/{}", station.code), station.form().as_bytes());
+        let headers = [("content-type", "application/grpc"), ("te", "trailers")];
+        let request =
+            Request { method: "POST", path: "/etcdserverpb.KV/Put", headers: &headers, body: &body };
         // A refusal carries no message, only trailers.
-        if body.len() > 5 { Ok(1) } else { Err(format!("etcd: {refused:?}")) }
+        if self.connection.send(&request).await?.is_empty() {
+            Err("etcd refused a put".to_owned())
+        } else {
+            Ok(1)
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use futures_util::future::join_all;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 
 /// One client of a store.
 pub(crate) trait Writer {
@@ -11,7 +12,7 @@ pub(crate) trait Writer {
 }
 
 /// Results of one run.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Sample {
     /// Rows acknowledged.
     pub(crate) rows: u32,
@@ -23,12 +24,12 @@ pub(crate) struct Sample {
     pub(crate) seconds: f64,
 }
 
-/// Runs all writers for `seconds`.
-pub(crate) async fn drive<W: Writer>(writers: &mut [W], seconds: u64) -> Sample {
+/// Runs all writers for `time`.
+pub(crate) async fn drive<W: Writer>(writers: &mut [W], time: Duration) -> Sample {
     let started = Instant::now();
-    let deadline = started + Duration::from_secs(seconds);
-    let parts = join_all(writers.iter_mut().map(|writer| one(writer, deadline))).await;
-    Sample::joined(parts, started)
+    let deadline = started + time;
+    let parts: FuturesUnordered<_> = writers.iter_mut().map(|writer| one(writer, deadline)).collect();
+    Sample::joined(parts.collect().await, started)
 }
 
 impl Sample {

@@ -14,11 +14,13 @@
     reason = "a measurement that meets something unexpected stops and says what it met; figures are fractions"
 )]
 
+mod connection;
 mod country;
 mod crowd;
 mod disk;
 mod etcd;
 mod flood;
+mod forms;
 mod load;
 mod officers;
 mod pages;
@@ -32,7 +34,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Parser;
-use kit::etcd::{Etcd, Timers};
 
 use report::Report;
 
@@ -40,6 +41,9 @@ use report::Report;
 #[derive(Parser)]
 #[command(name = "rakit-bench")]
 struct Arguments {
+    /// Of the writes, measure only this load, such as "64 clients"
+    #[arg(long, value_name = "NAME")]
+    load: Option<String>,
     /// Rounds of each comparison
     #[arg(long, default_value_t = 5)]
     rounds: u32,
@@ -49,7 +53,7 @@ struct Arguments {
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
-    /// Only these parts: disk, writes, pages; photos, forms, logins, flood and country only when named
+    /// Only these parts: disk, writes, pages; writes-journal, photos, forms, logins, flood and country only when named
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// Forms: rate per second
@@ -95,10 +99,11 @@ async fn main() {
         disk::measure(&arguments.dir, &mut report);
     }
     if wanted("writes") {
-        let rakit = servers::Rakit::start(&arguments.dir).await;
-        let etcd =
-            Etcd::start(&arguments.dir, Timers::DEFAULT).await.expect("etcd starts: make setup installs it");
-        writes::measure(&rakit, &etcd, &arguments, &mut report).await;
+        writes::measure("writes", &arguments.dir, &arguments, &mut report).await;
+    }
+    if wanted("writes-journal") {
+        let disk = disk::JournaledDisk::mount(&arguments.dir);
+        writes::measure("writes-journal", &disk.path(), &arguments, &mut report).await;
     }
     if wanted("pages") {
         for tls in [false, true] {

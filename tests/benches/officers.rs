@@ -73,7 +73,7 @@ impl Arrivals {
 
 /// Sends forms at a fixed rate from `clients` clients, spread over all nodes.
 pub(crate) async fn forms(rakit: &Rakit, per_second: u32, clients: usize, seconds: u64) -> Sample {
-    let mut writers = rakit.writers(clients, &[0, 1, 2], 1);
+    let mut writers = rakit.writers(clients, &[0, 1, 2]);
     let arrivals = Arrivals::new(per_second, seconds);
     let one = async |writer: &mut crate::servers::FormWriter| {
         let mut sample = Sample::default();

@@ -5,11 +5,10 @@ use std::path::Path;
 use kit::country::CONTEST;
 use kit::form;
 use reqwest::{Client, Method};
-use serde_json::{Value, json};
+use serde_json::Value;
 use tests::client::{Officer, send, trusting};
 use tests::cluster::Cluster;
-use tests::process;
-use tests::register;
+use tests::{process, register};
 use uuid::Uuid;
 
 use crate::load::Writer;
@@ -40,9 +39,14 @@ fn villages() -> Vec<(String, u32)> {
 }
 
 impl Rakit {
-    /// Starts three nodes with default settings.
+    /// Starts three nodes with default settings, at the newest feature level.
     pub(crate) async fn start(folder: &Path) -> Self {
-        Self::with_settings(folder, false, Vec::new()).await
+        Self::start_with_villages(folder, &villages()).await
+    }
+
+    /// Like [`Self::start`], with these villages and their station counts.
+    pub(crate) async fn start_with_villages(folder: &Path, villages: &[(String, u32)]) -> Self {
+        Self::with_settings(folder, villages, false, Vec::new()).await
     }
 
     /// Starts three nodes with one public thread each, to match nginx's single worker. `tls` enables TLS on `public`.
@@ -51,12 +55,17 @@ impl Rakit {
             ("RAKIT_TLS_PUBLIC".to_owned(), tls.to_string()),
             ("RAKIT_LIMITS_PUBLIC_THREADS".to_owned(), "1".to_owned()),
         ];
-        Self::with_settings(folder, tls, settings).await
+        Self::with_settings(folder, &villages(), tls, settings).await
     }
 
-    async fn with_settings(folder: &Path, tls: bool, settings: Vec<(String, String)>) -> Self {
+    async fn with_settings(
+        folder: &Path,
+        villages: &[(String, u32)],
+        tls: bool,
+        settings: Vec<(String, String)>,
+    ) -> Self {
         let cluster = Cluster::with_settings(folder, 3, settings).await;
-        let villages = villages();
+        cluster.raise_level_fully().await;
         let wide = WIDE.into_iter().flat_map(|(district, villages)| {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });
@@ -82,7 +91,7 @@ impl Rakit {
     }
 
     /// Creates writers, each with its own connection and stations, spread round-robin over `nodes`.
-    pub(crate) fn writers(&self, count: usize, nodes: &[usize], rows: usize) -> Vec<FormWriter> {
+    pub(crate) fn writers(&self, count: usize, nodes: &[usize]) -> Vec<FormWriter> {
         let share = self.stations.len() / count;
         self.stations
             .chunks(share)
@@ -94,10 +103,15 @@ impl Rakit {
                     officer: self.admin.at(base).over(self.client()),
                     stations: stations.iter().map(|station| (station.clone(), None)).collect(),
                     next: 0,
-                    rows,
                 }
             })
             .collect()
+    }
+
+    /// The value of the `Authorization` header for its session.
+    pub(crate) fn authorization(&self) -> String {
+        let request = self.admin.request(Method::GET, "/").build().expect("a request");
+        request.headers()["authorization"].to_str().expect("a token is text").to_owned()
     }
 
     /// Processor time of all nodes.
@@ -125,12 +139,10 @@ pub(crate) struct FormWriter {
     /// Station and its current revision, when that is known.
     stations: Vec<(String, Option<u64>)>,
     next: usize,
-    /// Forms in one request; one means `PUT`, more a batch.
-    rows: usize,
 }
 
 /// The form that every write carries; varied a little, so that a correction changes something.
-pub(crate) fn form_of(turn: u64) -> Value {
+fn form_of(turn: u64) -> Value {
     let votes = u32::try_from(turn % 50).unwrap_or_default();
     form::of_votes([100 + votes, 60, 20], 4)
 }
@@ -160,51 +172,12 @@ impl FormWriter {
         self.stations[place].1 = Some(revision + 1);
         Ok(1)
     }
-
-    async fn batch(&mut self, first: usize) -> Result<u32, String> {
-        let places: Vec<usize> =
-            (first..first + self.rows).map(|place| place % self.stations.len()).collect();
-        let mut items = Vec::with_capacity(places.len());
-        for place in &places {
-            let revision = self.revision(*place).await?;
-            items.push(json!({
-                "key": Uuid::new_v4().to_string(), "contest": CONTEST, "station": self.stations[*place].0,
-                "if_revision": revision, "form": form_of(revision), "confirm": [], "reason": null,
-                "attachments": [], "observed_at": null,
-            }));
-        }
-        let answer = send(
-            self.officer
-                .request(Method::POST, "/api/v1/batches")
-                .header("Idempotency-Key", Uuid::new_v4().to_string())
-                .json(&json!({"items": items})),
-        )
-        .await?;
-        let body = answer.json();
-        let results =
-            body["results"].as_array().ok_or_else(|| format!("{} {}", answer.status, answer.text))?;
-        let mut stored = 0;
-        for (place, result) in places.iter().zip(results) {
-            let known = matches!(result["status"].as_u64(), Some(200 | 201));
-            self.stations[*place].1 = if known { result["receipt"]["revision"].as_u64() } else { None };
-            stored += u32::from(known);
-        }
-        if stored == 0 { Err(answer.text) } else { Ok(stored) }
-    }
-
-    /// Fetches all revisions before timing starts.
-    pub(crate) async fn prepare(&mut self, stations: usize) {
-        for place in 0..stations.min(self.stations.len()) {
-            self.revision(place).await.expect("the revision of a station");
-        }
-        self.stations.truncate(stations.max(self.rows));
-    }
 }
 
 impl Writer for FormWriter {
     async fn write(&mut self) -> Result<u32, String> {
         let place = self.next % self.stations.len();
-        self.next = place + self.rows;
-        if self.rows == 1 { self.put(place).await } else { self.batch(place).await }
+        self.next = place + 1;
+        self.put(place).await
     }
 }

@@ -23,14 +23,14 @@ impl HttpConnection {
         let head = format!("GET {path} HTTP/1.1\r\nHost: rakit\r\n\r\n");
         self.stream.write_all(head.as_bytes()).await.ok()?;
         let mut filled = 0;
-        let (length, status) = loop {
+        let AnswerHead { bytes, status, .. } = loop {
             let room = self.buffer.get_mut(filled..)?;
             filled += self.stream.read(room).await.ok().filter(|read| *read > 0)?;
             if let Some(parsed) = whole(&self.buffer[..filled]) {
                 break parsed;
             }
         };
-        let mut left = length.saturating_sub(filled);
+        let mut left = bytes.saturating_sub(filled);
         while left > 0 {
             let room = left.min(self.buffer.len());
             left -= self.stream.read(&mut self.buffer[..room]).await.ok().filter(|read| *read > 0)?;
@@ -39,8 +39,16 @@ impl HttpConnection {
     }
 }
 
-/// Total length and status of an answer, once its headers have arrived.
-fn whole(bytes: &[u8]) -> Option<(usize, u16)> {
+/// What the head of an answer says.
+pub(crate) struct AnswerHead {
+    pub(crate) head_bytes: usize,
+    /// Length of head and body.
+    pub(crate) bytes: usize,
+    status: u16,
+}
+
+/// The head of an answer, once it has arrived.
+pub(crate) fn whole(bytes: &[u8]) -> Option<AnswerHead> {
     let end = bytes.windows(4).position(|window| window == b"\r\n\r\n")? + 4;
     let head = std::str::from_utf8(&bytes[..end]).ok()?;
     let status = head.get(9..12)?.parse().ok()?;
@@ -48,5 +56,5 @@ fn whole(bytes: &[u8]) -> Option<(usize, u16)> {
         let (name, value) = line.split_once(':')?;
         name.eq_ignore_ascii_case("content-length").then(|| value.trim().parse::<usize>().ok())?
     });
-    Some((end + length.unwrap_or(0), status))
+    Some(AnswerHead { head_bytes: end, bytes: end + length.unwrap_or(0), status })
 }

@@ -1,122 +1,196 @@
 //! Compares acknowledged writes with etcd puts of the same bytes.
+//!
+//! Invariant: each round starts a new cluster of each system, one after the other, so neither pays for the other's
+//! background work.
 
-use kit::etcd::Etcd;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::time::Duration;
+
+use kit::etcd::{Etcd, Timers};
 use tests::process;
 
 use crate::Arguments;
-use crate::etcd;
+use crate::connection::{Connection, Protocol};
+use crate::etcd::{self, PutWriter};
+use crate::forms::{self, FormWriter, Share};
 use crate::load::{Sample, Writer, drive, percentile};
 use crate::report::{Report, Row};
-use crate::servers::{Rakit, form_of};
+use crate::servers::Rakit;
 
-/// Stations that each writer cycles through.
-const STATIONS_PER_WRITER: usize = 300;
-/// Clients and rows of the comparison by batches.
-const BATCH_CLIENTS: usize = 4;
-const BATCH_ROWS: usize = 100;
+/// Opens caches and windows before anything is counted.
+const WARM_UP: Duration = Duration::from_millis(300);
+/// Threads below this share of the servers' time are not listed.
+const THREAD_SHARE_MIN: f64 = 0.005;
 
-/// One side of one round.
+/// The load on one system.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+struct Load {
+    clients: usize,
+    /// The nodes that clients connect to, counted from the leader.
+    nodes: &'static [usize],
+}
+
+struct Scenario {
+    name: &'static str,
+    rakit: Load,
+    protocol: Protocol,
+    rows: u32,
+    etcd: Load,
+}
+
+const fn alike(name: &'static str, load: Load) -> Scenario {
+    Scenario { name, rakit: load, protocol: Protocol::Http1, rows: 1, etcd: load }
+}
+
+const CROWD: Load = Load { clients: 64, nodes: &[0, 1, 2] };
+const SCENARIOS: [Scenario; 6] = [
+    alike("1 client at the leader", Load { clients: 1, nodes: &[0] }),
+    alike("1 client at a follower", Load { clients: 1, nodes: &[1] }),
+    alike("64 clients", CROWD),
+    Scenario { protocol: Protocol::Http2, ..alike("64 clients over HTTP/2", CROWD) },
+    alike("16 clients", Load { clients: 16, ..CROWD }),
+    Scenario {
+        rakit: Load { clients: 4, ..CROWD },
+        rows: 100,
+        ..alike("batches of 100 from 4 clients, etcd 64 clients", CROWD)
+    },
+];
+
+/// Processor time in microseconds, by thread name.
+type Threads = BTreeMap<String, u64>;
+
+/// One system under one load in one round.
+#[derive(Clone)]
 struct Turn {
     sample: Sample,
-    server_cpu_ms: u64,
-    own_cpu_ms: u64,
+    server_us: u64,
+    own_us: u64,
+    threads: Threads,
     flushes: Option<u64>,
 }
 
 impl Turn {
-    fn rows_per_second(&self) -> f64 {
-        f64::from(self.sample.rows) / self.sample.seconds
+    /// `amount` for each acknowledged row; NaN if there were none.
+    fn per_row(&self, amount: u64) -> f64 {
+        number(amount) / f64::from(self.sample.rows)
     }
 
-    /// `amount` per thousand acknowledged rows; NaN if there were none.
-    fn per_thousand(&self, amount: u64) -> f64 {
-        f64::from(u32::try_from(amount).unwrap_or(u32::MAX)) * 1_000.0 / f64::from(self.sample.rows)
+    fn latency_ms(&self, share: f64) -> f64 {
+        f64::from(percentile(&mut self.sample.micros.clone(), share)) / 1_000.0
     }
+}
 
-    fn latency_ms(&mut self, share: f64) -> f64 {
-        f64::from(percentile(&mut self.sample.micros, share)) / 1_000.0
+fn number(amount: u64) -> f64 {
+    f64::from(u32::try_from(amount).unwrap_or(u32::MAX))
+}
+
+/// One system in one round.
+struct Round {
+    /// The mean share of a core that an idle node uses, in percent.
+    idle_percent: f64,
+    /// One turn for each scenario.
+    turns: Vec<Turn>,
+}
+
+fn threads(pids: &[i32]) -> Threads {
+    let mut threads = Threads::new();
+    for (name, used_us) in pids.iter().flat_map(|pid| process::threads_cpu_us(*pid)) {
+        *threads.entry(name).or_default() += used_us;
     }
+    threads
+}
+
+fn threads_since(before: &Threads, pids: &[i32]) -> Threads {
+    let since = |(name, used_us): (String, u64)| {
+        let used_us = used_us.saturating_sub(before.get(&name).copied().unwrap_or(0));
+        (name, used_us)
+    };
+    threads(pids).into_iter().map(since).collect()
+}
+
+async fn idle_percent(pids: &[i32], time: Duration) -> f64 {
+    // Lets the work that follows the start end first.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let before = threads(pids);
+    tokio::time::sleep(time).await;
+    number(threads_since(&before, pids).values().sum()) / 3.0 / time.as_secs_f64() / 10_000.0
 }
 
 async fn turn<W: Writer>(
     writers: &mut [W],
-    seconds: u64,
-    cpu_ms: impl Fn() -> u64,
+    time: Duration,
+    pids: &[i32],
     flushes: impl AsyncFn() -> Option<u64>,
 ) -> Turn {
-    let own = || i32::try_from(std::process::id()).ok().and_then(process::cpu_ms).unwrap_or_default();
+    drop(drive(writers, WARM_UP).await);
+    let own = [i32::try_from(std::process::id()).expect("a process id")];
+    let used_us = |pids: &[i32]| pids.iter().filter_map(|pid| process::cpu_ms(*pid)).sum::<u64>() * 1_000;
     let flushed_before = flushes().await;
-    let (server_before, own_before) = (cpu_ms(), own());
-    let sample = drive(writers, seconds).await;
-    let (server_cpu_ms, own_cpu_ms) = (cpu_ms() - server_before, own() - own_before);
+    let before = (threads(pids), used_us(pids), used_us(&own));
+    let sample = drive(writers, time).await;
+    let (server_us, own_us) = (used_us(pids) - before.1, used_us(&own) - before.2);
+    let threads = threads_since(&before.0, pids);
     let flushes = flushes().await.zip(flushed_before).map(|(after, before)| after - before);
-    Turn { sample, server_cpu_ms, own_cpu_ms, flushes }
+    Turn { sample, server_us, own_us, threads, flushes }
 }
 
-/// All rounds of one scenario.
-struct Rounds {
-    rakit: Vec<Turn>,
-    etcd: Vec<Turn>,
-}
-
-/// The number of clients and the nodes they write to.
-struct Scenario<'a> {
-    name: &'a str,
-    clients: usize,
-    rakit_nodes: Vec<usize>,
-    etcd_members: Vec<usize>,
-    rows: usize,
-    etcd_clients: usize,
-}
-
-async fn rounds(rakit: &Rakit, etcd: &Etcd, arguments: &Arguments, scenario: &Scenario<'_>) -> Rounds {
-    let mut forms = rakit.writers(scenario.clients, &scenario.rakit_nodes, scenario.rows);
-    for writer in &mut forms {
-        writer.prepare(STATIONS_PER_WRITER).await;
+async fn rakit_round(folder: &Path, scenarios: &[&Scenario], time: Duration) -> Round {
+    let rakit = Rakit::start_with_villages(folder, &forms::villages()).await;
+    let pids: Vec<i32> = (0..3).filter_map(|node| rakit.cluster.pid(node)).collect();
+    let (authorization, mut stations) = (rakit.authorization(), forms::stations());
+    let mut round = Round { idle_percent: idle_percent(&pids, time).await, turns: Vec::new() };
+    for Scenario { name, rakit: load, protocol, rows, .. } in scenarios.iter().copied() {
+        let (protocol, rows) = (*protocol, *rows);
+        let (leader, mut writers) = (rakit.cluster.leader().await, Vec::new());
+        for (share, node) in Share::divide(&mut stations, load.clients).zip(load.nodes.iter().cycle()) {
+            let url = &rakit.cluster.nodes()[(leader + node) % 3].officer;
+            let connection = Connection::open(url, rakit.authority(), protocol).await;
+            writers.push(FormWriter { connection, authorization: &authorization, share, rows });
+        }
+        eprintln!("measuring {name}");
+        round.turns.push(turn(&mut writers, time, &pids, async || rakit.flushes().await).await);
     }
-    let mut puts = etcd::writers(etcd, scenario.etcd_clients, &scenario.etcd_members);
-    // Connections are opened and caches filled before anything is counted.
-    drop((drive(&mut forms, 1).await, drive(&mut puts, 1).await));
-    let mut rounds = Rounds { rakit: Vec::new(), etcd: Vec::new() };
-    for _ in 0..arguments.rounds {
-        rounds.rakit.push(
-            turn(&mut forms, arguments.seconds, || rakit.cpu_ms(), async || rakit.flushes().await).await,
-        );
-        rounds.etcd.push(
-            turn(&mut puts, arguments.seconds, || etcd::cpu_ms(etcd), async || etcd::flushes(etcd).await)
-                .await,
-        );
-    }
-    rounds
+    round
 }
 
-fn record(report: &mut Report, scenario: &Scenario<'_>, mut rounds: Rounds) {
-    let name = scenario.name;
-    let mut pair = |what: &str, unit: &str, figure: &mut dyn FnMut(&mut Turn) -> f64| {
-        let rakit = rounds.rakit.iter_mut().map(&mut *figure).collect();
-        let etcd = rounds.etcd.iter_mut().map(&mut *figure).collect();
-        report.add(Row::pair("writes", &format!("{name}: {what}"), unit, rakit, etcd));
+async fn etcd_round(folder: &Path, scenarios: &[&Scenario], time: Duration) -> Round {
+    let etcd = Etcd::start(folder, Timers::DEFAULT).await.expect("etcd starts: make setup installs it");
+    let pids: Vec<i32> = etcd.pids().filter_map(|pid| i32::try_from(pid).ok()).collect();
+    let (mut stations, mut turns) = (forms::stations(), BTreeMap::new());
+    let idle_percent = idle_percent(&pids, time).await;
+    for load in scenarios.iter().map(|scenario| scenario.etcd).collect::<BTreeSet<_>>() {
+        let (leader, mut writers) = (etcd.leader().await.expect("etcd has a leader"), Vec::new());
+        for (share, node) in Share::divide(&mut stations, load.clients).zip(load.nodes.iter().cycle()) {
+            let url = etcd.url((leader + node) % 3);
+            let connection = Connection::open(&url, &etcd.authority, Protocol::Http2).await;
+            writers.push(PutWriter { connection, share });
+        }
+        turns.insert(load, turn(&mut writers, time, &pids, async || etcd::flushes(&etcd).await).await);
+    }
+    Round { idle_percent, turns: scenarios.iter().map(|scenario| turns[&scenario.etcd].clone()).collect() }
+}
+
+fn record(report: &mut Report, (part, name): (&str, &str), rakit: &[&Turn], etcd: &[&Turn]) {
+    let mut pair = |what: &str, unit: &str, figure: &dyn Fn(&Turn) -> f64| {
+        let [rakit, etcd] = [rakit, etcd].map(|turns| turns.iter().copied().map(figure).collect());
+        report.add(Row::pair(part, &format!("{name}: {what}"), unit, rakit, etcd));
     };
-    pair("acknowledged", "rows/s", &mut |turn| turn.rows_per_second());
-    pair("servers' CPU", "ms/1,000 rows", &mut |turn| turn.per_thousand(turn.server_cpu_ms));
-    pair("latency p50 of a request", "ms", &mut |turn| turn.latency_ms(0.50));
-    pair("latency p99 of a request", "ms", &mut |turn| turn.latency_ms(0.99));
-    pair("load generator's CPU", "ms/1,000 rows", &mut |turn| turn.per_thousand(turn.own_cpu_ms));
-    if rounds.rakit.iter().chain(&rounds.etcd).all(|turn| turn.flushes.is_some()) {
-        let mut flushes = |turn: &mut Turn| turn.per_thousand(turn.flushes.unwrap_or_default());
-        let rakit = rounds.rakit.iter_mut().map(&mut flushes).collect();
-        let etcd = rounds.etcd.iter_mut().map(&mut flushes).collect();
-        report.add(Row::pair(
-            "writes",
-            &format!("{name}: log flushes, all servers"),
-            "per 1,000 rows",
-            rakit,
-            etcd,
-        ));
-    } else {
-        report.note(format!("{name}: flushes were not counted; a server shows no such metric"));
+    pair("acknowledged", "rows/s", &|turn| f64::from(turn.sample.rows) / turn.sample.seconds);
+    pair("servers' CPU", "us/row", &|turn| turn.per_row(turn.server_us));
+    pair("latency p50 of a request", "ms", &|turn| turn.latency_ms(0.50));
+    pair("latency p99 of a request", "ms", &|turn| turn.latency_ms(0.99));
+    pair("load generator's CPU", "us/row", &|turn| turn.per_row(turn.own_us));
+    let flushes = |turn: &Turn| turn.flushes.map_or(f64::NAN, |flushes| turn.per_row(flushes * 1_000));
+    pair("log flushes, all servers", "per 1,000 rows", &flushes);
+    let notable = rakit.iter().flat_map(|turn| {
+        turn.threads.iter().filter(|(_, us)| number(**us) > THREAD_SHARE_MIN * number(turn.server_us))
+    });
+    for thread in notable.map(|(thread, _)| thread).collect::<BTreeSet<_>>() {
+        let used = rakit.iter().map(|turn| turn.per_row(turn.threads.get(thread).copied().unwrap_or(0)));
+        report.add(Row::alone(part, &format!("{name}: thread {thread}"), "us/row", used.collect()));
     }
-    for (side, turns) in [("rakit", &rounds.rakit), ("etcd", &rounds.etcd)] {
+    for (side, turns) in [("rakit", rakit), ("etcd", etcd)] {
         let failures: u32 = turns.iter().map(|turn| turn.sample.failures).sum();
         if let Some(reason) = turns.iter().find_map(|turn| turn.sample.reason.as_ref()) {
             report.note(format!("{name}: {failures} requests of {side} failed, such as: {reason}"));
@@ -124,40 +198,28 @@ fn record(report: &mut Report, scenario: &Scenario<'_>, mut rounds: Rounds) {
     }
 }
 
-/// One client at the leader and at a follower, then 16 and 64 at all nodes, then batches.
-pub(crate) async fn measure(rakit: &Rakit, etcd: &Etcd, arguments: &Arguments, report: &mut Report) {
+/// Runs all rounds with the data in `folder`, and reports them as `part`.
+pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, report: &mut Report) {
     report.note(format!(
-        "peer of the writes: {}, three members, defaults; value {} bytes; etcd's CPU and flushes by its own counters",
+        "peer of {part}: {}, three members, defaults; values of {} bytes",
         kit::etcd::version().await.unwrap_or_default(),
-        form_of(0).to_string().len()
+        forms::stations()[0].form().len()
     ));
-    let (leader, etcd_leader) =
-        (rakit.cluster.leader().await, etcd.leader().await.expect("etcd has a leader"));
-    let all = vec![0, 1, 2];
-    let at = |name, clients, rakit_nodes, etcd_members| Scenario {
-        name,
-        clients,
-        rakit_nodes,
-        etcd_members,
-        rows: 1,
-        etcd_clients: clients,
+    let time = Duration::from_secs(arguments.seconds);
+    let chosen = |scenario: &&Scenario| {
+        arguments.load.as_ref().is_none_or(|name| scenario.name.split(',').next() == Some(name))
     };
-    let mut scenarios = vec![
-        at("1 client at the leader", 1, vec![leader], vec![etcd_leader]),
-        at("1 client at a follower", 1, vec![(leader + 1) % 3], vec![(etcd_leader + 1) % 3]),
-        at("16 clients", 16, all.clone(), all.clone()),
-        at("64 clients", 64, all.clone(), all.clone()),
-    ];
-    scenarios.push(Scenario {
-        name: "batches of 100 from 4 clients, etcd 64 clients",
-        clients: BATCH_CLIENTS,
-        rakit_nodes: all.clone(),
-        etcd_members: all,
-        rows: BATCH_ROWS,
-        etcd_clients: 64,
-    });
-    for scenario in &scenarios {
-        let rounds = rounds(rakit, etcd, arguments, scenario).await;
-        record(report, scenario, rounds);
+    let scenarios: Vec<&Scenario> = SCENARIOS.iter().filter(chosen).collect();
+    let (mut rakit, mut etcd) = (Vec::new(), Vec::new());
+    for _ in 0..arguments.rounds {
+        rakit.push(rakit_round(folder, &scenarios, time).await);
+        etcd.push(etcd_round(folder, &scenarios, time).await);
     }
+    for (place, scenario) in scenarios.iter().enumerate() {
+        let [rakit, etcd] =
+            [&rakit, &etcd].map(|rounds| rounds.iter().map(|round| &round.turns[place]).collect::<Vec<_>>());
+        record(report, (part, scenario.name), &rakit, &etcd);
+    }
+    let [rakit, etcd] = [rakit, etcd].map(|rounds| rounds.iter().map(|round| round.idle_percent).collect());
+    report.add(Row::pair(part, "idle node", "% of a core", rakit, etcd));
 }

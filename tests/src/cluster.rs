@@ -218,6 +218,33 @@ impl Cluster {
         .await;
     }
 
+    /// Raises the feature level as far as the nodes' release goes.
+    pub async fn raise_level_fully(&self) {
+        let file = self.file_path();
+        let possible = wait::until("the levels of all members", async || {
+            let levels = rakit(["--json", "level", "--cluster", file.to_str()?]).await;
+            (levels.code == 0)
+                .then(|| levels.json()["possible"].as_u64())
+                .flatten()
+                .filter(|level| *level > 1)
+        })
+        .await;
+        self.raise_level(possible).await;
+    }
+
+    /// Waits until a node writes its log to segments.
+    pub async fn uses_segments(&self, node: usize) {
+        let first = self.nodes()[node].dir.join("data/segments/log-0000000001");
+        wait::until(&format!("a segment at node {node}"), async || first.exists().then_some(())).await;
+    }
+
+    /// Stops a node as planned, and waits until it is gone.
+    pub async fn terminate(&self, node: usize) {
+        let pid = self.pid(node).expect("the node runs");
+        process::signal(pid, Signal::TERM);
+        process::gone(pid).await;
+    }
+
     /// Waits until a node is ready for officers.
     pub async fn ready(&self, node: usize) {
         self.healthy(node, "/readyz/officer").await;

@@ -48,6 +48,17 @@ pub fn threads_cpu_ms(pid: i32, prefix: &str) -> Option<u64> {
     Some(sum)
 }
 
+/// The name of each running thread and its processor time, in microseconds.
+#[must_use]
+pub fn threads_cpu_us(pid: i32) -> Vec<(String, u64)> {
+    let used = |thread: fs::DirEntry| {
+        let read = |file: &str| fs::read_to_string(thread.path().join(file)).ok();
+        let nanoseconds: u64 = read("schedstat")?.split(' ').next()?.parse().ok()?;
+        Some((read("comm")?.trim().to_owned(), nanoseconds / 1_000))
+    };
+    fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().filter_map(used).collect()
+}
+
 fn cpu_ms_of(path: &str) -> Option<u64> {
     let stat = fs::read_to_string(path).ok()?;
     let fields: Vec<&str> = stat.rsplit(") ").next()?.split(' ').collect();
