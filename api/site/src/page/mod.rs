@@ -1,9 +1,12 @@
 //! A rendered page with its compressed variants and headers, ready to send.
 //!
-//! Everything that does not depend on the request is built once, so a response copies no body bytes. The `ETag` depends
+//! Everything that does not depend on the request is built once, so a response copies no body bytes. An encoding is
+//! made when it is first needed. The `ETag` depends
 //! only on content and encoding, so all nodes produce the same one.
 
 mod encoding;
+
+use std::sync::OnceLock;
 
 use api_http::{ReadyBody, ReadyRequest, packing};
 use bytes::Bytes;
@@ -93,56 +96,80 @@ struct Variant {
 pub struct Page {
     kind: Kind,
     identity: Variant,
-    gzip: Option<Variant>,
-    brotli: Option<Variant>,
+    digest: String,
+    brotli_quality: u32,
+    /// `None` inside for an encoding that the page does not have.
+    gzip: OnceLock<Option<Variant>>,
+    brotli: OnceLock<Option<Variant>>,
 }
 
 impl Page {
     /// Creates an uncompressed page.
     #[must_use]
     pub fn plain(kind: Kind, body: Bytes) -> Self {
-        let digest = digest(&body);
-        Self {
-            kind,
-            identity: variant(kind, &digest, Encoding::Identity, body.into()),
-            gzip: None,
-            brotli: None,
-        }
+        Self { gzip: None.into(), brotli: None.into(), ..Self::of(kind, body.into(), 0) }
     }
 
     /// Creates a page with gzip and Brotli variants. A variant that is not smaller is omitted.
     #[must_use]
     pub fn compressed(kind: Kind, body: Bytes) -> Self {
-        Self::with_quality(kind, body, BROTLI_QUALITY)
+        Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY)
     }
 
     /// Like [`Self::compressed`], but a sixth smaller and much slower. For files compressed once per process.
     #[must_use]
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
-        Self::with_quality(kind, body, BROTLI_QUALITY_MAX)
+        let page = Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY_MAX);
+        page.compress();
+        page
     }
 
-    fn with_quality(kind: Kind, body: Bytes, quality: u32) -> Self {
-        let digest = digest(&body);
-        let smaller = |bytes: &Vec<u8>| bytes.len() < body.len();
-        let gzip = packing::gzip(&body, GZIP_EFFORT).filter(smaller);
-        let brotli = packing::brotli(&body, quality, BROTLI_WINDOW).filter(smaller);
-        Self {
-            kind,
-            gzip: gzip.map(|bytes| variant(kind, &digest, Encoding::Gzip, ReadyBody::for_many(bytes.into()))),
-            brotli: brotli
-                .map(|bytes| variant(kind, &digest, Encoding::Brotli, ReadyBody::for_many(bytes.into()))),
-            identity: variant(kind, &digest, Encoding::Identity, ReadyBody::for_many(body)),
-        }
+    fn of(kind: Kind, body: ReadyBody, brotli_quality: u32) -> Self {
+        let digest = digest(body.bytes());
+        let identity = variant(kind, &digest, Encoding::Identity, body);
+        Self { kind, identity, digest, brotli_quality, gzip: OnceLock::new(), brotli: OnceLock::new() }
     }
 
-    /// Approximate memory use, in bytes.
+    fn gzip(&self) -> Option<&Variant> {
+        self.gzip
+            .get_or_init(|| self.packed(Encoding::Gzip, packing::gzip(self.body(), GZIP_EFFORT)))
+            .as_ref()
+    }
+
+    fn brotli(&self) -> Option<&Variant> {
+        let pack = || {
+            self.packed(Encoding::Brotli, packing::brotli(self.body(), self.brotli_quality, BROTLI_WINDOW))
+        };
+        self.brotli.get_or_init(pack).as_ref()
+    }
+
+    fn packed(&self, encoding: Encoding, bytes: Option<Vec<u8>>) -> Option<Variant> {
+        let bytes = bytes.filter(|bytes| bytes.len() < self.body().len())?;
+        Some(variant(self.kind, &self.digest, encoding, ReadyBody::for_many(bytes.into())))
+    }
+
+    /// Makes all encodings now, so that no thread that serves connections has to.
+    pub fn compress(&self) {
+        self.gzip();
+        self.brotli();
+    }
+
+    /// Whether any encoding has been made.
+    #[must_use]
+    pub fn is_compressed(&self) -> bool {
+        self.gzip.get().is_some() || self.brotli.get().is_some()
+    }
+
+    /// Approximate memory use, in bytes. An encoding that is not made yet counts as a quarter of the page.
     #[must_use]
     pub fn size(&self) -> usize {
-        let variants = [Some(&self.identity), self.gzip.as_ref(), self.brotli.as_ref()].into_iter().flatten();
-        let parts =
-            variants.flat_map(|variant| [variant.body.size(), variant.whole.len(), variant.unchanged.len()]);
-        parts.fold(BESIDE_BYTES, usize::saturating_add)
+        let size = |variant: &Variant| {
+            variant.body.size().saturating_add(variant.whole.len()).saturating_add(variant.unchanged.len())
+        };
+        let plain = size(&self.identity);
+        let packed = [&self.gzip, &self.brotli]
+            .map(|packed| packed.get().map_or(plain / 4, |made| made.as_ref().map_or(0, size)));
+        packed.into_iter().fold(plain.saturating_add(BESIDE_BYTES), usize::saturating_add)
     }
 
     /// The same content with the headers of another kind.
@@ -153,8 +180,10 @@ impl Page {
         Self {
             kind,
             identity: other(&self.identity),
-            gzip: self.gzip.as_ref().map(other),
-            brotli: self.brotli.as_ref().map(other),
+            digest: self.digest.clone(),
+            brotli_quality: self.brotli_quality,
+            gzip: self.gzip().map(other).into(),
+            brotli: self.brotli().map(other).into(),
         }
     }
 
@@ -203,9 +232,8 @@ impl Page {
 
     fn variant_in(&self, accepted: &[u8]) -> &Variant {
         let accepted = encoding::accepted(accepted);
-        let brotli = self.brotli.as_ref().filter(|_| accepted.brotli);
-        let gzip = self.gzip.as_ref().filter(|_| accepted.gzip);
-        brotli.or(gzip).unwrap_or(&self.identity)
+        let brotli = accepted.brotli.then(|| self.brotli()).flatten();
+        brotli.or_else(|| accepted.gzip.then(|| self.gzip()).flatten()).unwrap_or(&self.identity)
     }
 }
 

@@ -191,6 +191,7 @@ async fn make(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderO
         let rendered = source.make(&*view, conditions)?;
         let read = own.snapshot.load().round;
         let kept = rendered.map(|rendered| {
+            rendered.page.compress();
             Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
         });
         own.demand.keep(&path, kept.as_ref(), round);

@@ -38,6 +38,7 @@ pub(super) struct RoundState {
     pending: Marks,
     pace: PollInterval,
     load_checked_at: Option<Instant>,
+    cores: Option<usize>,
     top: Top,
 }
 
@@ -50,7 +51,10 @@ impl RoundState {
         let now = Instant::now();
         let since =
             self.load_checked_at.replace(now).map_or(Duration::MAX, |at| now.saturating_duration_since(at));
-        let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+        // Asking reads several files of the control group.
+        let cores = *self
+            .cores
+            .get_or_insert_with(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
         self.pace.adjust(publisher.hits(), since, u64::try_from(cores).unwrap_or(1));
         publisher.next_poll_ms.store(self.pace.next_poll_ms(), Ordering::Relaxed);
     }
@@ -199,7 +203,7 @@ impl Round<'_> {
         for (path, kept) in current.pages.iter().chain(&demanded) {
             let Some(urgency) = self.urgency(kept)? else { continue };
             let (path, source, read) = (path.clone(), kept.source, kept.last_read());
-            if read.saturating_add(WARM_ROUNDS) < self.number && !self.top.contains_key(&path) {
+            if !self.is_warm(read) && !self.top.contains_key(&path) {
                 cold.push(path);
             } else {
                 let first = source.is_first();
@@ -230,6 +234,11 @@ impl Round<'_> {
         }
         let bytes = shrink(&mut pages, |path| self.top.contains_key(path), BYTES_MAX);
         Ok((Arc::new(pages), bytes))
+    }
+
+    /// Whether a page that was last read in that round counts as having readers.
+    const fn is_warm(&self, read: u64) -> bool {
+        read.saturating_add(WARM_ROUNDS) >= self.number
     }
 
     /// The top pages that are not cached.
@@ -266,6 +275,10 @@ impl Round<'_> {
         let RenderJob { path, source, read, .. } = due;
         match source.make(self.view, self.conditions)? {
             Some(output) => {
+                // A page without readers is compressed only if one comes.
+                if self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed()) {
+                    output.page.compress();
+                }
                 let kept = CachedPage::new(source, output, self.conditions, Moment::of(self.view), read);
                 pages.insert(path, Arc::new(kept))
             }

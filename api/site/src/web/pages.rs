@@ -136,7 +136,9 @@ async fn trend_page(
         let page = pages.walks.run(address, move || {
             let page = trend::render(&*view, &trends, (&contest, place.1), conditions)?;
             let page = page.map(|page| super::rendered(super::Subject::Nothing, &page)).transpose()?;
-            Ok::<_, ReadError>(page.map(|page| Page::compressed(Kind::Html, page.body)))
+            Ok::<_, ReadError>(
+                page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress),
+            )
         });
         Ok::<_, Problem>(page.await??.ok_or_else(not_found))
     };
