@@ -245,7 +245,7 @@ impl Listeners<'_> {
             let limited = self.limited(Limits::officer(), limits.officer_connections);
             let server =
                 Server::new(officer, accept, limited).with_proxies(in_front).with_counters(counters.officer);
-            let routes = api::officer_router(&api);
+            let routes = api::OfficerService::new(&api);
             runtimes.officer.spawn(server.run(routes, stopped(self.stop.clone())))
         });
         let public = public.into_iter().map(|end| {

@@ -5,8 +5,10 @@
 use std::net::IpAddr;
 
 use api_contract::dto::batch::{self, BatchResult, BatchResults, RawItem};
+use api_contract::dto::body::parse;
 use api_contract::dto::flags::Subject;
 use api_contract::dto::outcome;
+use api_contract::dto::plain::{PlainBody, PlainTarget};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::BULK_BYTES_MAX;
 use api_http::address::client_address;
@@ -21,8 +23,9 @@ use tally::command::{Command, FormStep, Item, RequestIdentity};
 use tally::form::Form;
 use tally::ids::RequestKey;
 use tally::outcome::Answer;
+use tally::station::Submission;
 
-use super::precheck::{self, Precondition};
+use super::precheck::{self, Parser, Precondition};
 use super::reading::contest_named;
 use super::tallies::{self, Target};
 use super::{HandlerState, RequestId, json};
@@ -30,10 +33,17 @@ use crate::auth::Caller;
 
 /// A validated item, with the context needed to build its result.
 struct ValidItem {
+    key: RequestKey,
     target: Target,
     form: Form,
     item: Item,
 }
+
+/// Each item's key as sent, and the result of its checks.
+type Validated = (Vec<String>, Vec<Result<ValidItem, Problem>>);
+
+/// The path of this call. It is part of each item's fingerprint.
+pub(super) const PATH: &str = "/api/v1/batches";
 
 /// `POST /batches`.
 pub(super) async fn submit(
@@ -42,40 +52,53 @@ pub(super) async fn submit(
     Extension(id): Extension<RequestId>,
     request: Request,
 ) -> Result<Response, Problem> {
+    write(&state, &caller, &id, request, Parser::General).await
+}
+
+/// The work of [`submit`].
+pub(super) async fn write(
+    state: &HandlerState,
+    caller: &Caller,
+    id: &RequestId,
+    request: Request,
+    parser: Parser,
+) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
-    let value = precheck::body(&parts.headers, body, BULK_BYTES_MAX).await?;
-    if parts.headers.contains_key("idempotency-key") {
-        precheck::key(&parts.headers)?;
-    }
-    let raw = batch::parse(&value)?;
-    let validated = validate_all(&state, &caller, &raw).await?;
-    let validated: Vec<_> = validated
-        .into_iter()
-        .zip(&raw)
-        .map(|(ready, raw)| limit_write_rate(&state, &caller, (ready?, raw.key), address))
-        .collect();
+    let bytes = precheck::bytes(&parts.headers, body, BULK_BYTES_MAX).await?;
+    let key =
+        parts.headers.contains_key("idempotency-key").then(|| precheck::key(&parts.headers)).transpose();
+    let plain = (parser == Parser::PlainFirst && key.is_ok()).then(|| validate_plain(state, caller, &bytes));
+    let (keys, validated) = if let Some(plain) = plain.flatten() {
+        plain
+    } else {
+        let value = parse(&bytes)?;
+        key?;
+        validate_all(state, caller, batch::parse(&value)?).await?
+    };
+    let validated: Vec<_> =
+        validated.into_iter().map(|ready| limit_write_rate(state, caller, ready?, address)).collect();
     let items = validated.iter().flatten().map(|ready| ready.item.clone()).collect::<Vec<_>>();
     let proposed = items.len();
     let outcomes = if items.is_empty() { Vec::new() } else { state.submit(caller.principal(), items).await };
-    if proposed == raw.len()
+    if proposed == keys.len()
         && let Some(error) = nothing_known(&outcomes)
     {
         return Err(error.into());
     }
     let mut outcomes = outcomes.into_iter();
-    let mut results = Vec::with_capacity(raw.len());
-    for (item, validation) in raw.into_iter().zip(validated) {
+    let mut results = Vec::with_capacity(keys.len());
+    for (key, validation) in keys.into_iter().zip(validated) {
         let result = match validation {
             Ok(ready) => {
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
-                result(item.key_text, &ready, outcome, &id)
+                result(key, &ready, outcome, id)
             }
             Err(problem) => {
                 if problem.code == Code::Forbidden {
                     state.record_rejection(RejectionKind::Denied, &caller.account.username, address);
                 }
-                refused(item.key_text, &problem, &id)
+                refused(key, &problem, id)
             }
         };
         results.push(result);
@@ -87,11 +110,11 @@ pub(super) async fn submit(
 fn limit_write_rate(
     state: &HandlerState,
     caller: &Caller,
-    (ready, key): (ValidItem, RequestKey),
+    ready: ValidItem,
     from: IpAddr,
 ) -> Result<ValidItem, Problem> {
     let correction = matches!(ready.item.command, Command::OnForm { step: FormStep::Correct { .. }, .. });
-    state.limit_write_rate(&caller.account, (correction, key), from)?;
+    state.limit_write_rate(&caller.account, (correction, ready.key), from)?;
     Ok(ready)
 }
 
@@ -118,8 +141,8 @@ fn nothing_known(outcomes: &[Result<Answer, SubmitError>]) -> Option<SubmitError
 async fn validate_all(
     state: &HandlerState,
     caller: &Caller,
-    raw: &[RawItem<'_>],
-) -> Result<Vec<Result<ValidItem, Problem>>, Problem> {
+    raw: Vec<RawItem<'_>>,
+) -> Result<Validated, Problem> {
     let local = state.ports().queries.local()?;
     let mut validated: Vec<_> = raw.iter().map(|item| validate(local.as_ref(), caller, item)).collect();
     let needs_recheck = |validation: &Result<ValidItem, Problem>| {
@@ -127,27 +150,51 @@ async fn validate_all(
     };
     if validated.iter().any(needs_recheck) {
         let view = state.linearizable().await?;
-        for (validation, item) in validated.iter_mut().zip(raw) {
+        for (validation, item) in validated.iter_mut().zip(&raw) {
             if needs_recheck(validation) {
                 *validation = validate(view.as_ref(), caller, item);
             }
         }
     }
-    Ok(validated)
+    Ok((raw.into_iter().map(|item| item.key_text).collect(), validated))
 }
 
 fn validate(view: &dyn StateView, caller: &Caller, raw: &RawItem<'_>) -> Result<ValidItem, Problem> {
     let (named, submission) = raw.parse(|contest| contest_named(view, contest).ok())?;
-    let expected = match named.if_revision {
+    let target = tallies::target(view, (&named.contest, &named.station), caller.account.id, Role::reports)?;
+    let request =
+        RequestIdentity { key: raw.key, fingerprint: precheck::fingerprint("POST", PATH, None, raw.value) };
+    Ok(valid_item(request, target, named.if_revision, submission))
+}
+
+/// `None` unless every item is plain and passes every check in the local view.
+fn validate_plain(state: &HandlerState, caller: &Caller, bytes: &[u8]) -> Option<Validated> {
+    let view = state.ports().queries.local().ok()?;
+    let validate = |(named, body): &(PlainTarget<'_>, PlainBody<'_>)| {
+        let target =
+            tallies::target(view.as_ref(), (named.contest, named.station), caller.account.id, Role::reports)
+                .ok()?;
+        let (submission, canonical) = body.read(&target.contest)?;
+        let fingerprint = precheck::fingerprint_of_text("POST", PATH, None, &canonical);
+        let request = RequestIdentity { key: batch::parse_key(named.key)?, fingerprint };
+        Some((named.key.to_owned(), Ok(valid_item(request, target, named.if_revision, submission))))
+    };
+    PlainBody::of_batch(bytes)?.iter().map(validate).collect()
+}
+
+fn valid_item(
+    request: RequestIdentity,
+    target: Target,
+    if_revision: u32,
+    submission: Submission,
+) -> ValidItem {
+    let expected = match if_revision {
         0 => Precondition::Absent,
         revision => Precondition::Revision(revision),
     };
-    let target = tallies::target(view, (&named.contest, &named.station), caller.account.id, Role::reports)?;
     let form = submission.form.clone();
-    let fingerprint = precheck::fingerprint("POST", "/api/v1/batches", None, raw.value);
-    let request = Some(RequestIdentity { key: raw.key, fingerprint });
-    let item = Item { request, command: tallies::command(&target, expected, submission) };
-    Ok(ValidItem { target, form, item })
+    let item = Item { request: Some(request), command: tallies::command(&target, expected, submission) };
+    ValidItem { key: request.key, target, form, item }
 }
 
 fn result(

@@ -27,22 +27,36 @@ use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compre
 /// Public responses expire quickly, but caches may serve them while revalidating, and for a day if no node answers.
 const PUBLIC_CACHING: &str = "public, max-age=2, stale-while-revalidate=15, stale-if-error=86400";
 
-/// Runs a request and completes its response.
-pub(super) async fn envelope(
-    State(state): State<HandlerState>,
-    mut request: Request,
-    next: Next,
-) -> Response {
-    let began = Instant::now();
-    let id = uuid::Uuid::now_v7().to_string();
-    request.extensions_mut().insert(RequestId(id.clone()));
-    let (method, path) = (request.method().clone(), request.uri().path().to_owned());
-    let key = key_of(request.headers());
-    // The span ties handlers' log lines to the request. Its key identifies the stored outcome on every node.
-    let route = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
+const KEY: &str = "idempotency-key";
+
+/// The layer around a router. Its span ties handlers' log lines to the request, and the key in it identifies the stored
+/// outcome on every node.
+pub(super) async fn envelope(State(state): State<HandlerState>, request: Request, next: Next) -> Response {
+    let id = RequestId::new();
+    let (key, method, path) = (key_of(request.headers().get(KEY)), request.method(), request.uri().path());
+    let route = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
     let scheme = if request.extensions().get::<TlsMarker>().is_some() { "https" } else { "http" };
     let span =
-        tracing::info_span!("request", id = %id, key, %method, scheme, path, route, status = field::Empty);
+        tracing::info_span!("request", id = %id.0, key, %method, scheme, path, route, status = field::Empty);
+    let run = |mut request: Request| {
+        request.extensions_mut().insert(id.clone());
+        next.run(request).instrument(span.clone())
+    };
+    let response = around(&state, &id.0, request, run).await;
+    span.record("status", response.status().as_u16());
+    response
+}
+
+/// Runs a request and completes its response.
+pub(super) async fn around<F: Future<Output = Response>>(
+    state: &HandlerState,
+    id: &str,
+    request: Request,
+    run: impl FnOnce(Request) -> F,
+) -> Response {
+    let began = Instant::now();
+    let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+    let key = request.headers().get(KEY).cloned();
     let client_tags = request.headers().get_all(IF_NONE_MATCH).iter().cloned().collect::<Vec<_>>();
     let gzip = request.headers().get_all(ACCEPT_ENCODING).iter().any(|value| accepts_gzip(value.as_bytes()));
     let reads = matches!(method, Method::GET | Method::HEAD);
@@ -50,15 +64,15 @@ pub(super) async fn envelope(
     let waits = request.uri().query().is_some_and(asks_to_wait);
     let mut response = if state.listener == Listener::Public && !reads {
         let problem = Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) };
-        problem.respond(&id)
+        problem.respond(id)
     } else {
-        let answered = AssertUnwindSafe(next.run(request).instrument(span.clone())).catch_unwind().await;
+        let answered = AssertUnwindSafe(run(request)).catch_unwind().await;
         answered.unwrap_or_else(|_| {
             tracing::error!(request = %id, "a handler panicked");
-            Problem::new(Code::Internal).respond(&id)
+            Problem::new(Code::Internal).respond(id)
         })
     };
-    response = with_problem_body(response, &id);
+    response = with_problem_body(response, id);
     compression::negotiate(&mut response, gzip);
     if reads && response.status() == StatusCode::OK && matches_tag(response.headers(), &client_tags) {
         response = not_modified(response);
@@ -70,14 +84,13 @@ pub(super) async fn envelope(
         // Freshness holds only for this request, so caches must not store the response, not even for an outage.
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
-    complete(&state, &mut response, &id);
+    complete(state, &mut response, id);
     let took = (!waits).then(|| began.elapsed());
     let status = response.status();
-    span.record("status", status.as_u16());
     if let Some(took) = took.filter(|took| *took >= SLOW)
         && let Some(left_out) = state.api.0.slow.turn(Instant::now())
     {
-        let (listener, took_ms) = (state.listener.name(), took.as_millis());
+        let (key, listener, took_ms) = (key_of(key.as_ref()), state.listener.name(), took.as_millis());
         tracing::warn!(request = %id, key, listener, %method, path, status = status.as_u16(), took_ms, left_out, "slow request");
     }
     state.api.0.meters.answered(state.listener, ResponseSample { status, writes: !reads, took });
@@ -85,8 +98,8 @@ pub(super) async fn envelope(
 }
 
 /// The request's idempotency key as the log and the state show it: 32 hexadecimal digits, however the client wrote it.
-fn key_of(headers: &HeaderMap) -> Option<String> {
-    let key = headers.get("idempotency-key").and_then(|key| key.to_str().ok())?;
+fn key_of(header: Option<&HeaderValue>) -> Option<String> {
+    let key = header?.to_str().ok()?;
     let digits: String = key.chars().filter(char::is_ascii_hexdigit).take(32).collect();
     (digits.len() == 32).then(|| digits.to_ascii_lowercase())
 }
@@ -181,16 +194,11 @@ mod tests {
 
     #[test]
     fn a_key_is_told_as_the_state_has_it() {
-        let told = |key: &'static str| {
-            key_of(&HeaderMap::from_iter([(
-                http::HeaderName::from_static("idempotency-key"),
-                HeaderValue::from_static(key),
-            )]))
-        };
+        let told = |key: &'static str| key_of(Some(&HeaderValue::from_static(key)));
         let digits = "0197f0c1d2e37a4b8c5d6e7f80910a1b";
         assert_eq!(told("0197F0C1-d2e3-7a4b-8c5d-6e7f80910a1b").as_deref(), Some(digits));
         assert_eq!(told(digits).as_deref(), Some(digits));
         assert_eq!(told("short"), None);
-        assert_eq!(key_of(&HeaderMap::new()), None);
+        assert_eq!(key_of(None), None);
     }
 }

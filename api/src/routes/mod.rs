@@ -38,6 +38,7 @@ mod reading;
 mod requests;
 mod search;
 mod session;
+pub(crate) mod short_path;
 mod slow;
 mod steps;
 mod tallies;
@@ -342,6 +343,12 @@ impl ViewStamp {
 /// The request id, for problems embedded in a response body.
 #[derive(Clone, Debug)]
 struct RequestId(String);
+
+impl RequestId {
+    fn new() -> Self {
+        Self(uuid::Uuid::now_v7().to_string())
+    }
+}
 
 /// Marks an error response whose plain-text body must reach the client unchanged.
 #[derive(Clone, Copy)]

@@ -1,12 +1,13 @@
 //! The `officer` listener: all public reads, plus officers' writes.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use api_contract::error::{Code, Problem};
 use api_http::address::client_address;
 use axum::Router;
 use axum::extract::{Request, State};
-use axum::http::Method;
+use axum::http::{HeaderMap, Method};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{delete, get, patch, post, put};
@@ -68,7 +69,7 @@ fn calls(state: &HandlerState) -> Router {
         .route("/api/v1/stations/{station}/complaints/{contest}/{number}/answer", post(complaints::answer))
         .route("/api/v1/requests/{key}", get(requests::find))
         .route("/api/v1/pages/reload", post(upkeep::reload_pages))
-        .route("/api/v1/batches", post(batches::submit))
+        .route(batches::PATH, post(batches::submit))
         .route("/api/v1/master/regions", post(master::regions_by_account))
         .route("/api/v1/master/contests", post(master::contests_by_account))
         .route("/api/v1/master/earlier-results", post(master::earlier_by_account))
@@ -93,22 +94,31 @@ async fn authenticated(
     let joining = path == joining::JOIN;
     // Complaints are anonymous, so filing one needs no session.
     let complaining = complaints::is_open(path) && request.method() == Method::POST;
-    if guarded && !signing_in && !joining && !complaining {
-        let caller = auth::authenticate(state.ports().queries.as_ref(), request.headers()).await?;
-        if caller.unseen {
-            touch(&state, &caller);
-        }
-        request.extensions_mut().insert(caller);
+    if !guarded || signing_in || joining || complaining {
+        return Ok(next.run(request).await);
     }
-    let caller = request.extensions().get::<Caller>().map(|caller| caller.account.username.clone());
-    let address = client_address(request.extensions());
+    let caller = authenticate(&state, request.headers()).await?;
+    let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
+    request.extensions_mut().insert(caller);
     let response = next.run(request).await;
-    let denied =
-        response.extensions().get::<Problem>().is_some_and(|problem| problem.code == Code::Forbidden);
-    if let Some(caller) = caller.filter(|_| denied) {
-        state.record_rejection(RejectionKind::Denied, &caller, address);
-    }
+    audit_denial(&state, &response, &username, address);
     Ok(response)
+}
+
+/// Finds the caller, and keeps its session alive.
+pub(super) async fn authenticate(state: &HandlerState, headers: &HeaderMap) -> Result<Caller, Problem> {
+    let caller = auth::authenticate(state.ports().queries.as_ref(), headers).await?;
+    if caller.unseen {
+        touch(state, &caller);
+    }
+    Ok(caller)
+}
+
+/// Reports a 403 to the audit log.
+pub(super) fn audit_denial(state: &HandlerState, response: &Response, username: &str, address: IpAddr) {
+    if response.extensions().get::<Problem>().is_some_and(|problem| problem.code == Code::Forbidden) {
+        state.record_rejection(RejectionKind::Denied, username, address);
+    }
 }
 
 /// Records that a session is in use. If that fails or too many updates are pending, its next use tries again.

@@ -10,7 +10,7 @@ use api_contract::dto::body::{canonical, parse};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::BODY_MS_MAX;
 use api_reads::ports::StateView;
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
@@ -23,6 +23,15 @@ use tally::row::RememberedAnswer;
 use tally::units;
 
 use super::HandlerState;
+
+/// How the body of a form or batch is read.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Parser {
+    /// Through a tree of JSON values.
+    General,
+    /// Straight from its bytes. Anything that would be refused is read again by the general parser.
+    PlainFirst,
+}
 
 /// The revision that the caller expects the form to have.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -45,6 +54,11 @@ impl Precondition {
 
 /// Reads a JSON body: 415, then 413, then 400.
 pub(super) async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Value, Problem> {
+    parse(&bytes(headers, body, bytes_max).await?)
+}
+
+/// Reads the bytes of a JSON body without parsing them.
+pub(super) async fn bytes(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     let kind = kind.split(';').next().unwrap_or_default().trim();
     if !kind.eq_ignore_ascii_case("application/json") {
@@ -66,7 +80,7 @@ pub(super) async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> R
             Problem::wrong("", "Isi terputus.")
         }
     })?;
-    parse(&bytes.to_bytes())
+    Ok(bytes.to_bytes())
 }
 
 /// Parses the required `Idempotency-Key` header; fails with 400.
@@ -117,8 +131,18 @@ pub(super) fn fingerprint(
     precondition: Option<Precondition>,
     body: &Value,
 ) -> Fingerprint {
+    fingerprint_of_text(method, path, precondition, &canonical(body))
+}
+
+/// Like [`fingerprint`], for a body in canonical form.
+pub(super) fn fingerprint_of_text(
+    method: &str,
+    path: &str,
+    precondition: Option<Precondition>,
+    canonical: &str,
+) -> Fingerprint {
     let mut hash = Sha256::new();
-    for part in [method, path, &Precondition::text(precondition), &canonical(body)] {
+    for part in [method, path, &Precondition::text(precondition), canonical] {
         hash.update(units::to_u64(part.len()).to_be_bytes());
         hash.update(part.as_bytes());
     }

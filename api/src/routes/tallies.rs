@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use api_contract::dto::body::parse;
 use api_contract::dto::flags::Subject;
+use api_contract::dto::plain::PlainBody;
 use api_contract::dto::{outcome, submission};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
@@ -20,7 +22,7 @@ use tally::contest::Contest;
 use tally::ids::{AccountId, Fingerprint, RequestKey};
 use tally::station::{Station, Submission};
 
-use super::precheck::{self, Precondition};
+use super::precheck::{self, Parser, Precondition};
 use super::reading::{contest_named, station_coded};
 use super::{HandlerState, json, replayed};
 use crate::auth::Caller;
@@ -61,7 +63,11 @@ pub(super) struct FormWrite {
 }
 
 pub(super) async fn read_request(parts: &Parts, body: Body) -> Result<FormWrite, Problem> {
-    let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
+    parse_request(parts, &precheck::bytes(&parts.headers, body, JSON_BYTES_MAX).await?)
+}
+
+fn parse_request(parts: &Parts, bytes: &[u8]) -> Result<FormWrite, Problem> {
+    let body = parse(bytes)?;
     let key = precheck::key(&parts.headers)?;
     let precondition = precheck::precondition(&parts.headers)?;
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), precondition, &body);
@@ -91,6 +97,52 @@ pub(super) fn command(target: &Target, expected: Precondition, submission: Submi
     }
 }
 
+/// A report or correction that passed all checks before the log.
+struct CheckedForm {
+    request: RequestIdentity,
+    expected: Precondition,
+    target: Target,
+    submission: Submission,
+}
+
+/// `None` unless the request is plain and passes every check in the local view.
+fn check_plain(
+    state: &HandlerState,
+    caller: &Caller,
+    names: (&str, &str),
+    parts: &Parts,
+    bytes: &[u8],
+) -> Option<CheckedForm> {
+    let (key, expected) =
+        (precheck::key(&parts.headers).ok()?, precheck::precondition(&parts.headers).ok()??);
+    let target =
+        target(state.ports().queries.local().ok()?.as_ref(), names, caller.account.id, Role::reports).ok()?;
+    let (submission, canonical) = PlainBody::of_put(bytes)?.read(&target.contest)?;
+    let fingerprint =
+        precheck::fingerprint_of_text(parts.method.as_str(), parts.uri.path(), Some(expected), &canonical);
+    Some(CheckedForm { request: RequestIdentity { key, fingerprint }, expected, target, submission })
+}
+
+async fn check(
+    state: &HandlerState,
+    caller: &Caller,
+    (contest, station): (&str, &str),
+    write: FormWrite,
+) -> Result<CheckedForm, Problem> {
+    let (target, submission) = precheck::check_state(state, |view| {
+        let known = contest_named(view, contest).ok();
+        let submission = submission::TallyBody::parse(&write.body, known.as_deref())?;
+        let target = target(view, (contest, station), caller.account.id, Role::reports)?;
+        Ok((target, submission))
+    })
+    .await?;
+    let Some(expected) = write.precondition else {
+        return Err(unconditional(state, caller, write.key).await);
+    };
+    let request = RequestIdentity { key: write.key, fingerprint: write.fingerprint };
+    Ok(CheckedForm { request, expected, target, submission })
+}
+
 /// `PUT /tallies/{contest}/{station}`.
 pub(super) async fn put(
     State(state): State<HandlerState>,
@@ -98,25 +150,30 @@ pub(super) async fn put(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
+    write(&state, &caller, (&contest, &station), request, Parser::General).await
+}
+
+/// The work of [`put`].
+pub(super) async fn write(
+    state: &HandlerState,
+    caller: &Caller,
+    names: (&str, &str),
+    request: Request,
+    parser: Parser,
+) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
-    let write = read_request(&parts, body).await?;
-    let (target, submission) = precheck::check_state(&state, |view| {
-        let known = contest_named(view, &contest).ok();
-        let submission = submission::TallyBody::parse(&write.body, known.as_deref())?;
-        let target = target(view, (&contest, &station), caller.account.id, Role::reports)?;
-        Ok((target, submission))
-    })
-    .await?;
-    let Some(expected) = write.precondition else {
-        return Err(unconditional(&state, &caller, write.key).await);
+    let bytes = precheck::bytes(&parts.headers, body, JSON_BYTES_MAX).await?;
+    let plain = (parser == Parser::PlainFirst).then(|| check_plain(state, caller, names, &parts, &bytes));
+    let CheckedForm { request, expected, target, submission } = match plain.flatten() {
+        Some(checked) => checked,
+        None => Box::pin(check(state, caller, names, parse_request(&parts, &bytes)?)).await?,
     };
-    state.limit_write_rate(&caller.account, (expected != Precondition::Absent, write.key), address)?;
+    // Gives the connection its read buffer back before the long wait.
+    drop((parts, bytes));
+    state.limit_write_rate(&caller.account, (expected != Precondition::Absent, request.key), address)?;
     let form = submission.form.clone();
-    let item = Item {
-        request: Some(RequestIdentity { key: write.key, fingerprint: write.fingerprint }),
-        command: command(&target, expected, submission),
-    };
+    let item = Item { request: Some(request), command: command(&target, expected, submission) };
     let answer = state.submit_one(caller.principal(), item).await?;
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let (status, accepted) = outcome::accepted(&answer.outcome, subject)

@@ -17,6 +17,7 @@ mod backup;
 mod bad_bodies;
 mod bad_input;
 mod batches;
+mod both_paths;
 mod client;
 mod common_headers;
 mod complaints;

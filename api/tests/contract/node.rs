@@ -97,6 +97,10 @@ impl ModelNode {
         *self.lagging.lock().unwrap() = None;
     }
 
+    pub(crate) fn rows(&self) -> BTreeMap<RowKey, Row> {
+        self.model.lock().unwrap().rows().clone()
+    }
+
     /// Number of stored request outcomes, refusals included.
     pub(crate) fn remembered(&self) -> usize {
         let model = self.model.lock().unwrap();

@@ -27,6 +27,7 @@ pub mod log;
 pub mod master;
 pub mod messages;
 pub mod outcome;
+pub mod plain;
 mod proposals;
 pub mod receipt;
 pub mod regions;

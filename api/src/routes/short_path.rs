@@ -1,0 +1,102 @@
+//! The short path of `PUT /tallies` and `POST /batches`: no router, no layers, no span and no tree of JSON values.
+//!
+//! Invariant: it calls the same envelope, authentication and handlers as the router, so both refuse alike. While debug
+//! logs or traces are on, every request takes the router, which has the span that they need.
+
+use std::convert::Infallible;
+use std::task::{Context, Poll};
+
+use api_contract::error::Problem;
+use api_http::address::client_address;
+use axum::body::{Body, Bytes, HttpBody};
+use axum::extract::Request;
+use axum::http::Method;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::future::RouteFuture;
+use axum::{BoxError, Router};
+use futures_util::future::{BoxFuture, Either};
+use tally::ids::ContestId;
+use tally::region::StationCode;
+use tower::Service;
+
+use super::precheck::Parser;
+use super::{Api, HandlerState, Listener, RequestId, batches, envelope, officer, tallies};
+
+/// The service of the `officer` listener: its router, with a short path for forms in front of it.
+#[derive(Clone)]
+pub struct OfficerService {
+    state: HandlerState,
+    router: Router,
+}
+
+/// A request that takes the short path.
+enum Call {
+    Form { contest: ContestId, station: String },
+    Batch,
+}
+
+impl Call {
+    fn of(method: &Method, path: &str) -> Option<Self> {
+        if method != Method::PUT {
+            return (method == Method::POST && path == batches::PATH).then_some(Self::Batch);
+        }
+        let (contest, station) = path.strip_prefix("/api/v1/tallies/")?.split_once('/')?;
+        StationCode::parse(station)?;
+        Some(Self::Form { contest: ContestId::parse(contest)?, station: station.to_owned() })
+    }
+
+    async fn handle(
+        self,
+        state: &HandlerState,
+        id: &RequestId,
+        request: Request,
+    ) -> Result<Response, Problem> {
+        let caller = officer::authenticate(state, request.headers()).await?;
+        let address = client_address(request.extensions());
+        let handled = match self {
+            Self::Form { contest, station } => {
+                tallies::write(state, &caller, (contest.as_str(), &station), request, Parser::PlainFirst)
+                    .await
+            }
+            Self::Batch => Box::pin(batches::write(state, &caller, id, request, Parser::PlainFirst)).await,
+        };
+        let response = handled.into_response();
+        officer::audit_denial(state, &response, &caller.account.username, address);
+        Ok(response)
+    }
+}
+
+impl OfficerService {
+    /// The service of a node's HTTP layer.
+    #[must_use]
+    pub fn new(api: &Api) -> Self {
+        Self { state: HandlerState::new(api, Listener::Officer), router: officer::router(api) }
+    }
+}
+
+impl<B> Service<Request<B>> for OfficerService
+where
+    B: HttpBody<Data = Bytes> + Send + 'static,
+    B::Error: Into<BoxError>,
+{
+    type Response = Response;
+    type Error = Infallible;
+    type Future = Either<BoxFuture<'static, Result<Response, Infallible>>, RouteFuture<Infallible>>;
+
+    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<B>) -> Self::Future {
+        let call = Call::of(request.method(), request.uri().path());
+        let Some(call) = call.filter(|_| !tracing::enabled!(tracing::Level::DEBUG)) else {
+            return Either::Right(self.router.call(request));
+        };
+        let (state, request) = (self.state.clone(), request.map(Body::new));
+        Either::Left(Box::pin(async move {
+            let (state, id) = (&state, &RequestId::new());
+            let run = |request| async move { call.handle(state, id, request).await.into_response() };
+            Ok(envelope::around(state, &id.0, request, run).await)
+        }))
+    }
+}

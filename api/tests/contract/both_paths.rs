@@ -1,0 +1,133 @@
+//! The short path for forms and the router give the same answers, and store the same.
+
+use std::process::Command;
+
+use api_contract::dto::plain::PlainBody;
+use serde_json::{Value, json};
+
+use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
+
+#[test]
+fn the_tests_of_writes_pass_without_the_short_path() {
+    let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
+    let mut tests = Command::new(std::env::current_exe().unwrap());
+    let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && modules.iter().all(|module| printed.contains(module)), "{printed}");
+}
+
+/// The places of all values in a JSON tree, as pointers.
+fn pointers(value: &Value, own: &str, found: &mut Vec<String>) {
+    found.push(own.to_owned());
+    for (key, member) in value.as_object().into_iter().flatten() {
+        pointers(member, &format!("{own}/{key}"), found);
+    }
+    for (place, item) in value.as_array().into_iter().flatten().enumerate() {
+        pointers(item, &format!("{own}/{place}"), found);
+    }
+}
+
+/// The body with each value replaced, left out or given twice, and in other spellings.
+fn variants(body: &Value) -> Vec<String> {
+    let values = [
+        "null",
+        "0",
+        "7",
+        "-0",
+        "-1",
+        "7.0",
+        "7e0",
+        "9999",
+        "100000",
+        "4294967296",
+        "true",
+        "[]",
+        "{}",
+        "[1,2,3]",
+        r#""""#,
+        r#""7""#,
+        r#""R07""#,
+        r#""a\nb""#,
+        r#""\u0061""#,
+        "\"\u{e9}\u{7f}\u{2028}\"",
+    ];
+    let mut places = Vec::new();
+    pointers(body, "", &mut places);
+    // All rows of men, women and sum are read alike, so one of them is enough.
+    places.retain(|place| {
+        !["/turnout/dp", "/turnout/total/", "/disabled/"].iter().any(|row| place.contains(row))
+    });
+    let mut texts = vec![format!("{body:#}"), format!("{body} x"), format!("\u{feff}{body}")];
+    for place in &places[1..] {
+        let mut marked = body.clone();
+        let old = std::mem::replace(marked.pointer_mut(place).unwrap(), "HERE".into());
+        let (parent, key) = place.rsplit_once('/').unwrap();
+        let more =
+            [format!("{old},\"{key}\":{old}"), format!("{old},\"{key}\":null"), format!("{old},\"x\":1")];
+        let values = values.into_iter().chain(more.iter().map(String::as_str));
+        texts.extend(values.map(|value| marked.to_string().replace("\"HERE\"", value)));
+        if let Some(object) = marked.pointer_mut(parent).unwrap().as_object_mut() {
+            object.remove(key);
+            texts.push(marked.to_string());
+        }
+    }
+    texts
+}
+
+/// An answer without what differs between any two requests.
+fn essence(reply: &Reply) -> (u16, Vec<String>, String) {
+    let id = reply.header("request-id");
+    let headers = reply.headers.iter().map(|(name, value)| format!("{name}: {value:?}").replace(id, ""));
+    let mut headers: Vec<String> = headers.filter(|line| !line.starts_with("content-length")).collect();
+    headers.sort();
+    (reply.status, headers, reply.text.replace(id, ""))
+}
+
+async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]) -> bool) {
+    let world = World::new().await;
+    let bearer = format!("Bearer {}", world.token("petugas").await);
+    let key = uuid();
+    let headers = [
+        ("authorization", &*bearer),
+        ("content-type", "application/json"),
+        ("idempotency-key", &key),
+        ("if-none-match", "*"),
+    ];
+    let (mut plain, mut stored) = (0, 0);
+    for text in variants(body) {
+        let [short, general] = [(); 2].map(|()| World::over(world.node.copy()));
+        let router = api::officer_router(&general.api);
+        let by_short_path = raw(&short.officer, method, path, &headers, text.clone().into()).await;
+        let by_router = raw(&router, method, path, &headers, text.clone().into()).await;
+        assert_eq!(essence(&by_short_path), essence(&by_router), "{text}");
+        // The rows include the fingerprint of the request.
+        assert!(short.node.rows() == general.node.rows(), "{text}");
+        plain += usize::from(is_plain(text.as_bytes()));
+        stored += short.node.remembered() - world.node.remembered();
+    }
+    assert!(plain > 100 && stored > 100, "{plain} plain bodies, {stored} stored");
+}
+
+fn submission() -> Value {
+    json!({
+        "form": form(), "confirm": ["R16", "R07"], "reason": "sesuai formulir", "attachments": [],
+        "observed_at": "2024-02-14T15:00:00+07:00", "count_kind": "recount"
+    })
+}
+
+#[tokio::test]
+async fn any_form_gets_the_same_answer_on_both_paths() {
+    let path = format!("/api/v1/tallies/ppwp/{STATION}");
+    compare("PUT", &path, &submission(), |bytes| PlainBody::of_put(bytes).is_some()).await;
+}
+
+#[tokio::test]
+async fn any_batch_gets_the_same_answer_on_both_paths() {
+    let mut item = submission();
+    let target = json!({"key": uuid(), "contest": "ppwp", "station": STATION, "if_revision": 0});
+    item.as_object_mut().unwrap().extend(target.as_object().unwrap().clone());
+    compare("POST", "/api/v1/batches", &json!({"items": [item]}), |bytes| {
+        PlainBody::of_batch(bytes).is_some()
+    })
+    .await;
+}
