@@ -250,10 +250,10 @@ async fn a_level_that_not_all_know_is_not_raised() {
     cluster.start(away);
     cluster.ready(away).await;
     let possible = levels["possible"].as_u64().unwrap();
-    for level in active + 1..=possible {
-        let raised = typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(0).json();
-        assert_eq!(raised["level"], level, "{raised}");
-    }
+    let raised = typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(0).json();
+    assert_eq!(raised["level"], active + 1, "{raised}");
+    let raised = typed(&cluster, &["level", "raise", "--all", "--yes"]).await.expect_code(0).json();
+    assert_eq!(raised["level"], possible, "{raised}");
     drop(typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(PRECONDITION));
     assert_eq!(typed(&cluster, &["level"]).await.expect_code(0).json()["level"], possible);
 

@@ -1,6 +1,6 @@
 //! `rakit level`: shows the active feature level and the levels each member supports, or raises the level.
 //!
-//! Invariant: the level rises by one, only when every member supports it, and only after confirmation. It cannot be
+//! Invariant: the level rises step by step, only when every member supports it, and only after confirmation. It cannot be
 //! lowered.
 
 use std::time::Duration;
@@ -33,6 +33,9 @@ pub struct Arguments {
 enum Verb {
     /// Raise the feature level by one, when every member's release knows the next
     Raise {
+        /// Go on to the highest level that every member's release knows
+        #[arg(long)]
+        all: bool,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
@@ -45,7 +48,7 @@ enum Verb {
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         None => show(&arguments.operator, output),
-        Some(Verb::Raise { yes, operator }) => raise(*yes, operator, output),
+        Some(Verb::Raise { all, yes, operator }) => raise(*all, *yes, operator, output),
     }
 }
 
@@ -125,7 +128,7 @@ fn described(levels: &Levels) -> String {
     lines.join("\n")
 }
 
-fn raise(yes: bool, operator: &Operator, output: &Output) -> Result<(), Failure> {
+fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(), Failure> {
     let client = operator.any(RAISE_MAX)?;
     let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.ask().await) })?;
     let next = levels.active.saturating_add(1);
@@ -137,14 +140,21 @@ fn raise(yes: bool, operator: &Operator, output: &Output) -> Result<(), Failure>
             "level {next} is not supported by all: node {id} supports up to {newest}; upgrade that node or remove it"
         )));
     }
+    let last = if all { levels.possible() } else { next };
     output.confirm(
         yes,
         &text!(
-            "Setelah tingkat {next} berlaku, rilis lama tidak dapat dipakai lagi. Naikkan?",
-            "Once level {next} is in force, older releases cannot be used any more. Raise it?"
+            "Setelah tingkat {last} berlaku, rilis lama tidak dapat dipakai lagi. Naikkan?",
+            "Once level {last} is in force, older releases cannot be used any more. Raise it?"
         ),
     )?;
-    let level = block_on(async { Ok(client.raise_level(next).await.map_err(CallError::from)?.value.level) })?;
+    let level = block_on(async {
+        let mut level = levels.active;
+        for step in next..=last {
+            level = client.raise_level(step).await.map_err(CallError::from)?.value.level;
+        }
+        Ok(level)
+    })?;
     output.answer(&json!({"level": level}), || text!("tingkat {level} berlaku", "level {level} is in force"));
     Ok(())
 }

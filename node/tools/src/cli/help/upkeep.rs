@@ -16,6 +16,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Menaikkan tingkat fitur satu langkah, bila rilis semua anggota mengenal yang berikutnya",
         "Raise the feature level by one, when every member's release knows the next",
     ),
+    (
+        "Terus sampai tingkat tertinggi yang dikenal rilis semua anggota",
+        "Go on to the highest level that every member's release knows",
+    ),
     ("Tidak meminta konfirmasi", "Do not ask for confirmation"),
     (
         "Mengganti semua simpul satu per satu: rilis, pengaturan, atau sertifikat",
