@@ -101,7 +101,7 @@ chaos: build releases ## every fault on real processes and 200 simulated runs, t
 	$(bin)/rakit-chaos crash --rounds 5 --fault hang-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 6 --fault fill-one $(ARGS)
-	$(call noticed,$(bin)/rakit-chaos crash --rounds 4 --fault cut-all --plant no-flush $(ARGS))
+	for before in 0 4; do $(call noticed,$(bin)/rakit-chaos crash --rounds 4 --database-rounds $$before --fault cut-all --plant no-flush $(ARGS)) || exit 1; done
 	$(bin)/rakit-chaos members
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3

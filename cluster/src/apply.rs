@@ -7,15 +7,25 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 
+use openraft::storage::ApplyResponder;
 use store::{Engine, LogEntry, Machine, StoreError, VerifiedSnapshot};
-use tally::outcome::Answer;
 use tokio::sync::{oneshot, watch};
+
+use crate::types::{Answers, TypeConfig};
 
 /// Capacity of the thread's queue, in batches. openraft sends one at a time.
 const QUEUE_ROUNDS: usize = 4;
 
+/// The entries of one batch. Those that were proposed here have a responder.
+#[derive(Default)]
+pub(crate) struct Round {
+    pub(crate) entries: Vec<LogEntry>,
+    pub(crate) responders: Vec<Option<ApplyResponder<TypeConfig>>>,
+    pub(crate) bytes: usize,
+}
+
 enum Work<E: Engine> {
-    Apply(Vec<LogEntry>, oneshot::Sender<Result<Vec<Vec<Answer>>, StoreError>>),
+    Apply(Round, oneshot::Sender<Result<(), StoreError>>),
     Install(Box<VerifiedSnapshot<E>>, oneshot::Sender<Result<(), StoreError>>),
 }
 
@@ -42,24 +52,31 @@ struct Applier<E: Engine> {
 }
 
 impl<E: Engine> Applier<E> {
-    fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
-        self.publish(self.machine.apply(entries))
+    fn apply(&self, round: Round) -> Result<(), StoreError> {
+        let answered = self.machine.apply_in_memory(round.entries).map(|answers| {
+            // The index must cover every answer that is sent. Its watchers are woken after the callers.
+            self.applied.send_if_modified(|applied| {
+                *applied = index_of(&self.machine);
+                false
+            });
+            for (responder, answers) in round.responders.into_iter().zip(answers) {
+                if let Some(responder) = responder {
+                    responder.send(Answers(answers));
+                }
+            }
+        });
+        self.publish(answered)?;
+        self.machine.write_back_when_due().inspect_err(log_failure)
     }
 
     fn install(&self, received: VerifiedSnapshot<E>) -> Result<(), StoreError> {
         self.publish(self.machine.install_snapshot(received).map(|_| ()))
     }
 
-    fn publish<T>(&self, result: Result<T, StoreError>) -> Result<T, StoreError> {
-        match &result {
-            Ok(_) => {
-                self.applied.send_replace(index_of(&self.machine));
-            }
-            Err(error) => {
-                tracing::error!(%error, "the state cannot be applied any further; this node stops");
-            }
-        }
-        result
+    fn publish(&self, result: Result<(), StoreError>) -> Result<(), StoreError> {
+        result.inspect_err(log_failure)?;
+        self.applied.send_replace(index_of(&self.machine));
+        Ok(())
     }
 }
 
@@ -78,7 +95,7 @@ impl<E: Engine> ApplyWorker<E> {
             while let Ok(work) = queue.recv() {
                 match work {
                     // The caller may be gone during shutdown. The entries stay applied.
-                    Work::Apply(entries, reply) => drop(reply.send(applier.apply(entries))),
+                    Work::Apply(round, reply) => drop(reply.send(applier.apply(round))),
                     Work::Install(received, reply) => drop(reply.send(applier.install(*received))),
                 }
             }
@@ -100,14 +117,17 @@ impl<E: Engine> ApplyWorker<E> {
         Arc::clone(&self.applied_bytes)
     }
 
-    pub(crate) async fn apply(&self, entries: Vec<LogEntry>) -> io::Result<Vec<Vec<Answer>>> {
-        let bytes = entries.iter().map(|entry| entry.payload.size()).fold(0, usize::saturating_add);
-        self.applied_bytes.fetch_add(u64::try_from(bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
+    /// Applies a batch and answers its callers.
+    pub(crate) async fn apply(&self, round: Round) -> io::Result<()> {
+        if round.entries.is_empty() {
+            return Ok(());
+        }
+        self.applied_bytes.fetch_add(u64::try_from(round.bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
         let result = match &self.mode {
-            ApplyMode::Inline(applier) => applier.apply(entries),
+            ApplyMode::Inline(applier) => applier.apply(round),
             ApplyMode::Thread(queue) => {
                 let (reply, wait) = oneshot::channel();
-                queue.try_send(Work::Apply(entries, reply)).map_err(|_| stopped())?;
+                queue.try_send(Work::Apply(round, reply)).map_err(|_| stopped())?;
                 wait.await.map_err(|_| stopped())?
             }
         };
@@ -125,6 +145,10 @@ impl<E: Engine> ApplyWorker<E> {
         };
         result.map_err(io::Error::other)
     }
+}
+
+fn log_failure(error: &StoreError) {
+    tracing::error!(%error, "the state cannot be applied any further; this node stops");
 }
 
 fn index_of<E: Engine>(machine: &Machine<E>) -> u64 {

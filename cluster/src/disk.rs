@@ -82,6 +82,10 @@ impl<E: Engine> DiskMonitor<E> {
 
     /// Whether a majority of the voters is at this level or worse.
     pub(crate) fn majority_is(&self, room: DiskLevel) -> bool {
+        // Every write asks, and nearly always no disk is short.
+        if self.room() < room && !self.greetings.any_report(|report| report.room >= room) {
+            return false;
+        }
         let metrics = self.node.metrics();
         let voters = voters(metrics.membership_config.membership());
         let short = voters.iter().filter(|id| self.room_of(NodeId(**id)) >= room).count();

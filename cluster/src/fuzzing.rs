@@ -39,7 +39,11 @@ const READINGS: &[(Kind, Reading)] = readings! {
     ReadIndexRequest: query::decode_read_index_request => |()| query::encode_read_index_request();
     ReadIndexResponse: query::decode_read_index_response => query::encode_read_index_response;
     ForwardRequest: forward::decode_request => forwarded;
+    ForwardRequests: |frame| forward::decode_group(Kind::ForwardRequests, frame)
+        => |value: Vec<_>| forward::encode_group(Kind::ForwardRequests, &value);
     ForwardResponse: forward::decode_response => |value| forward::encode_response(&value);
+    ForwardResponses: |frame| forward::decode_group(Kind::ForwardResponses, frame)
+        => |value: Vec<_>| forward::encode_group(Kind::ForwardResponses, &value);
     SnapshotOffer: snapshot::decode_offer => |value| snapshot::encode_offer(&value);
     SnapshotState: snapshot::decode_state => |value: Vec<u64>| snapshot::encode_state(&value);
     SnapshotChunk: snapshot::decode_chunk => |value| snapshot::encode_chunk(&value);
@@ -169,7 +173,7 @@ mod tests {
     fn every_kind_of_frame_is_read() {
         let mut known: Vec<u8> = READINGS.iter().map(|(kind, _)| kind.number()).collect();
         known.sort_unstable();
-        let numbers: Vec<u8> = (1..=23).chain(30..=35).chain([40]).collect();
+        let numbers: Vec<u8> = (1..=25).chain(30..=35).chain([40]).collect();
         assert_eq!(known, numbers);
     }
 }

@@ -155,6 +155,10 @@ pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 /// Most appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
+/// Longest that a proposal waits for the group before it, in milliseconds. On a slow link groups overlap after that.
+pub const GROUP_WAIT_MS_MAX: u64 = 10;
+/// From this feature level on, followers forward writes over one stream.
+pub const FORWARD_STREAM_LEVEL: u32 = 6;
 /// Most bytes of a snapshot file in one request.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 /// Largest frame that a peer may send, in bytes. Fits a full append plus one largest entry, with a margin.

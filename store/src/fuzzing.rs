@@ -61,6 +61,7 @@ pub fn records(data: &[u8]) {
         b'v' => drop(both_ways(&meta(), codec::decode_vote, codec::encode_vote)),
         b'a' => drop(both_ways(&meta(), codec::decode_applied, codec::encode_applied)),
         b'm' => drop(both_ways(&meta(), codec::decode_mark, codec::encode_mark)),
+        b'g' => codec::group::fuzz(body),
         b's' => drop(both_ways(&meta(), codec::decode_sums, codec::encode_sums)),
         b'b' => drop(both_ways(&framed(BLOB, body), codec::decode_blob_record, codec::encode_blob_record)),
         b't' => drop(both_ways(&framed(BLOB, body), codec::decode_blob_totals, codec::encode_blob_totals)),

@@ -45,10 +45,10 @@ pub use identity::{ExpectedIdentity, Identity};
 pub use lifecycle::{Pair, check_together, create_on, open_on};
 #[cfg(feature = "rocks")]
 pub use lifecycle::{create, hold, open};
-pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics};
+pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics, SEGMENTS_LEVEL};
 pub use machine::{
     AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, StateSums, Sums,
     SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,
 };
-pub use options::Options;
+pub use options::{Options, StateMemory};
 pub use snapshot::{Manifest, ManifestFile, SnapshotHandle, SnapshotMeta};

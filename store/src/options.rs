@@ -19,11 +19,34 @@ pub enum Flusher {
 /// Bytes of recent entries kept in memory, unless chosen otherwise.
 const TAIL_BYTES_DEFAULT: usize = 16 * 1024 * 1024;
 
+/// Size of a log segment, unless chosen otherwise: about 12,000 forms.
+pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
+
+/// How much of the state is kept in memory, in front of its database.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct StateMemory {
+    /// Changed rows at which they are written back.
+    pub pending_rows_max: usize,
+    /// Unchanged rows that stay decoded.
+    pub cached_rows_max: usize,
+}
+
+impl Default for StateMemory {
+    /// A write-back covers about 300 forms, and delays the next round by a few milliseconds.
+    fn default() -> Self {
+        Self { pending_rows_max: 2_048, cached_rows_max: 16_384 }
+    }
+}
+
 /// Options for creating or opening a store.
 #[derive(Clone)]
 pub struct Options {
     /// Bytes of recent entries kept in memory.
     pub tail_bytes_max: usize,
+    /// Size of a log segment in bytes. With `None`, [`Log::use_segments`](crate::Log::use_segments) does nothing.
+    pub segment_bytes: Option<u32>,
+    /// How much of the state is kept in memory.
+    pub memory: StateMemory,
     /// The thread that flushes the log.
     pub flusher: Flusher,
     /// Called when the disk fails.
@@ -38,6 +61,8 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             tail_bytes_max: TAIL_BYTES_DEFAULT,
+            segment_bytes: Some(SEGMENT_BYTES_DEFAULT),
+            memory: StateMemory::default(),
             flusher: Flusher::Thread,
             fatal: Arc::new(abort),
             pace: LogClock::default(),

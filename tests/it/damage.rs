@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use kit::country::{CONTEST, stations};
 use kit::form;
 use tests::cluster::Cluster;
-use tests::process;
 use tests::program::{rakit, write_file};
 
 #[derive(Clone, Copy, Debug)]
@@ -114,9 +113,7 @@ async fn a_damaged_node_names_the_file_and_the_others_go_on() {
     let directory = cluster.nodes()[hurt_node].dir.clone();
     report(&cluster, leader, 0..10).await;
     // A clean restart flushes memtables and write-ahead logs into SST files.
-    let pid = cluster.pid(hurt_node).unwrap();
-    process::signal(pid, rustix::process::Signal::TERM);
-    process::gone(pid).await;
+    cluster.terminate(hurt_node).await;
     cluster.start(hurt_node);
     cluster.ready(hurt_node).await;
     let index = report(&cluster, leader, 10..20).await;
@@ -154,4 +151,30 @@ async fn a_damaged_node_names_the_file_and_the_others_go_on() {
         assert_eq!(answer["totals"]["votes"]["100027"], 25 * 7, "{answer}");
     }
     cluster.equal_state().await;
+}
+
+#[tokio::test]
+async fn segments_outlive_a_kill_of_all_and_a_lost_one_is_named() {
+    let mut cluster = Cluster::with_register().await;
+    report(&cluster, 0, 0..5).await;
+    cluster.raise_level_fully().await;
+    for node in 0..3 {
+        cluster.uses_segments(node).await;
+    }
+    let index = report(&cluster, (cluster.leader().await + 1) % 3, 5..20).await;
+    for node in 0..3 {
+        cluster.kill(node).await;
+    }
+    for node in 0..3 {
+        cluster.start(node);
+    }
+    for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
+        assert_eq!(answer["totals"]["votes"]["100027"], 20 * 7, "{answer}");
+    }
+    cluster.terminate(0).await;
+    let node = &cluster.nodes()[0];
+    drop(rakit(["fsck", node.dir.join("data").to_str().unwrap()]).await.expect_code(0));
+    hurt(&found(&node.dir, "data/segments/log-"), Damage::Remove);
+    let ended = rakit(&node.command()[1..]).await.expect_code(5);
+    assert!(ended.stderr.contains("segments/") && ended.stderr.contains("join again"), "{ended:?}");
 }

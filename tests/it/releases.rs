@@ -189,7 +189,8 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
     wait::until("a line for each node", async || (starts().await.len() == 3).then_some(())).await;
 
     let gone = (cluster.leader().await + 1) % 3;
-    cluster.kill(gone).await;
+    cluster.uses_segments(gone).await;
+    cluster.terminate(gone).await;
     let node = cluster.nodes()[gone].clone();
     let settings = node.settings().display().to_string();
     for release in releases::all().into_iter().filter(|release| u64::from(release.level) < raised) {
@@ -197,7 +198,10 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
         let mut old = Command::new(release.program());
         old.args(["serve", "--config", &settings]).env("LANG", "en_US.UTF-8");
         let ended = run(&mut old).await.expect_code(PRECONDITION);
-        assert!(ended.stderr.contains("level") && ended.stderr.contains("nothing was changed"), "{ended:?}");
+        // 0.1.0 opens the log before it reads the level, and misses the entries that are in segments.
+        let words =
+            if release.level == 1 { ["acknowledged", "sequence"] } else { ["level", "nothing was changed"] };
+        assert!(words.iter().all(|word| ended.stderr.contains(word)), "{ended:?}");
         assert_eq!(held(&node.dir.join("data")).await, before, "{} changed the data", release.version);
     }
     cluster.start(gone);

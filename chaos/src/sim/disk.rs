@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use store::engine::disk::Space;
 use store::engine::memory_faults::InjectedFault as StorePlant;
-use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options};
+use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options, StateMemory};
 use tokio::sync::Notify;
 
 use super::moment::{sleep_ms, store_us};
@@ -20,6 +20,8 @@ use crate::chance::Chance;
 const ROOM: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
 /// The file that records the flushed position.
 const MARKS: &str = "SYNCED";
+/// Small segments, so that a run fills and recycles many.
+const SEGMENT_BYTES: u32 = 8 * 1024;
 /// Polling interval of a hanging flush.
 const HANG_ROUND_MS: u64 = 20;
 
@@ -33,6 +35,8 @@ pub(super) struct DiskState {
     hangs: Arc<AtomicBool>,
     fails: Arc<AtomicBool>,
     marks_lie: bool,
+    /// Whether a database has a planted fault. Nothing may then stand in front of the databases and hide it.
+    planted: bool,
     trace: Trace,
 }
 
@@ -46,6 +50,7 @@ impl DiskState {
             hangs: Arc::default(),
             fails: Arc::default(),
             marks_lie: false,
+            planted: false,
             trace,
         }
     }
@@ -103,7 +108,8 @@ impl DiskState {
     }
 
     /// Plants a fault into the databases whose names start with `begin`.
-    pub(super) fn plant(&self, begin: &str, plant: &StorePlant) {
+    pub(super) fn plant(&mut self, begin: &str, plant: &StorePlant) {
+        self.planted = true;
         locked(&self.content).plant(begin, plant);
     }
 
@@ -114,13 +120,31 @@ impl DiskState {
     }
 
     /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
-    pub(super) fn options(work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
+    pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
+        // Each start draws other sizes. The states must still be equal.
+        let rows = || match locked(&self.chance).below(4) {
+            _ if self.planted => 0,
+            0 => 4,
+            1 => 32,
+            2 => 256,
+            _ => 2_048,
+        };
         Options {
+            segment_bytes: (!self.planted).then_some(SEGMENT_BYTES),
+            memory: StateMemory { pending_rows_max: rows(), cached_rows_max: rows() },
             flusher: Flusher::Driven,
             fatal: Arc::new(move |_| fatal()),
             pace: LogClock { now_us: store_us, on_work: Arc::new(move || work.notify_one()) },
             ..Options::default()
+        }
+    }
+
+    fn fail_next_flush(&self, log: &Log<MemoryEngine>) {
+        if !self.planted && !log.can_begin_segments() {
+            self.content().fail_next_file_sync("segments/log-");
+        } else if let Some(database) = self.content().database("log") {
+            database.fail_next_sync();
         }
     }
 
@@ -133,10 +157,8 @@ impl DiskState {
             while self.hangs.load(Ordering::Relaxed) {
                 sleep_ms(HANG_ROUND_MS).await;
             }
-            if self.fails.swap(false, Ordering::Relaxed)
-                && let Some(database) = self.content().database("log")
-            {
-                database.fail_next_sync();
+            if self.fails.swap(false, Ordering::Relaxed) {
+                self.fail_next_flush(&log);
             }
             log.drive();
             self.trace.add(Kind::Flushed, &[self.node, took_ms]);

@@ -173,6 +173,11 @@ impl Plan {
 /// Adds a rollout to most plans, and downgrades before and after it. Returns the nodes that start with the old release.
 fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeSet<u64> {
     let mut chance = Chance::of(seed, 78);
+    // Every third run is at the newest level from its first fault on.
+    if seed.is_multiple_of(3) {
+        steps.insert(0, Step { at_ms: BEGIN_MS, fault: Fault::RaiseLevel });
+        return BTreeSet::new();
+    }
     let latest_ms = end_ms.saturating_sub(LAST_MS);
     let mut add = |chance: &mut Chance, fault: Fault| {
         let at_ms = chance.between(BEGIN_MS, latest_ms.max(BEGIN_MS.saturating_add(1)));

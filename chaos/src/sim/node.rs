@@ -92,7 +92,7 @@ impl Site {
         let dying = process.clone();
         let level_newest = self.level_newest();
         let levels = tally::Levels { newest: level_newest, ..tally::Levels::KNOWN };
-        let options = Options { levels, ..DiskState::options(&work, move || dying.kill()) };
+        let options = Options { levels, ..self.disk.options(&work, move || dying.kill()) };
         let disk = self.disk.content();
         let identity = Identity {
             cluster: settings.cluster,

@@ -1,21 +1,21 @@
 //! openraft's state machine trait, implemented on the store's state.
 //!
-//! Invariant: a response is sent only after the batch with its effects is written. The snapshot returned to openraft
+//! Invariant: a response is sent only after its effects are visible. The snapshot returned to openraft
 //! covers every purged log entry.
 
 use std::io;
 
 use futures_util::{Stream, StreamExt as _};
 use openraft::OptionalSend;
-use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
+use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::type_config::TypeConfigExt as _;
-use store::{Engine, Log, LogEntry};
+use store::{Engine, Log};
 
 use super::entry::store_entry;
 use super::io_error;
 use super::snapshot::{Builder, Snapshot, SnapshotData, built, copy, stored_membership};
-use crate::apply::ApplyWorker;
-use crate::types::{Answers, RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
+use crate::apply::{ApplyWorker, Round};
+use crate::types::{RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
 /// Most entries in one batch. Bounds memory and the latency of the first entry.
 const ROUND_ENTRIES_MAX: usize = 1_024;
@@ -26,42 +26,6 @@ const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub(crate) struct StateMachine<E: Engine> {
     pub(crate) worker: ApplyWorker<E>,
     pub(crate) log: Log<E>,
-}
-
-/// The entries of one batch and their responders.
-#[derive(Default)]
-struct Round {
-    entries: Vec<LogEntry>,
-    responders: Vec<Option<ApplyResponder<TypeConfig>>>,
-    bytes: usize,
-}
-
-impl Round {
-    fn push(&mut self, (entry, responder): EntryResponder<TypeConfig>) {
-        let entry = store_entry(entry);
-        self.bytes = self.bytes.saturating_add(entry.payload.size());
-        self.entries.push(entry);
-        self.responders.push(responder);
-    }
-
-    fn is_full(&self) -> bool {
-        self.entries.len() >= ROUND_ENTRIES_MAX || self.bytes >= ROUND_BYTES_MAX
-    }
-}
-
-impl<E: Engine> StateMachine<E> {
-    async fn finish(&self, round: Round) -> io::Result<()> {
-        if round.entries.is_empty() {
-            return Ok(());
-        }
-        let answers = self.worker.apply(round.entries).await?;
-        for (responder, answers) in round.responders.into_iter().zip(answers) {
-            if let Some(responder) = responder {
-                responder.send(Answers(answers));
-            }
-        }
-        Ok(())
-    }
 }
 
 impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
@@ -80,12 +44,16 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
     {
         let mut round = Round::default();
         while let Some(entry) = entries.next().await {
-            round.push(entry?);
-            if round.is_full() {
-                self.finish(std::mem::take(&mut round)).await?;
+            let (entry, responder) = entry?;
+            let entry = store_entry(entry);
+            round.bytes = round.bytes.saturating_add(entry.payload.size());
+            round.entries.push(entry);
+            round.responders.push(responder);
+            if round.entries.len() >= ROUND_ENTRIES_MAX || round.bytes >= ROUND_BYTES_MAX {
+                self.worker.apply(std::mem::take(&mut round)).await?;
             }
         }
-        self.finish(round).await
+        self.worker.apply(round).await
     }
 
     async fn get_snapshot_builder(&mut self) -> Builder<E> {

@@ -229,6 +229,11 @@ impl<E: Engine> Greetings<E> {
         self.lock_reports().clone()
     }
 
+    /// Whether any peer's latest report passes a test.
+    pub(crate) fn any_report(&self, test: impl FnMut(&PeerReport) -> bool) -> bool {
+        self.lock_reports().values().any(test)
+    }
+
     /// Asks a member which levels it supports. An earlier report may come from another release.
     pub(crate) async fn levels_now(&self, member: &Member) -> Option<Levels> {
         if member.id == self.node.id() {

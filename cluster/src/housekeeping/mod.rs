@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt as _;
-use store::Engine;
+use store::{Engine, SEGMENTS_LEVEL};
+use tally::query::StateQueries as _;
 
 use self::retention::Marks;
 use crate::adapter::RaftHandle;
@@ -67,6 +68,7 @@ impl<E: Engine> Housekeeping<E> {
             if self.node.is_over() {
                 return;
             }
+            self.begin_segments_when_due().await;
             self.flush_when_due(&mut flushed_at).await;
             self.cut_log_when_due(&marks).await;
         }
@@ -105,6 +107,23 @@ impl<E: Engine> Housekeeping<E> {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(%error, "raft did not stop");
+        }
+    }
+
+    /// Switches the log to segments once the feature level allows them.
+    async fn begin_segments_when_due(&self) {
+        let (log, machine) = (self.node.log().clone(), self.node.machine().clone());
+        if !log.can_begin_segments()
+            || !machine.view().ledger().is_ok_and(|ledger| ledger.level >= SEGMENTS_LEVEL)
+        {
+            return;
+        }
+        let begun =
+            TypeConfig::spawn_blocking(move || machine.flush().and_then(|_| log.use_segments())).await;
+        if let Ok(Err(error)) = begun
+            && self.node.reminders().due((self.node.id(), "segments"))
+        {
+            tracing::warn!(%error, "the log cannot switch to segments; will retry");
         }
     }
 

@@ -13,6 +13,9 @@ use tokio::sync::watch;
 use super::LocalNode;
 use crate::runtime;
 
+/// Interval between checks for failures that do not stop Raft by themselves.
+const FAILURE_INTERVAL: Duration = Duration::from_millis(250);
+
 #[derive(Default)]
 pub(super) struct Lifecycle {
     recovered: AtomicBool,
@@ -85,15 +88,16 @@ impl<E: Engine> LocalNode<E> {
         runtime::timeout(duration, self.stopped()).await.is_err() && !self.is_over()
     }
 
-    /// Watches for the end of Raft on behalf of all waiters, so that they do not wake on every metrics update.
+    /// Watches for the end of Raft on behalf of all waiters.
     pub(crate) async fn watch_for_stop(&self) {
-        let mut metrics = self.raft.metrics();
+        // These change rarely, and their channel closes when Raft stops.
+        let mut metrics = self.raft.server_metrics();
         let why = loop {
             if let Some(failure) = self.failure() {
                 break failure;
             }
-            if metrics.changed().await.is_err() {
-                break "raft stopped".into();
+            if let Ok(Err(_)) = runtime::timeout(FAILURE_INTERVAL, metrics.changed()).await {
+                break self.failure().unwrap_or_else(|| "raft stopped".into());
             }
         };
         self.lifecycle.end.send_replace(Some(why));

@@ -1,5 +1,6 @@
 //! The leader's checks before it writes an entry: clock, disk space, apply lag, attachments and feature level.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -51,8 +52,9 @@ impl<E: Engine> WriteChecks<E> {
             return Some(Attempt::Refused(ProposeError::Overloaded));
         }
         // The proposing node collected the holders. The leader decides whether they are a majority.
-        let configurations = self.node.configurations();
-        if !proposal.items.iter().all(|item| rule::admits(&configurations, item)) {
+        let configurations = LazyCell::new(|| self.node.configurations());
+        let mut naming = proposal.items.iter().filter(|item| rule::naming(item).is_some());
+        if !naming.all(|item| rule::admits(&configurations, item)) {
             return Some(Attempt::Refused(ProposeError::AttachmentNotHeld));
         }
         self.refuse_above_level(proposal, deadline).await

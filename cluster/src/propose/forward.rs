@@ -3,11 +3,14 @@
 //! Invariant: items travel without a timestamp, and the receiver never forwards them again. A lost response means that
 //! the outcome is unknown, never that nothing was written.
 
+use std::sync::atomic::Ordering;
+
 use futures_util::future::{Either, select};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use store::Engine;
 use tally::command::Proposal;
 use tally::ids::NodeId;
+use tally::query::StateQueries as _;
 use tracing::Instrument as _;
 
 use super::{Attempt, Proposals};
@@ -17,6 +20,7 @@ use crate::rpc::connection::PeerError;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::runtime::{self, Instant};
+use crate::settings::FORWARD_STREAM_LEVEL;
 
 impl<E: Engine> Proposals<E> {
     /// Sends a proposal to the leader. Gives up as soon as another leader is known, because this one may be
@@ -40,7 +44,12 @@ impl<E: Engine> Proposals<E> {
         }
         let link = self.node.peers().link(&member, Purpose::Forward);
         let frame = wire::forward::encode_request(proposal);
-        let call = link.call(Route::Forward, frame, runtime::remaining(deadline));
+        let patience = runtime::remaining(deadline);
+        let call = if self.may_stream() {
+            Either::Left(self.forwarding.call(&link, frame, patience))
+        } else {
+            Either::Right(Box::pin(link.call(Route::Forward, frame, patience)))
+        };
         let call = std::pin::pin!(call.instrument(tracing::debug_span!("forward", leader = leader.0)));
         let unseated = std::pin::pin!(self.unseated(leader));
         let answer = match select(call, unseated).await {
@@ -63,6 +72,16 @@ impl<E: Engine> Proposals<E> {
             }
             Err(_) => Attempt::Unknown,
         }
+    }
+
+    /// Whether every member knows the stream of forwarded writes. A level never goes down.
+    fn may_stream(&self) -> bool {
+        if self.streams.load(Ordering::Relaxed) {
+            return true;
+        }
+        let known = self.node.view().ledger().is_ok_and(|ledger| ledger.level >= FORWARD_STREAM_LEVEL);
+        self.streams.store(known, Ordering::Relaxed);
+        known
     }
 
     /// Resolves when another node is known to lead.

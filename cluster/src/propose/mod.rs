@@ -6,14 +6,15 @@
 mod attachments;
 pub(crate) mod checks;
 mod forward;
+mod gather;
 mod size;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use openraft::errors::{ClientWriteError, RaftError};
 use store::Engine;
 use tally::command::{Command, Header, Item, PROPOSAL_BYTES_MAX, Principal, Proposal};
 use tally::ids::{LogTime, NodeId};
@@ -21,6 +22,7 @@ use tally::outcome::{Answer, Outcome};
 use tracing::Instrument as _;
 
 use self::checks::WriteChecks;
+use self::gather::Gatherer;
 use self::size::{split, weight};
 use crate::adapter::RaftHandle;
 use crate::admission::queue::QueueOverload;
@@ -28,6 +30,7 @@ use crate::admission::{Admission, Share};
 use crate::blobs::{Attachments, rule};
 use crate::error::{OperateError, ProposeError};
 use crate::local::LocalNode;
+use crate::rpc::forwarding::Forwarding;
 use crate::runtime::{self, Instant};
 use crate::settings::PROPOSE_DEADLINE_MS;
 use crate::skew::ClockSkew;
@@ -52,7 +55,10 @@ type Results = Vec<Result<Answer, ProposeError>>;
 
 /// Takes items from callers and peers, and gets them into the Raft log.
 pub(crate) struct Proposals<E: Engine> {
-    raft: RaftHandle<E>,
+    gatherer: Gatherer,
+    forwarding: Forwarding,
+    /// Set once the feature level allows `forwarding`.
+    streams: AtomicBool,
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
     checks: WriteChecks<E>,
@@ -61,7 +67,7 @@ pub(crate) struct Proposals<E: Engine> {
 }
 
 impl<E: Engine> Proposals<E> {
-    pub(crate) const fn new(
+    pub(crate) fn new(
         raft: RaftHandle<E>,
         node: Arc<LocalNode<E>>,
         admission: Arc<Admission>,
@@ -69,7 +75,9 @@ impl<E: Engine> Proposals<E> {
         skew: Arc<ClockSkew<E>>,
         attachments: Arc<Attachments<E>>,
     ) -> Self {
-        Self { raft, node, admission, checks, skew, attachments }
+        let gatherer = Gatherer::start(raft, node.applied());
+        let (forwarding, streams) = Default::default();
+        Self { gatherer, forwarding, streams, node, admission, checks, skew, attachments }
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
@@ -235,17 +243,13 @@ impl<E: Engine> Proposals<E> {
         }
         let key = first_key(&proposal.items);
         let span = tracing::debug_span!("propose", key, items = proposal.items.len());
-        let write = self.raft.client_write(ProposalBytes(bytes)).instrument(span.clone());
+        let write = self.gatherer.write(ProposalBytes(bytes)).instrument(span.clone());
         match runtime::timeout(runtime::remaining(deadline), write).await {
-            Ok(Ok(response)) => {
-                span.in_scope(|| trace_written(&proposal.items, response.log_id.index));
-                Attempt::Answered(response.data.0)
+            Ok(Ok((index, answers))) => {
+                span.in_scope(|| trace_written(&proposal.items, index));
+                Attempt::Answered(answers)
             }
-            Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => Attempt::NotWritten,
-            Ok(Err(error)) => {
-                tracing::debug!(%error, "the outcome of a write is not known");
-                Attempt::Unknown
-            }
+            Ok(Err(ended)) => ended,
             Err(_) => Attempt::Unknown,
         }
     }
@@ -254,7 +258,7 @@ impl<E: Engine> Proposals<E> {
 /// The first request key of a chunk, for tracing. `None` unless debug logging is enabled.
 fn first_key(items: &[Item]) -> Option<String> {
     let key = |item: &Item| item.request.as_ref().map(|request| tally::ids::hex(&request.key.0));
-    items.iter().find_map(key).filter(|_| tracing::enabled!(tracing::Level::DEBUG))
+    tracing::enabled!(tracing::Level::DEBUG).then(|| items.iter().find_map(key)).flatten()
 }
 
 /// Logs the log index of each request key, so that a request can be traced across nodes.

@@ -4,14 +4,13 @@
 //! is reset.
 
 use std::collections::VecDeque;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use futures_util::stream::unfold;
-use futures_util::{Stream, StreamExt as _};
 use openraft::RPCTypes;
 use openraft::base::BoxStream;
 use openraft::errors::{NetworkError, RPCError, Timeout, Unreachable};
@@ -22,6 +21,7 @@ use super::batch::BatchLimit;
 use super::body::Frames;
 use super::connection::{Link, PeerError};
 use super::fence::Fence;
+use super::pacing::{Requests, paced};
 use super::route::Route;
 use super::wire;
 use super::wire::append::Append;
@@ -30,7 +30,6 @@ use crate::runtime;
 use crate::settings::APPENDS_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
 
-type Input = Pin<Box<dyn Stream<Item = AppendEntriesRequest<TypeConfig>> + Send>>;
 type Output = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// The state of replication to one peer over one link.
@@ -154,14 +153,14 @@ pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) 
 /// Sends the requests of `input` as the window allows, and yields the responses in order.
 pub(crate) async fn pipelined(
     session: Session,
-    mut input: Input,
+    mut input: Requests,
 ) -> Result<BoxStream<'static, Output>, RPCError<TypeConfig>> {
     // openraft applies its backoff inside the request stream. Take the first request before connecting, or a failed
     // connect would be retried in a busy loop.
     let Some(first) = input.next().await else {
         return Ok(Box::pin(futures_util::stream::empty()));
     };
-    let input: Input = Box::pin(futures_util::stream::once(std::future::ready(first)).chain(input));
+    let input = paced(Box::pin(futures_util::stream::once(std::future::ready(first)).chain(input)));
     session.fenced().map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &session))?;
     let opened = session.link.open(Route::Append, session.deadline).await;
     let (sender, answers) = opened.map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &session))?;
@@ -178,7 +177,7 @@ pub(crate) async fn pipelined(
 
 struct Pipeline {
     session: Session,
-    input: Option<Input>,
+    input: Option<Requests>,
     sender: Option<mpsc::Sender<Bytes>>,
     answers: Frames,
     /// Unsent parts of openraft's latest append.

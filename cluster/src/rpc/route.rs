@@ -17,6 +17,7 @@ pub(crate) enum Route {
     Hello,
     ReadIndex,
     Forward,
+    ForwardStream,
     Change,
     Points,
     Sums,
@@ -29,7 +30,7 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    const ALL: [Self; 18] = [
+    const ALL: [Self; 19] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -39,6 +40,7 @@ impl Route {
         Self::Hello,
         Self::ReadIndex,
         Self::Forward,
+        Self::ForwardStream,
         Self::Change,
         Self::Points,
         Self::Sums,
@@ -66,6 +68,7 @@ impl Route {
             Self::Hello => "https://rakit/peer/1/hello",
             Self::ReadIndex => "https://rakit/peer/1/read-index",
             Self::Forward => "https://rakit/peer/1/forward",
+            Self::ForwardStream => "https://rakit/peer/1/forward-stream",
             Self::Change => "https://rakit/peer/1/change",
             Self::Points => "https://rakit/peer/1/points",
             Self::Sums => "https://rakit/peer/1/sums",
@@ -86,7 +89,7 @@ impl Route {
 
     /// Whether the leader refuses this request from a node that is not a member.
     pub(crate) const fn is_for_members_only(self) -> bool {
-        matches!(self, Self::Hello | Self::Forward | Self::Change | Self::ReadIndex)
+        matches!(self, Self::Hello | Self::Forward | Self::ForwardStream | Self::Change | Self::ReadIndex)
     }
 }
 

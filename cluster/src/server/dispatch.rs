@@ -8,6 +8,7 @@ use hyper::body::Incoming;
 use store::Engine;
 use tally::ids::NodeId;
 
+use super::forward;
 use super::raft::RaftHandlers;
 use super::refusal::Refusal;
 use super::snapshot::SnapshotReceiver;
@@ -54,6 +55,9 @@ impl<E: Engine> Handlers<E> {
     ) -> Result<PeerBody, Refusal> {
         let response = match route {
             Route::Append => return Ok(self.raft.stream(body)),
+            Route::ForwardStream => {
+                return Ok(forward::serve(Arc::clone(&self.node), Arc::clone(&self.proposals), peer, body));
+            }
             Route::Heartbeat => self.raft.heartbeat(read_frame(body).await?).await?,
             Route::Vote => self.raft.vote(read_frame(body).await?).await?,
             Route::PreVote => self.raft.pre_vote(read_frame(body).await?).await?,

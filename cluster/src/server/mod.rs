@@ -3,6 +3,7 @@
 //! Invariant: a request's body is read only after its sender is verified. A refusal gives its reason in plain text.
 
 pub(crate) mod dispatch;
+mod forward;
 pub(crate) mod raft;
 mod refusal;
 pub(crate) mod snapshot;

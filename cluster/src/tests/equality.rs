@@ -39,6 +39,7 @@ async fn tampered(settings: impl Fn(u64) -> Settings) -> (World<MemoryDisk>, u64
     let wrong = world.follower().await;
     let written = world.node(world.leader().await).machine().applied().id;
     until("it has what was written", || world.node(wrong).machine().applied().id >= written).await;
+    world.node(wrong).machine().flush().unwrap();
     world.kill(wrong).await;
     world.let_go(wrong).await;
     tamper(&world.disk(wrong));

@@ -42,7 +42,42 @@ async fn the_same_key_has_one_effect_also_after_the_leader_died() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_under_way_survive_the_leader() {
+    survive_the_leader(World::of(3).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn writes_in_the_stream_survive_the_leader() {
+    survive_the_leader(at_newest_level().await).await;
+}
+
+/// Three nodes that forward writes in streams and keep their logs in segments.
+async fn at_newest_level() -> World<MemoryDisk> {
     let world = World::of(3).await;
+    let leader = world.node(world.leader().await);
+    for level in 2..=tally::LEVEL_NEWEST {
+        leader.raise_level(level).await.unwrap();
+    }
+    until("all use segments", || !world.all().iter().any(|node| node.log().can_begin_segments())).await;
+    world
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn concurrent_writes_share_flushes_and_each_gets_its_own_answer() {
+    let world = at_newest_level().await;
+    let (leader, follower) = (world.node(world.leader().await), world.node(world.follower().await));
+    let before = leader.log().statistics().fsyncs;
+    let written = (1_000..1_300).map(|key| write(&follower, item_with_key(key)));
+    let answers = futures_util::future::join_all(written).await;
+    let flushes = leader.log().statistics().fsyncs - before;
+    assert!(flushes < 150, "{flushes} flushes");
+    for (key, answer) in (1_000..).zip(answers) {
+        let again = write(&leader, item_with_key(key)).await;
+        assert_eq!((again.replay, again.outcome), (true, answer.outcome));
+    }
+    world.agree().await;
+}
+
+async fn survive_the_leader(world: World<MemoryDisk>) {
     let leader = world.leader().await;
     let follower = world.node(world.follower().await);
     let items: Vec<Item> = (0..200).map(|_| world.item()).collect();

@@ -23,20 +23,32 @@ fn checksum(index: u64, covered: &[u8]) -> u32 {
 
 /// The value of an entry.
 pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
+    let mut value = Vec::with_capacity(entry_bytes(entry));
+    append_entry(entry, &mut value);
+    value
+}
+
+/// The length of an entry's value.
+pub(super) fn entry_bytes(entry: &LogEntry) -> usize {
+    HEADER_BYTES.saturating_add(entry.payload.size())
+}
+
+/// Adds the value of an entry to a buffer.
+pub(super) fn append_entry(entry: &LogEntry, buffer: &mut Vec<u8>) {
     let (kind, payload): (u8, &[u8]) = match &entry.payload {
         Payload::Blank => (KIND_BLANK, &[]),
         Payload::Proposal(frame) => (KIND_PROPOSAL, frame),
         Payload::Membership(frame) => (KIND_MEMBERSHIP, frame),
     };
-    let mut value = Vec::with_capacity(HEADER_BYTES.saturating_add(payload.len()));
-    value.extend_from_slice(&[Format::EntryV1.byte(), 0, 0, 0, 0, kind]);
-    value.extend_from_slice(&entry.id.term.to_be_bytes());
-    value.extend_from_slice(payload);
+    let begin = buffer.len();
+    buffer.extend_from_slice(&[Format::EntryV1.byte(), 0, 0, 0, 0, kind]);
+    buffer.extend_from_slice(&entry.id.term.to_be_bytes());
+    buffer.extend_from_slice(payload);
+    let value = buffer.get_mut(begin..).unwrap_or_default();
     let checksum = checksum(entry.id.index, value.get(COVERED_FROM..).unwrap_or_default());
     if let Some(place) = value.get_mut(1..COVERED_FROM) {
         place.copy_from_slice(&checksum.to_be_bytes());
     }
-    value
 }
 
 /// Reads the value under an index.

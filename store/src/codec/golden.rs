@@ -4,9 +4,10 @@
 use bytes::Bytes;
 use tally::ids::{AttachmentId, LogTime, hex};
 
+use super::group::{OpenGroup, Salt, decode_group, has_later_group};
 use super::{
-    AppliedRecord, CodecError, Mark, decode_applied, decode_blob_record, decode_blob_totals, decode_entry,
-    decode_identity, decode_log_id, decode_mark, decode_sums, decode_vote, encode_applied,
+    AppliedRecord, CodecError, LogPositions, Mark, decode_applied, decode_blob_record, decode_blob_totals,
+    decode_entry, decode_identity, decode_log_id, decode_mark, decode_sums, decode_vote, encode_applied,
     encode_blob_record, encode_blob_totals, encode_entry, encode_identity, encode_log_id, encode_mark,
     encode_sums, encode_vote,
 };
@@ -125,5 +126,59 @@ fn a_flipped_bit_is_never_read() {
             flipped[bit / 8] ^= 1 << (bit % 8);
             assert!(decode_entry(entry.id.index, &flipped.into()).is_err(), "bit {bit} of {entry:?}");
         }
+    }
+}
+
+const POSITIONS: LogPositions = LogPositions {
+    vote: Some(VOTE),
+    committed: Some(ID),
+    purged: None,
+    last: Some(LogId { term: 8, index: 1002 }),
+    first_segment: 3,
+};
+const SEQUENCE: u64 = (1 << 48) + 9;
+
+fn salt(segment: u64) -> Salt {
+    Salt::of(&identity().incarnation, segment)
+}
+
+/// A group of segment 4.
+fn group() -> Vec<u8> {
+    let mut group = OpenGroup::new();
+    for entry in entries() {
+        group.push(&entry);
+    }
+    group.seal(salt(4), SEQUENCE, &POSITIONS)
+}
+
+#[test]
+fn a_group_is_what_it_was() {
+    let golden = concat!(
+        "320df717e300010000000000090000000000000055000000000000006c854fc9c4",
+        "00000000000003e80000000e31592a9089010000000000000007",
+        "00000000000003e900000013312f1250120200000000000000076672616d65",
+        "00000000000003ea0000001031be8c4b3703000000000000000800ff",
+        "41d698c71b01fb2c0102010107fbe803000108fbea0303",
+    );
+    let bytes = Bytes::from(group());
+    assert_eq!(hex(&bytes), golden);
+    let read = decode_group(salt(4), &bytes).unwrap().unwrap();
+    assert_eq!((read.sequence, read.positions, read.bytes), (SEQUENCE, POSITIONS, bytes.len()));
+    let values =
+        read.entries.into_iter().map(|(index, value)| decode_entry(index, &bytes.slice(value)).unwrap());
+    assert!(values.eq(entries()));
+}
+
+#[test]
+fn a_group_is_read_only_whole_and_in_its_own_segment() {
+    let whole = group();
+    assert_eq!(decode_group(salt(5), &whole), Ok(None));
+    let shifted = [&[0], &*whole].concat();
+    assert!(has_later_group(salt(4), &shifted) && !has_later_group(salt(5), &shifted));
+    for bit in 0..whole.len() * 8 {
+        let mut flipped = whole.clone();
+        flipped[bit / 8] ^= 1 << (bit % 8);
+        assert_eq!(decode_group(salt(4), &flipped), Ok(None), "bit {bit}");
+        assert_eq!(decode_group(salt(4), &whole[..bit / 8]), Ok(None), "{} bytes", bit / 8);
     }
 }

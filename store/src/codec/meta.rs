@@ -13,7 +13,7 @@ use crate::records::{
     ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
 };
 
-/// Position of the state: one row, written in the batch of each apply round.
+/// Position of the state: one row, written in the batch of each write-back.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct AppliedRecord {
     /// Last entry applied.
@@ -37,6 +37,17 @@ pub(crate) struct Mark {
     pub(crate) vote: Option<Vote>,
     /// The last entry then.
     pub(crate) last: Option<LogId>,
+}
+
+/// The state of the log after one flush. It ends each group of a segment.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub(crate) struct LogPositions {
+    pub(crate) vote: Option<Vote>,
+    pub(crate) committed: Option<LogId>,
+    pub(crate) purged: Option<LogId>,
+    pub(crate) last: Option<LogId>,
+    /// The oldest segment that the log needs.
+    pub(crate) first_segment: u64,
 }
 
 record! {
@@ -72,6 +83,17 @@ record! {
 record! {
     /// See [`Mark`].
     MarkV1 for Mark { generation: u64, sequence: u64, vote: Option<VoteV1>, last: Option<LogIdV1> }
+}
+
+record! {
+    /// See [`LogPositions`].
+    LogPositionsV1 for LogPositions {
+        vote: Option<VoteV1>,
+        committed: Option<LogIdV1>,
+        purged: Option<LogIdV1>,
+        last: Option<LogIdV1>,
+        first_segment: u64,
+    }
 }
 
 record! {
@@ -193,6 +215,7 @@ frames! {
     encode_vote, decode_vote: Vote as VoteV1, MetaV1;
     encode_applied, decode_applied: AppliedRecord as AppliedV1, MetaV1;
     encode_mark, decode_mark: Mark as MarkV1, MetaV1;
+    encode_positions, decode_positions: LogPositions as LogPositionsV1, MetaV1;
     encode_sums, decode_sums: StateSums as SumsV1, MetaV1;
     encode_blob_record, decode_blob_record: BlobRecord as BlobRecordV1, BlobV1;
     encode_blob_totals, decode_blob_totals: Totals as TotalsV1, BlobV1;

@@ -10,6 +10,7 @@ mod extended;
 mod frame;
 #[cfg(test)]
 mod golden;
+pub(crate) mod group;
 mod meta;
 mod v1;
 
@@ -26,7 +27,7 @@ pub(crate) use entry::{decode_entry, encode_entry};
 pub(crate) use frame::framed;
 pub use frame::{CodecError, DECODED_BYTES_MAX};
 pub(crate) use meta::{
-    AppliedRecord, Mark, decode_applied, decode_backup, decode_blob_record, decode_blob_totals,
+    AppliedRecord, LogPositions, Mark, decode_applied, decode_backup, decode_blob_record, decode_blob_totals,
     decode_identity, decode_log_id, decode_manifest, decode_mark, decode_sums, decode_vote, encode_applied,
     encode_backup, encode_blob_record, encode_blob_totals, encode_identity, encode_log_id, encode_manifest,
     encode_mark, encode_sums, encode_vote,

@@ -30,6 +30,27 @@ pub struct Space {
     pub total_bytes: u64,
 }
 
+/// An open file that is written in place, many times a second.
+pub trait DataFile: Send {
+    /// Writes at an offset.
+    fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
+    /// Makes the content durable.
+    fn sync(&self) -> io::Result<()>;
+}
+
+/// A [`DataFile`] that goes through its disk for each call.
+struct NamedFile<D>(D, String);
+
+impl<D: Disk> DataFile for NamedFile<D> {
+    fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_at(&self.1, offset, bytes)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.0.sync_file(&self.1)
+    }
+}
+
 /// A root directory with files and databases in it.
 pub trait Disk: Clone + Send + Sync + 'static {
     /// Its databases.
@@ -71,6 +92,11 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()>;
     /// Removes a file or directory and all in it; nothing happens when it is not there.
     fn remove_tree(&self, path: &str) -> io::Result<()>;
+
+    /// Opens a file that exists.
+    fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
+        Ok(Box::new(NamedFile(self.clone(), path.to_owned())))
+    }
 
     /// The first read error of any database on this disk; `None` if there was none.
     fn damage(&self) -> Option<String> {

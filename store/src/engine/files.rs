@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use rustix::fs::{FallocateFlags, FlockOperation, fallocate, flock, statvfs};
 
-use crate::engine::disk::Space;
+use crate::engine::disk::{DataFile, Space};
 
 /// Name of the lock file.
 const LOCK_FILE: &str = "LOCK";
@@ -41,6 +41,16 @@ fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 
 fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
+}
+
+impl DataFile for File {
+    fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        self.write_all_at(bytes, offset)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.sync_data()
+    }
 }
 
 impl Files {
@@ -119,8 +129,12 @@ impl Files {
         file.write_all_at(bytes, offset)
     }
 
+    pub(super) fn open_file(&self, path: &str) -> io::Result<File> {
+        OpenOptions::new().write(true).open(self.path(path))
+    }
+
     pub(super) fn sync_file(&self, path: &str) -> io::Result<()> {
-        OpenOptions::new().write(true).open(self.path(path))?.sync_all()?;
+        self.open_file(path)?.sync_all()?;
         self.sync_parent(path)
     }
 

@@ -47,7 +47,7 @@ impl Rows {
     fn apply(&mut self, batch: &Batch) {
         for change in batch.changes() {
             match change {
-                Change::Put(key, value) => self.set(key.clone(), Some(value.clone())),
+                Change::Put(key, value) => self.set(key.clone(), Some(value.clone().into())),
                 Change::Delete(key) => self.set(key.clone(), None),
                 Change::DeleteRange(first, end) => {
                     let range = (Bound::Included(first.as_slice()), Bound::Excluded(end.as_slice()));
@@ -117,7 +117,7 @@ impl Durable {
     fn take_in(&mut self, batch: Batch) {
         for change in batch.changes {
             match change {
-                Change::Put(key, value) => drop(self.rows.insert(key, value)),
+                Change::Put(key, value) => drop(self.rows.insert(key, value.into())),
                 Change::Delete(key) => drop(self.rows.remove(&key)),
                 Change::DeleteRange(first, end) if first < end => {
                     let mut tail = self.rows.split_off(&first);

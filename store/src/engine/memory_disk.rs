@@ -47,6 +47,8 @@ struct Contents {
     plants: Vec<(String, InjectedFault)>,
     /// Files whose syncs report success and do nothing.
     lying: Vec<String>,
+    /// The next sync of a file with this prefix fails.
+    failing: Option<String>,
 }
 
 impl Contents {
@@ -168,6 +170,11 @@ impl MemoryDisk {
         locked(&self.contents).lying.push(path.to_owned());
     }
 
+    /// Makes the next sync of a file fail whose name starts with `begin`.
+    pub fn fail_next_file_sync(&self, begin: &str) {
+        locked(&self.contents).failing = Some(begin.to_owned());
+    }
+
     /// A database on this disk, for tests that let it fail.
     #[must_use]
     pub fn database(&self, path: &str) -> Option<MemoryEngine> {
@@ -268,6 +275,9 @@ impl Disk for MemoryDisk {
 
     fn sync_file(&self, path: &str) -> io::Result<()> {
         let mut contents = locked(&self.contents);
+        if contents.failing.take_if(|begin| path.starts_with(begin.as_str())).is_some() {
+            return Err(io::Error::other("injected"));
+        }
         let lies = contents.lying.iter().any(|lying| lying == path);
         let file = contents.files.get_mut(path).ok_or_else(|| missing(path))?;
         if !lies || file.durable.is_none() {

@@ -56,7 +56,7 @@ pub enum Direction {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Change {
     /// Write the value under the key.
-    Put(Vec<u8>, Bytes),
+    Put(Vec<u8>, Vec<u8>),
     /// Remove the key.
     Delete(Vec<u8>),
     /// Remove all keys from the first (included) to the second (excluded).
@@ -77,7 +77,7 @@ impl Batch {
     }
 
     /// Adds a put.
-    pub fn put(&mut self, key: impl Into<Vec<u8>>, value: impl Into<Bytes>) {
+    pub fn put(&mut self, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
         self.changes.push(Change::Put(key.into(), value.into()));
     }
 
@@ -143,6 +143,9 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
 
     /// Moves all earlier writes to table files, durably.
     fn flush(&self) -> Result<(), EngineError>;
+
+    /// Frees the space of deleted rows now. Slow.
+    fn compact(&self) {}
 
     /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. Used to verify
     /// that the data on disk is readable.

@@ -6,7 +6,7 @@ use std::any::Any;
 use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, LazyLock, OnceLock, Weak};
 
 use bytes::Bytes;
 use rocksdb::checkpoint::Checkpoint;
@@ -14,7 +14,7 @@ use rocksdb::{
     DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, ReadOptions, Snapshot, WriteBatch, WriteOptions,
 };
 
-use crate::engine::disk::Space;
+use crate::engine::disk::{DataFile, Space};
 use crate::engine::files::{FileLock, Files};
 use crate::engine::rocks_options::{self, Shared};
 use crate::engine::{Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, Visit};
@@ -32,10 +32,9 @@ struct Damage(Arc<OnceLock<String>>);
 impl Damage {
     /// Like [`failed`], but also records permanent errors.
     fn failed(&self, operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
-        let noted = Arc::clone(&self.0);
         move |error| {
             if matches!(error.kind(), ErrorKind::Corruption | ErrorKind::IOError | ErrorKind::NotFound) {
-                noted.get_or_init(|| format!("{operation}: {}", error.as_ref()));
+                self.0.get_or_init(|| format!("{operation}: {}", error.as_ref()));
             }
             failed(operation)(error)
         }
@@ -85,7 +84,9 @@ fn walk<D: DBAccess>(
 
 impl Reader for RocksEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
-        Ok(self.database.get(key).map_err(self.damage.failed("get"))?.map(Bytes::from))
+        // The library would build the default options again for each call.
+        static OPTIONS: LazyLock<ReadOptions> = LazyLock::new(ReadOptions::default);
+        Ok(self.database.get_opt(key, &OPTIONS).map_err(self.damage.failed("get"))?.map(Bytes::from))
     }
 
     fn scan(
@@ -132,7 +133,14 @@ impl Engine for RocksEngine {
         self.database.flush().map_err(failed("flush"))
     }
 
+    fn compact(&self) {
+        self.database.compact_range(None::<&[u8]>, None::<&[u8]>);
+    }
+
     fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        if lower >= upper {
+            return Ok(());
+        }
         let mut options = bounds(lower, upper);
         options.fill_cache(false);
         options.set_readahead_size(SURVEY_READAHEAD_BYTES);
@@ -279,6 +287,10 @@ impl Disk for RocksDisk {
 
     fn remove_tree(&self, path: &str) -> io::Result<()> {
         self.files.remove_tree(path)
+    }
+
+    fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
+        Ok(Box::new(self.files.open_file(path)?))
     }
 
     fn damage(&self) -> Option<String> {

@@ -5,9 +5,10 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 
 use super::report::{Findings, Report};
-use crate::engine::{Direction, Disk, Engine, Reader};
+use crate::engine::Engine;
 use crate::entry::{LogId, Payload, Vote};
-use crate::log::{MarkFile, missing};
+use crate::error::StoreError;
+use crate::log::{MarkFile, StoredLog};
 use crate::{codec, keys};
 
 /// Where a log begins and ends.
@@ -18,52 +19,33 @@ pub(super) struct Ends {
 }
 
 /// Checks the log and returns its bounds.
-pub(super) fn check<D: Disk>(disk: &D, engine: &D::Engine, report: &mut Report) -> Ends {
+pub(super) fn check<E: Engine>(disk: &E::Disk, log: &StoredLog<E>, report: &mut Report) -> Ends {
     let mut marks = Findings::default();
-    let vote: Option<Vote> = mark(engine, &keys::VOTE, "vote", codec::decode_vote, &mut marks);
-    let committed: Option<LogId> =
-        mark(engine, &keys::COMMITTED, "committed mark", codec::decode_log_id, &mut marks);
-    let purged: Option<LogId> = mark(engine, &keys::PURGED, "purged mark", codec::decode_log_id, &mut marks);
-    let last = entries(engine, purged, report).or(purged);
+    let vote = mark(log.vote(), &mut marks);
+    let committed = mark(log.committed(), &mut marks);
+    let purged = mark(log.purged(), &mut marks);
+    let last = entries(log, purged, report).or(purged);
     report.last = last.map(|last| last.index);
     if let Some(committed) = committed.filter(|committed| Some(*committed) > last) {
         marks.wrong(format!("entry {} was committed, the log ends at {:?}", committed.index, report.last));
     }
     report.add("log marks", marks);
-    synced(disk, engine, vote, last, report);
+    synced(disk, log, vote, last, report);
     Ends { purged, last }
 }
 
-fn mark<R: Reader, T>(
-    reader: &R,
-    key: &[u8],
-    name: &str,
-    decode: fn(&[u8]) -> Result<T, codec::CodecError>,
-    findings: &mut Findings,
-) -> Option<T> {
-    let value = match reader.get(key) {
-        Ok(value) => value?,
-        Err(error) => {
-            findings.wrong(format!("{name}: {error}"));
-            return None;
-        }
-    };
+fn mark<T>(read: Result<Option<T>, StoreError>, findings: &mut Findings) -> Option<T> {
+    let read = read.transpose()?;
     findings.count();
-    match decode(&value) {
-        Ok(value) => Some(value),
-        Err(error) => {
-            findings.wrong(format!("{name}: {error}"));
-            None
-        }
-    }
+    read.inspect_err(|error| findings.wrong(error.to_string())).ok()
 }
 
 /// Checks every unpurged entry: checksum, index, term, and whether this release can read it.
-fn entries<R: Reader>(reader: &R, purged: Option<LogId>, report: &mut Report) -> Option<LogId> {
+fn entries<E: Engine>(log: &StoredLog<E>, purged: Option<LogId>, report: &mut Report) -> Option<LogId> {
     let mut findings = Findings::default();
     let mut before = purged;
-    let first = keys::entry(purged.map_or(0, |purged| purged.index.saturating_add(1)));
-    let scanned = reader.scan(&first, &keys::ENTRIES_END, Direction::Forward, &mut |key, value| {
+    let first = purged.map_or(0, |purged| purged.index.saturating_add(1));
+    let scanned = log.entries(first, &mut |key, value| {
         findings.count();
         let Some(index) = keys::entry_index(key) else {
             findings.wrong(format!("the key {key:02x?} is not the key of a log entry"));
@@ -102,9 +84,9 @@ fn entries<R: Reader>(reader: &R, purged: Option<LogId>, report: &mut Report) ->
 }
 
 /// Checks that the log holds everything that the `SYNCED` mark acknowledges.
-fn synced<D: Disk>(
-    disk: &D,
-    engine: &D::Engine,
+fn synced<E: Engine>(
+    disk: &E::Disk,
+    log: &StoredLog<E>,
     vote: Option<Vote>,
     last: Option<LogId>,
     report: &mut Report,
@@ -119,7 +101,7 @@ fn synced<D: Disk>(
         }
         Ok((_, Some(mark))) => {
             findings.count();
-            if let Some(detail) = missing(mark, engine.sequence(), vote, last) {
+            if let Some(detail) = log.missing(mark, vote, last) {
                 findings.wrong(format!("flushed data was lost: {detail}"));
             }
         }

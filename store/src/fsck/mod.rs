@@ -15,9 +15,10 @@ use report::Findings;
 use crate::directory::{self, LOG};
 #[cfg(feature = "rocks")]
 use crate::engine::rocks::RocksDisk;
-use crate::engine::{Disk, OpenMode, Purpose, Reader};
+use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader};
 use crate::error::StoreError;
 use crate::identity::Identity;
+use crate::log::StoredLog;
 use crate::{codec, keys, machine};
 
 /// Checks the data on a disk. Fails if the data is missing, from a newer release, or open in another process. All other
@@ -30,8 +31,9 @@ pub fn fsck_on<D: Disk>(disk: &D) -> Result<Report, StoreError> {
     let log = open(disk, LOG, Purpose::Log);
     let state = state_directory(disk).and_then(|directory| open(disk, &directory, Purpose::State));
     same_identity(identity, &log, &state, &mut report);
+    let log = log.and_then(|database| stored_log(disk, database));
     let last = match &log {
-        Ok(engine) => Some(log::check(disk, engine, &mut report)),
+        Ok(stored) => Some(log::check(disk, stored, &mut report)),
         Err(why) => {
             report.failed("log entries", why);
             None
@@ -60,6 +62,15 @@ fn open<D: Disk>(disk: &D, directory: &str, purpose: Purpose) -> Result<D::Engin
     }
     let opened = disk.open(directory, purpose, OpenMode::ReadOnly);
     opened.map_err(|error| format!("{directory} cannot be opened: {error}"))
+}
+
+/// Adds the segments. Their checksums depend on the identity, so it comes from the database if its file is damaged.
+fn stored_log<E: Engine>(disk: &E::Disk, database: E) -> Result<StoredLog<E>, String> {
+    let in_database = || codec::decode_identity(&database.get(&keys::IDENTITY).ok()??).ok();
+    let identity = directory::identity_in_file(disk).or_else(|error| in_database().ok_or(error));
+    identity
+        .and_then(|identity| StoredLog::open(database, disk, &identity))
+        .map_err(|error| error.to_string())
 }
 
 fn state_directory<D: Disk>(disk: &D) -> Result<String, String> {

@@ -1,17 +1,20 @@
 //! The Raft log as plain functions.
 //!
 //! Invariant: a callback gets `Ok` only after a flush that began after its write, and callbacks run in write order.
-//! Entries are contiguous from the one after `purged` to `last`. The in-memory tail matches the database and is
-//! truncated in the same call.
+//! Entries are contiguous from the one after `purged` to `last`. The in-memory tail is truncated in the same
+//! call as the stored entries, and holds every entry that cannot be read from disk yet.
 
 mod durations;
 mod mark;
 mod open;
-mod purge;
 mod read;
 mod scrub;
+mod segments;
+mod stored;
 mod sync;
 mod tail;
+mod upkeep;
+mod worker;
 
 use std::sync::{Arc, Mutex};
 
@@ -27,9 +30,15 @@ pub use crate::options::{Fatal, Flusher};
 use durations::CLASSES;
 pub use durations::FSYNC_BOUNDS_US;
 pub(crate) use mark::MarkFile;
-pub(crate) use open::{create, create_at, inspect, missing, open};
-use sync::Worker;
+pub(crate) use open::{create, create_at, inspect, open};
+use segments::{Appender, SegmentWriter, Spares};
+pub(crate) use stored::StoredLog;
 use tail::Tail;
+use upkeep::Upkeep;
+use worker::Worker;
+
+/// From this feature level on, the log is written to segments. Earlier releases cannot read them.
+pub const SEGMENTS_LEVEL: u32 = 6;
 
 /// Ends of the log.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -56,11 +65,15 @@ pub struct LogStatistics {
 }
 
 /// Where the log begins and ends, and its newest part. One lock, held for memory work and buffered writes.
-#[derive(Debug)]
 struct Ends {
     state: LogState,
     vote: Option<Vote>,
+    committed: Option<LogId>,
+    /// Whether the database has `committed`.
+    committed_saved: bool,
     tail: Tail,
+    /// `None` while writes go to the database.
+    segments: Option<Appender>,
 }
 
 /// State shared by all clones and threads of a log.
@@ -69,6 +82,10 @@ struct Shared<E: Engine> {
     disk: E::Disk,
     identity: Identity,
     ends: Mutex<Ends>,
+    segment_bytes: Option<u32>,
+    writer: Mutex<SegmentWriter>,
+    spares: Spares,
+    upkeep: Mutex<Upkeep>,
     worker: Worker,
     /// Held until the last clone is gone.
     _lock: Arc<<E::Disk as Disk>::Lock>,
@@ -107,96 +124,110 @@ impl<E: Engine> Log<E> {
 
     /// The last saved commit position.
     pub fn committed(&self) -> Result<Option<LogId>, StoreError> {
-        let value = self.shared.engine.get(&keys::COMMITTED)?;
-        value.map(|value| codec::decode_log_id(&value).map_err(damaged("committed mark"))).transpose()
+        Ok(locked(&self.shared.ends).committed)
+    }
+
+    /// Whether [`Self::use_segments`] would change anything.
+    #[must_use]
+    pub fn can_begin_segments(&self) -> bool {
+        self.shared.segment_bytes.is_some() && locked(&self.shared.ends).segments.is_none()
+    }
+
+    /// Sends all further writes to segments, for good. Call it once the state is durable at [`SEGMENTS_LEVEL`], so that
+    /// earlier releases refuse the directory. Blocks while the first segment is prefilled.
+    pub fn use_segments(&self) -> Result<(), StoreError> {
+        let Shared { disk, identity, spares, segment_bytes, .. } = &*self.shared;
+        let Some(segment_bytes) = segment_bytes.filter(|_| self.can_begin_segments()) else { return Ok(()) };
+        disk.make_directory(segments::DIRECTORY)
+            .map_err(StoreError::file(format!("making {}", segments::DIRECTORY)))?;
+        spares.refill(disk, segment_bytes);
+        self.change(Box::new(drop), |ends| {
+            ends.segments.get_or_insert_with(|| Appender::new(None, identity.incarnation, segment_bytes));
+            Ok(())
+        })
     }
 
     /// Appends entries after the last one. They can be read on return; `flushed` is called when they are on
     /// disk. An entry that does not follow the last one breaks the log and is refused.
     pub fn append(&self, entries: Vec<LogEntry>, flushed: FlushCallback) -> Result<(), StoreError> {
-        let mut batch = Batch::new();
-        for entry in &entries {
-            batch.put(keys::entry(entry.id.index), codec::encode_entry(entry));
-        }
-        let mut ends = locked(&self.shared.ends);
-        let mut last = ends.state.last;
-        for entry in &entries {
-            let follows = last.is_none_or(|last| last.index.checked_add(1) == Some(entry.id.index));
-            if !follows {
-                return Err(StoreError::LogBroken {
-                    index: entry.id.index,
-                    detail: "an appended entry does not follow the last one",
-                });
+        self.change(flushed, |ends| {
+            let mut last = ends.state.last;
+            for entry in &entries {
+                if last.is_some_and(|last| last.index.checked_add(1) != Some(entry.id.index)) {
+                    let detail = "an appended entry does not follow the last one";
+                    return Err(StoreError::LogBroken { index: entry.id.index, detail });
+                }
+                last = Some(entry.id);
             }
-            last = Some(entry.id);
-        }
-        self.write(&batch)?;
-        ends.state.last = last;
-        for entry in entries {
-            ends.tail.push(entry);
-        }
-        // Under the lock: callbacks queue up in the order of the writes.
-        self.shared.worker.enqueue(flushed);
-        Ok(())
+            self.write_to_database(ends, |batch| {
+                for entry in &entries {
+                    batch.put(keys::entry(entry.id.index), codec::encode_entry(entry));
+                }
+            })?;
+            ends.state.last = last;
+            for entry in entries {
+                ends.segments.iter_mut().for_each(|segments| segments.push(&entry));
+                ends.tail.push(entry);
+            }
+            ends.tail.trim(|index| ends.segments.as_ref().is_none_or(|segments| segments.is_flushed(index)));
+            Ok(())
+        })
     }
 
     /// Saves the vote; `flushed` is called when it is on disk.
     pub fn save_vote(&self, vote: Vote, flushed: FlushCallback) -> Result<(), StoreError> {
-        let mut batch = Batch::new();
-        batch.put(keys::VOTE, codec::encode_vote(&vote));
-        let mut ends = locked(&self.shared.ends);
-        self.write(&batch)?;
-        ends.vote = Some(vote);
-        self.shared.worker.enqueue(flushed);
-        Ok(())
+        self.change(flushed, |ends| {
+            self.write_to_database(ends, |batch| batch.put(keys::VOTE, codec::encode_vote(&vote)))?;
+            ends.vote = Some(vote);
+            Ok(())
+        })
     }
 
-    /// Saves the commit position without a flush. It is written after its entries, so it cannot survive a crash without
-    /// them.
+    /// Remembers the commit position. The next flush saves it, so it cannot survive a crash without its entries.
     pub fn save_committed(&self, committed: Option<LogId>) -> Result<(), StoreError> {
-        let mut batch = Batch::new();
-        match committed {
-            Some(id) => batch.put(keys::COMMITTED, codec::encode_log_id(&id)),
-            None => batch.delete(keys::COMMITTED),
-        }
-        self.write(&batch)
+        let mut ends = locked(&self.shared.ends);
+        ends.committed = committed;
+        ends.committed_saved = false;
+        Ok(())
     }
 
     /// Removes all entries after `last_kept`, all of them for `None`; `flushed` is called when that is on disk.
     pub fn truncate_after(&self, last_kept: Option<LogId>, flushed: FlushCallback) -> Result<(), StoreError> {
         let first_removed = last_kept.map_or(0, |last| last.index.saturating_add(1));
-        let mut ends = locked(&self.shared.ends);
-        if ends.state.last.is_some_and(|last| last.index >= first_removed) {
-            let mut batch = Batch::new();
-            batch.delete_range(keys::entry(first_removed), keys::ENTRIES_END);
-            self.write(&batch)?;
-            ends.tail.cut_from(first_removed);
-            let purged = ends.state.purged.filter(|purged| purged.index >= first_removed);
-            ends.state.last = purged.or(last_kept);
-        }
-        self.shared.worker.enqueue(flushed);
-        Ok(())
+        self.change(flushed, |ends| {
+            if ends.state.last.is_some_and(|last| last.index >= first_removed) {
+                self.write_to_database(ends, |batch| {
+                    batch.delete_range(keys::entry(first_removed), keys::ENTRIES_END);
+                })?;
+                ends.segments.iter_mut().for_each(|segments| segments.index.cut_from(first_removed));
+                ends.tail.cut_from(first_removed);
+                let purged = ends.state.purged.filter(|purged| purged.index >= first_removed);
+                ends.state.last = purged.or(last_kept);
+            }
+            Ok(())
+        })
     }
 
     /// Purges all entries up to and including `through`, which may lie beyond the last one. They are unreadable on
     /// return, and deleted later in large steps.
     pub fn purge(&self, through: LogId) -> Result<(), StoreError> {
-        let mut batch = Batch::new();
-        batch.put(keys::PURGED, codec::encode_log_id(&through));
-        {
-            let mut ends = locked(&self.shared.ends);
+        // A segment may go only after the purge is durable, so this starts a flush.
+        self.change(Box::new(drop), |ends| {
             if ends.state.purged.is_some_and(|purged| purged.index >= through.index) {
                 return Ok(());
             }
-            self.write(&batch)?;
+            self.write_to_database(ends, |batch| batch.put(keys::PURGED, codec::encode_log_id(&through)))?;
+            match &mut ends.segments {
+                Some(segments) => segments.index.cut_through(through.index),
+                None => self.shared.worker.add_chores(|chores| chores.purge_through = Some(through.index)),
+            }
             ends.tail.cut_through(through.index);
             ends.state.purged = Some(through);
             if ends.state.last.is_none_or(|last| last.index <= through.index) {
                 ends.state.last = Some(through);
             }
-        }
-        self.shared.worker.purge(through.index);
-        Ok(())
+            Ok(())
+        })
     }
 
     /// Numbers for metrics and the watchdog. Never blocks on the disk.
@@ -211,14 +242,36 @@ impl<E: Engine> Log<E> {
         self.statistics().oldest_unsynced_ms
     }
 
-    /// With [`Flusher::Driven`]: one flush, its callbacks, and deletions that are due.
+    /// With [`Flusher::Driven`]: one flush, its callbacks, and the chores that are due.
     pub fn drive(&self) {
         sync::flush_once(&self.shared);
-        purge::delete_once(&self.shared);
+        upkeep::run_once(&self.shared, false);
     }
 
-    fn write(&self, batch: &Batch) -> Result<(), StoreError> {
-        self.shared.engine.write(batch).map_err(|error| {
+    /// Changes the log and starts a flush.
+    fn change(
+        &self,
+        flushed: FlushCallback,
+        change: impl FnOnce(&mut Ends) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        {
+            let mut ends = locked(&self.shared.ends);
+            change(&mut ends)?;
+            // Under the lock: callbacks queue up in the order of the writes.
+            self.shared.worker.enqueue(flushed);
+        }
+        self.shared.worker.wake();
+        Ok(())
+    }
+
+    /// Writes a batch, unless the log uses segments. Their next group records the same change.
+    fn write_to_database(&self, ends: &Ends, fill: impl FnOnce(&mut Batch)) -> Result<(), StoreError> {
+        if ends.segments.is_some() {
+            return Ok(());
+        }
+        let mut batch = Batch::new();
+        fill(&mut batch);
+        self.shared.engine.write(&batch).map_err(|error| {
             // A write-ahead log that failed once may have lost earlier writes, so the log must stop.
             self.shared.worker.fail(&error.to_string());
             StoreError::from(error)

@@ -1,4 +1,4 @@
-//! Opens the log and checks the database against the `SYNCED` mark.
+//! Opens the log and checks it against the `SYNCED` mark.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
@@ -6,17 +6,19 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 
 use super::mark::{MARK_FILE, MarkFile};
-use super::sync::Worker;
+use super::segments::{Appender, DIRECTORY, Spares};
+use super::stored::StoredLog;
 use super::tail::Tail;
+use super::worker::Worker;
 use super::{Ends, Log, LogState, Shared, damaged};
 use crate::codec::{self, CodecError, Mark};
 use crate::directory::{LOG, damaged_file, unopenable};
-use crate::engine::{Batch, Disk, Engine, EngineError};
+use crate::engine::{Batch, Disk, Engine};
 use crate::entry::{LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
-use crate::options::Options;
+use crate::options::{Options, SEGMENT_BYTES_DEFAULT};
 
 /// Makes the log of a new node.
 pub(crate) fn create<E: Engine>(engine: &E, disk: &E::Disk, identity: &Identity) -> Result<(), StoreError> {
@@ -56,11 +58,9 @@ pub(crate) struct LogInspection {
     pub(crate) hole: Option<StoreError>,
 }
 
-/// Reads a log database and compares it with its mark.
-pub(crate) fn inspect<E: Engine>(
-    engine: &E,
-    disk: &E::Disk,
-) -> Result<(LogInspection, MarkFile), StoreError> {
+/// Reads a log and compares it with its mark.
+pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection, MarkFile), StoreError> {
+    let disk = &stored.disk;
     let dir = || disk.root().display().to_string();
     let failed = || StoreError::file(format!("reading {MARK_FILE} in {}", dir()));
     if !disk.exists(MARK_FILE).map_err(failed())? {
@@ -68,15 +68,9 @@ pub(crate) fn inspect<E: Engine>(
     }
     let (file, mark) = MarkFile::open(disk).map_err(failed())?;
     let mark = mark.ok_or_else(|| damaged_file(disk, MARK_FILE, CodecError::Checksum))?;
-    let unreadable = |source| unopenable(disk, "log", LOG, source);
-    let row = |key: &[u8]| engine.get(key).map_err(unreadable);
-    let vote = row(&keys::VOTE)?.map(|value| codec::decode_vote(&value));
-    let vote = vote.transpose().map_err(damaged("vote"))?;
-    let purged = row(&keys::PURGED)?.map(|value| codec::decode_log_id(&value));
-    let purged = purged.transpose().map_err(damaged("purged mark"))?;
-    let Entries { last, broken: hole } = Entries::survey(engine, purged, unreadable)?;
-    let last = last.or(purged);
-    let broken = missing(mark, engine.sequence(), vote, last);
+    let (vote, purged) = (stored.vote()?, stored.purged()?);
+    let Entries { last, broken: hole } = Entries::survey(stored, purged)?;
+    let broken = stored.missing(mark, vote, last);
     Ok((LogInspection { vote, purged, last, broken, hole }, file))
 }
 
@@ -88,39 +82,40 @@ pub(crate) fn open<E: Engine>(
     options: Options,
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Log<E>, StoreError> {
-    let (LogInspection { vote, purged, last, broken, hole }, file) = inspect(&engine, disk)?;
+    let stored = StoredLog::open(engine, disk, &identity)?;
+    let (LogInspection { vote, purged, last, broken, hole }, file) = inspect(&stored)?;
     if let Some(hole) = hole {
         return Err(hole);
     }
     if let Some(detail) = broken {
         let dir = disk.root().display().to_string();
-        let detail = format!("{detail}; on disk: {LOG}/ with {replayed}");
+        let segments =
+            stored.segments.map_or_else(|| format!("nothing in {DIRECTORY}/"), |found| found.last_file());
+        let detail = format!("{detail}; on disk: {LOG}/ with {replayed}, and {segments}");
         return Err(StoreError::AcknowledgedLost { dir, node: identity.node, detail });
     }
-    let tail = Tail::new(options.tail_bytes_max);
-    let ends = Mutex::new(Ends { state: LogState { purged, last }, vote, tail });
-    let worker = Worker::new(file.paced(options.pace.now_us), options.fatal, options.pace);
-    Log::run(Shared { engine, disk: disk.clone(), identity, ends, worker, _lock: lock }, options.flusher)
-}
-
-/// Describes data that the mark covers and the database lacks. A log that grew or was truncated since has a larger
-/// sequence and is fine.
-pub(crate) fn missing(mark: Mark, sequence: u64, vote: Option<Vote>, last: Option<LogId>) -> Option<String> {
-    if sequence < mark.sequence {
-        return Some(format!("its last sequence number is {sequence}, but {} was flushed", mark.sequence));
-    }
-    if older(vote, mark.vote) {
-        return Some(format!("vote {vote:?} is older than {:?}", mark.vote));
-    }
-    let shorter = sequence == mark.sequence && last < mark.last;
-    shorter.then(|| format!("its last entry is {last:?}, but {:?} was flushed", mark.last))
-}
-
-/// Whether `vote` must have been saved before `than`. Within a term a node may vote for itself and then follow the
-/// elected leader, so the node voted for says nothing about the order.
-fn older(vote: Option<Vote>, than: Option<Vote>) -> bool {
-    let order = |vote: Option<Vote>| vote.map(|vote| (vote.term, vote.committed));
-    order(vote) < order(than)
+    let failed = || StoreError::file(format!("opening {}", disk.root().join(DIRECTORY).display()));
+    let committed = stored.committed()?;
+    let StoredLog { database: engine, disk, segments } = stored;
+    segments.iter().try_for_each(|found| found.make_durable(&disk)).map_err(failed())?;
+    let segment_bytes = options.segment_bytes.or(segments.as_ref().map(|_| SEGMENT_BYTES_DEFAULT));
+    let segments = segments
+        .zip(segment_bytes)
+        .map(|(found, bytes)| Appender::new(Some(found), identity.incarnation, bytes));
+    let (state, tail) = (LogState { purged, last }, Tail::new(options.tail_bytes_max));
+    let shared = Shared {
+        ends: Mutex::new(Ends { state, vote, committed, committed_saved: true, tail, segments }),
+        writer: Mutex::default(),
+        spares: Spares::open(&disk).map_err(failed())?,
+        upkeep: Mutex::new(super::upkeep::Upkeep::new(file.paced(options.pace.now_us))),
+        worker: Worker::new(options.fatal, options.pace),
+        engine,
+        disk,
+        identity,
+        segment_bytes,
+        _lock: lock,
+    };
+    Log::run(shared, options.flusher)
 }
 
 /// The result of reading all entries at startup. This finds a missing file or a damaged entry early, instead of when a
@@ -133,16 +128,13 @@ struct Entries {
 
 impl Entries {
     /// Reads all entries and records the first that does not follow its predecessor.
-    fn survey<E: Engine>(
-        engine: &E,
-        purged: Option<LogId>,
-        unreadable: impl Fn(EngineError) -> StoreError,
-    ) -> Result<Self, StoreError> {
-        // A log that was never purged may begin anywhere.
+    fn survey<E: Engine>(stored: &StoredLog<E>, purged: Option<LogId>) -> Result<Self, StoreError> {
+        // A database that was never purged may begin anywhere.
         let mut entries = Self { last: purged, broken: None };
         let lower = keys::entry(purged.map_or(0, |purged| purged.index.saturating_add(1)));
-        engine
-            .survey(&lower, &keys::ENTRIES_END, &mut |key, value| {
+        stored
+            .database
+            .survey(&lower, &stored.database_end(), &mut |key, value| {
                 if let Err(error) = entries.check(key, value) {
                     entries.broken.get_or_insert(error);
                     // Recovery needs to know where the usable entries end.
@@ -152,7 +144,18 @@ impl Entries {
                 }
                 ControlFlow::Continue(())
             })
-            .map_err(unreadable)?;
+            .map_err(|source| unopenable(&stored.disk, "log", LOG, source))?;
+        // The segments were checked when they were read. They must begin where the database ends.
+        if let Some(segments) = &stored.segments {
+            let after = |last: Option<LogId>| last.map(|last| last.index.saturating_add(1));
+            let next = segments.index.first().or(after(segments.positions.last));
+            // Without any entry before them, the segments must hold the whole log, which begins at 0 or 1.
+            let end = after(entries.last).or(next.map(|next| next.min(1)));
+            if let Some(index) = end.filter(|end| Some(*end) != next) {
+                entries.broken.get_or_insert(StoreError::LogBroken { index, detail: "an entry is missing" });
+            }
+            entries.last = segments.positions.last;
+        }
         Ok(entries)
     }
 

@@ -6,63 +6,82 @@ use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 
+use super::segments::Stretch;
 use super::{Log, damaged};
-use crate::engine::{Direction, Engine};
+use crate::engine::Engine;
 use crate::entry::LogEntry;
 use crate::error::StoreError;
 use crate::lock::locked;
 use crate::{codec, keys};
 
+/// Where entries that are both in memory and on disk are read.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Source {
+    Memory,
+    Disk,
+}
+
 impl<E: Engine> Log<E> {
     /// Entries from `first` (included) to `end` (excluded) that are there, in order, up to `bytes_max` of
     /// payload but at least one. Purged ones are left out. Each is checked against its checksum.
     pub fn read(&self, first: u64, end: u64, bytes_max: usize) -> Result<Vec<LogEntry>, StoreError> {
-        let mut first = first;
-        loop {
-            let (end, begins_anywhere) = {
-                let ends = locked(&self.shared.ends);
-                first = first.max(ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1)));
-                let end = end.min(ends.state.last.map_or(0, |last| last.index.saturating_add(1)));
-                if ends.tail.holds(first) || first >= end {
-                    return Ok(ends.tail.read(first, end, bytes_max));
-                }
-                // A log that was never purged may begin above `first`; there is nothing below its first entry.
-                (end, ends.state.purged.is_none())
-            };
-            // The database also holds the tail's entries, and the tail may have moved on meanwhile.
-            let found = self.scan(first..end, bytes_max, begins_anywhere);
-            // Entries can be purged and deleted after `first` was determined. Each retry begins above the last
-            // one, so this ends.
-            let purged = self.state().purged.is_some_and(|purged| purged.index >= first);
-            if !purged || !matches!(found, Err(StoreError::LogBroken { .. })) {
-                return found;
-            }
-        }
+        self.read_from(Source::Memory, first..end, bytes_max)
     }
 
-    fn scan(
+    pub(super) fn read_from(
         &self,
+        source: Source,
         range: Range<u64>,
         bytes_max: usize,
-        begins_anywhere: bool,
     ) -> Result<Vec<LogEntry>, StoreError> {
-        let (lower, upper) = (keys::entry(range.start), keys::entry(range.end));
-        let mut found = ReadBatch {
-            entries: Vec::new(),
-            bytes: 0,
-            bytes_max,
-            next: range.start,
-            begins_anywhere,
-            error: None,
+        let mut found = ReadBatch::new(range.start, bytes_max);
+        while let Some(stretch) = self.next_stretch(source, range.end, &mut found) {
+            let read = stretch
+                .visit((&self.shared.engine, &self.shared.disk), &mut |key, value| found.add(key, value));
+            let read = found.error.take().map_or(read, Err);
+            let whole = found.next == stretch.entries.end && !stretch.entries.is_empty();
+            // Entries can be purged and deleted during the read. Each retry begins above the last one, so this ends.
+            if !whole && self.state().purged.is_some_and(|purged| purged.index >= found.next) {
+                continue;
+            }
+            read?;
+            if found.begins_anywhere && found.entries.is_empty() && !stretch.entries.is_empty() {
+                found.next = stretch.entries.end;
+            } else if !whole {
+                break;
+            }
+        }
+        Ok(found.entries)
+    }
+
+    /// The next entries to read from disk. `None` if memory has supplied the rest.
+    fn next_stretch(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<Stretch> {
+        let ends = locked(&self.shared.ends);
+        let kept = ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1));
+        if found.next < kept {
+            *found = ReadBatch::new(kept, found.bytes_max);
+        }
+        // A log that was never purged may begin above the first index asked for.
+        found.begins_anywhere = ends.state.purged.is_none();
+        let end = end.min(ends.state.last.map_or(0, |last| last.index.saturating_add(1)));
+        let unflushed =
+            |index: &u64| ends.segments.as_ref().is_some_and(|segments| !segments.is_flushed(*index));
+        let in_memory = match source {
+            Source::Memory => ends.tail.first(),
+            Source::Disk => (kept..end).rev().take_while(unflushed).last(),
         };
-        self.shared
-            .engine
-            .scan(&lower, &upper, Direction::Forward, &mut |key, value| found.add(key, value))?;
-        found.error.map_or(Ok(found.entries), Err)
+        let disk_end = in_memory.map_or(end, |first| first.min(end));
+        if found.next < disk_end {
+            let index = ends.segments.as_ref().map(|segments| &segments.index);
+            return Some(Stretch::of(index, found.next..disk_end));
+        }
+        let mut rest = ends.tail.from(found.next).take_while(|entry| entry.id.index < end);
+        _ = rest.try_for_each(|entry| found.push(entry.clone()));
+        None
     }
 }
 
-/// Entries read from the database so far.
+/// Entries read so far.
 struct ReadBatch {
     entries: Vec<LogEntry>,
     bytes: usize,
@@ -73,17 +92,24 @@ struct ReadBatch {
 }
 
 impl ReadBatch {
+    const fn new(next: u64, bytes_max: usize) -> Self {
+        Self { entries: Vec::new(), bytes: 0, bytes_max, next, begins_anywhere: false, error: None }
+    }
+
+    /// Takes the next entry, unless it exceeds the limit.
+    fn push(&mut self, entry: LogEntry) -> ControlFlow<()> {
+        self.bytes = self.bytes.saturating_add(entry.payload.size());
+        if self.bytes > self.bytes_max && !self.entries.is_empty() {
+            return ControlFlow::Break(());
+        }
+        self.next = self.next.saturating_add(1);
+        self.entries.push(entry);
+        ControlFlow::Continue(())
+    }
+
     fn add(&mut self, key: &[u8], value: &[u8]) -> ControlFlow<()> {
         match self.decode(key, value) {
-            Ok(entry) => {
-                self.bytes = self.bytes.saturating_add(entry.payload.size());
-                if self.bytes > self.bytes_max && !self.entries.is_empty() {
-                    return ControlFlow::Break(());
-                }
-                self.next = self.next.saturating_add(1);
-                self.entries.push(entry);
-                ControlFlow::Continue(())
-            }
+            Ok(entry) => self.push(entry),
             Err(error) => {
                 self.error = Some(error);
                 ControlFlow::Break(())

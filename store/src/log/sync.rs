@@ -4,187 +4,107 @@
 //! callback gets `Ok`.
 
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::Duration;
 
-use super::durations::Durations;
-use super::mark::MarkFile;
-use super::{Fatal, Log, LogStatistics, Shared, purge};
-use crate::clock::LogClock;
-use crate::codec::Mark;
-use crate::engine::Engine;
-use crate::entry::FlushCallback;
+use super::segments::SealedGroup;
+use super::{Ends, Log, Shared, upkeep};
+use crate::codec::{self, LogPositions, Mark};
+use crate::engine::{Batch, Engine, EngineError};
 use crate::error::StoreError;
+use crate::keys;
 use crate::lock::locked;
 
-/// Work that waits for a thread.
-#[derive(Default)]
-struct PendingWork {
-    callbacks: Vec<FlushCallback>,
-    /// Last index to delete, once deletions are due.
-    purge_through: Option<u64>,
-    stopped: bool,
-}
-
-/// The work queue and statistics shared by callers and the log's threads.
-pub(super) struct Worker {
-    waiting: Mutex<PendingWork>,
-    wake_sync: Condvar,
-    wake_purge: Condvar,
-    mark: Mutex<MarkFile>,
-    fatal: Fatal,
-    pace: LogClock,
-    failed: AtomicBool,
-    fsyncs: Durations,
-    fsync_total_us: AtomicU64,
-    fsync_last_us: AtomicU64,
-    /// When the oldest write that waits for a flush was made, and the oldest one in a running flush; 0 for none.
-    oldest_waiting_us: AtomicU64,
-    oldest_flushing_us: AtomicU64,
-}
-
-impl Worker {
-    pub(super) fn new(mark: MarkFile, fatal: Fatal, pace: LogClock) -> Self {
-        Self {
-            waiting: Mutex::default(),
-            wake_sync: Condvar::new(),
-            wake_purge: Condvar::new(),
-            mark: Mutex::new(mark),
-            fatal,
-            pace,
-            failed: AtomicBool::new(false),
-            fsyncs: Durations::default(),
-            fsync_total_us: AtomicU64::new(0),
-            fsync_last_us: AtomicU64::new(0),
-            oldest_waiting_us: AtomicU64::new(0),
-            oldest_flushing_us: AtomicU64::new(0),
-        }
-    }
-
-    /// Queues a callback for the next flush.
-    pub(super) fn enqueue(&self, flushed: FlushCallback) {
-        let first = {
-            let mut waiting = locked(&self.waiting);
-            waiting.callbacks.push(flushed);
-            let first = waiting.callbacks.len() == 1;
-            if first {
-                // Set under the lock: if a flush took the callback first, nothing would clear the timestamp.
-                self.oldest_waiting_us.store(self.now_us(), Ordering::Release);
-            }
-            first
-        };
-        if first {
-            self.wake_sync.notify_one();
-            (self.pace.on_work)();
-        }
-    }
-
-    /// Queues entries for deletion.
-    pub(super) fn purge(&self, through: u64) {
-        locked(&self.waiting).purge_through = Some(through);
-        self.wake_purge.notify_one();
-        (self.pace.on_work)();
-    }
-
-    fn now_us(&self) -> u64 {
-        (self.pace.now_us)()
-    }
-
-    pub(super) fn take_purge(&self) -> Option<u64> {
-        locked(&self.waiting).purge_through.take()
-    }
-
-    /// Reports a disk failure to the hook, once.
-    pub(super) fn fail(&self, what: &str) {
-        if !self.failed.swap(true, Ordering::AcqRel) {
-            (self.fatal)(what);
-        }
-    }
-
-    pub(super) fn failed(&self) -> bool {
-        self.failed.load(Ordering::Acquire)
-    }
-
-    pub(super) fn statistics(&self) -> LogStatistics {
-        let flushing = self.oldest_flushing_us.load(Ordering::Acquire);
-        let oldest = if flushing == 0 { self.oldest_waiting_us.load(Ordering::Acquire) } else { flushing };
-        let age_us = if oldest == 0 { 0 } else { self.now_us().saturating_sub(oldest) };
-        let fsync_counts = self.fsyncs.counts();
-        LogStatistics {
-            fsyncs: fsync_counts.iter().sum(),
-            fsync_counts,
-            fsync_total_us: self.fsync_total_us.load(Ordering::Acquire),
-            fsync_last_us: self.fsync_last_us.load(Ordering::Acquire),
-            oldest_unsynced_ms: age_us.checked_div(1_000).unwrap_or(0),
-        }
-    }
-
-    /// Waits for callbacks; `false` once there are none and the log is closing.
-    fn wait_for_callbacks(&self) -> bool {
-        let mut waiting = locked(&self.waiting);
-        while waiting.callbacks.is_empty() && !waiting.stopped {
-            waiting = self.wake_sync.wait(waiting).unwrap_or_else(PoisonError::into_inner);
-        }
-        !waiting.callbacks.is_empty()
-    }
-
-    /// Waits for entries to delete; `false` once the log is closing.
-    fn wait_for_purge(&self) -> bool {
-        let mut waiting = locked(&self.waiting);
-        while waiting.purge_through.is_none() && !waiting.stopped {
-            waiting = self.wake_purge.wait(waiting).unwrap_or_else(PoisonError::into_inner);
-        }
-        !waiting.stopped
-    }
-
-    fn take_callbacks(&self) -> Vec<FlushCallback> {
-        let mut waiting = locked(&self.waiting);
-        self.oldest_flushing_us.store(self.oldest_waiting_us.swap(0, Ordering::AcqRel), Ordering::Release);
-        std::mem::take(&mut waiting.callbacks)
-    }
-}
+/// Shortest time between two rounds of chores. `SYNCED` may lag behind the log by as much.
+const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
 
 /// Runs one flush for all waiting callbacks, if there are any.
 pub(super) fn flush_once<E: Engine>(shared: &Shared<E>) {
-    let worker = &shared.worker;
-    let callbacks = worker.take_callbacks();
-    if callbacks.is_empty() {
-        return;
-    }
-    let result = flush(shared);
-    worker.oldest_flushing_us.store(0, Ordering::Release);
-    for callback in callbacks {
-        callback(match &result {
-            Ok(()) => Ok(()),
-            Err(message) => Err(io::Error::other(message.clone())),
+    let callbacks = shared.worker.take_callbacks();
+    if !callbacks.is_empty() {
+        flush(shared, |result| {
+            for callback in callbacks {
+                callback(result.map_err(io::Error::other));
+            }
         });
     }
 }
 
-fn flush<E: Engine>(shared: &Shared<E>) -> Result<(), String> {
-    let worker = &shared.worker;
-    if worker.failed() {
-        return Err("an earlier disk operation failed".to_owned());
-    }
-    let mark = mark(shared);
-    let begun = worker.now_us();
-    let flushed = shared.engine.sync().map_err(|error| error.to_string());
-    let took = worker.now_us().saturating_sub(begun);
-    worker.fsyncs.note(took);
-    worker.fsync_total_us.fetch_add(took, Ordering::AcqRel);
-    worker.fsync_last_us.store(took, Ordering::Release);
-    let marked = flushed.and_then(|()| {
-        locked(&worker.mark).record(&shared.disk, mark, false).map_err(|error| format!("SYNCED: {error}"))
-    });
-    marked.inspect_err(|message| worker.fail(message))
+/// What a flush has made durable.
+enum Flushed {
+    Database(Mark),
+    Group { group: SealedGroup, opened_segment: bool },
 }
 
-/// The position that a flush starting now will cover.
-fn mark<E: Engine>(shared: &Shared<E>) -> Mark {
-    let ends = locked(&shared.ends);
-    let sequence = shared.engine.sequence();
-    Mark { generation: 0, sequence, vote: ends.vote, last: ends.state.last }
+/// Makes all writes durable and calls `done`. Chores come after it, because waking their thread takes time.
+fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
+    let worker = &shared.worker;
+    let flushed = worker.timed(|| {
+        if worker.failed() { Err("an earlier disk operation failed".to_owned()) } else { write_out(shared) }
+    });
+    let flushed = match flushed {
+        Ok(flushed) => flushed,
+        Err(message) => {
+            worker.fail(&message);
+            return done(Err(&message));
+        }
+    };
+    done(Ok(()));
+    worker.add_chores(|chores| match flushed {
+        Flushed::Database(mark) => chores.mark = Some(mark),
+        Flushed::Group { group, opened_segment } => {
+            let LogPositions { vote, last, first_segment, .. } = group.positions;
+            chores.mark = Some(Mark { generation: 0, sequence: group.sequence, vote, last });
+            chores.first_segment = Some(first_segment);
+            chores.empty_database = group.frees_database;
+            chores.refill |= opened_segment;
+        }
+    });
+}
+
+fn write_out<E: Engine>(shared: &Shared<E>) -> Result<Flushed, String> {
+    let mut ends = locked(&shared.ends);
+    let Ends { state, vote, committed, .. } = *ends;
+    let Some(segments) = &mut ends.segments else {
+        save_committed(&shared.engine, &mut ends).map_err(|error| error.to_string())?;
+        let mark = Mark { generation: 0, sequence: shared.engine.sequence(), vote, last: state.last };
+        drop(ends);
+        shared.engine.sync().map_err(|error| error.to_string())?;
+        return Ok(Flushed::Database(mark));
+    };
+    let group = segments.seal(LogPositions {
+        vote,
+        committed,
+        purged: state.purged,
+        last: state.last,
+        first_segment: 0,
+    });
+    drop(ends);
+    let mut writer = locked(&shared.writer);
+    if !writer.has_begun() {
+        // The first group builds on writes to the database that may not be durable yet.
+        shared.engine.sync().map_err(|error| error.to_string())?;
+    }
+    let written = writer.write(&shared.disk, &shared.spares, &group);
+    let opened_segment = written.map_err(|error| format!("writing a log segment: {error}"))?;
+    if let Some(segments) = &mut locked(&shared.ends).segments {
+        segments.note_flushed();
+    }
+    Ok(Flushed::Group { group, opened_segment })
+}
+
+/// Writes the commit position to the database if it has changed.
+fn save_committed<E: Engine>(engine: &E, ends: &mut Ends) -> Result<(), EngineError> {
+    if std::mem::replace(&mut ends.committed_saved, true) {
+        return Ok(());
+    }
+    let mut batch = Batch::new();
+    match ends.committed {
+        Some(id) => batch.put(keys::COMMITTED, codec::encode_log_id(&id)),
+        None => batch.delete(keys::COMMITTED),
+    }
+    engine.write(&batch)
 }
 
 /// The threads of a log. Dropped with the last clone of the log: stops them, flushes, and writes the mark.
@@ -207,9 +127,9 @@ impl<E: Engine> Threads<E> {
             }
         })?;
         let own = Arc::clone(shared);
-        threads.spawn("rakit-log-purge", move || {
-            while own.worker.wait_for_purge() {
-                purge::delete_once(&own);
+        threads.spawn("rakit-log-upkeep", move || {
+            while own.worker.wait_for_chores(UPKEEP_PAUSE) {
+                upkeep::run_once(&own, false);
             }
         })?;
         Ok(threads)
@@ -225,9 +145,7 @@ impl<E: Engine> Threads<E> {
 impl<E: Engine> Drop for Threads<E> {
     fn drop(&mut self) {
         let worker = &self.shared.worker;
-        locked(&worker.waiting).stopped = true;
-        worker.wake_sync.notify_all();
-        worker.wake_purge.notify_all();
+        worker.stop();
         let own = std::thread::current().id();
         for handle in self.handles.drain(..) {
             // A callback may hold the last clone; its thread cannot wait for itself.
@@ -236,16 +154,8 @@ impl<E: Engine> Drop for Threads<E> {
             }
         }
         flush_once(&self.shared);
-        if worker.failed() {
-            return;
-        }
-        let mark = mark(&self.shared);
-        let closed = self.shared.engine.sync().map_err(|error| error.to_string()).and_then(|()| {
-            locked(&worker.mark).record(&self.shared.disk, mark, true).map_err(|error| error.to_string())
-        });
-        if let Err(message) = closed {
-            worker.fail(&message);
-        }
+        flush(&self.shared, |_| ());
+        upkeep::run_once(&self.shared, true);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The newest entries, in memory: replication reads them from here.
 //!
 //! Invariant: the entries are contiguous and end with the log's last entry, or there are none. Their payloads stay
-//! within the limit, except for a single larger entry.
+//! within the limit, except for a single larger entry and for entries that wait for their flush.
 
 use std::collections::VecDeque;
 
@@ -31,11 +31,6 @@ impl Tail {
         self.entries.front().map(|entry| entry.id.index)
     }
 
-    pub(super) fn holds(&self, index: u64) -> bool {
-        let last = self.entries.back().map(|entry| entry.id.index);
-        self.first().is_some_and(|first| first <= index) && last.is_some_and(|last| index <= last)
-    }
-
     pub(super) fn push(&mut self, entry: LogEntry) {
         if self.entries.back().is_some_and(|last| last.id.index.checked_add(1) != Some(entry.id.index)) {
             self.entries.clear();
@@ -43,7 +38,11 @@ impl Tail {
         }
         self.bytes = self.bytes.saturating_add(size(&entry));
         self.entries.push_back(entry);
-        while self.bytes > self.bytes_max && self.entries.len() > 1 {
+    }
+
+    /// Drops the oldest entries beyond the limit, as far as they can be read from disk.
+    pub(super) fn trim(&mut self, on_disk: impl Fn(u64) -> bool) {
+        while self.bytes > self.bytes_max && self.entries.len() > 1 && self.first().is_some_and(&on_disk) {
             self.drop_first();
         }
     }
@@ -70,18 +69,9 @@ impl Tail {
         }
     }
 
-    /// Entries from `first` to before `end`, up to `bytes_max` of payload but at least one.
-    pub(super) fn read(&self, first: u64, end: u64, bytes_max: usize) -> Vec<LogEntry> {
-        let Some(offset) = self.first().and_then(|held| first.checked_sub(held)) else { return Vec::new() };
-        let mut bytes: usize = 0;
-        let mut found = Vec::new();
-        for entry in self.entries.iter().skip(usize::try_from(offset).unwrap_or(usize::MAX)) {
-            bytes = bytes.saturating_add(entry.payload.size());
-            if entry.id.index >= end || (bytes > bytes_max && !found.is_empty()) {
-                break;
-            }
-            found.push(entry.clone());
-        }
-        found
+    /// The entries from `first` on.
+    pub(super) fn from(&self, first: u64) -> impl Iterator<Item = &LogEntry> {
+        let offset = self.first().and_then(|held| usize::try_from(first.checked_sub(held)?).ok());
+        self.entries.iter().skip(offset.unwrap_or(usize::MAX))
     }
 }

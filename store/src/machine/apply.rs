@@ -1,6 +1,5 @@
-//! One apply round: footprint, load, decide, overlay, one batch.
+//! One apply round: load and decide each item, then publish the changed rows.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -8,34 +7,30 @@ use tally::command::{Command, Header, Item, Proposal};
 use tally::decide::Contradiction;
 use tally::election::Catalog;
 use tally::outcome::{Answer, Outcome};
-use tally::row::RowKey;
 use tally::units;
 use tally::{ItemPosition, decide, load};
 
 use super::hash::{POINTS_MAX, SumsPoint};
 use super::open::check_level;
-use super::round::{Round, Slot};
+use super::pending::Layer;
+use super::round::Round;
 use super::source::EntryRows;
 use super::view::StateSnapshot;
-use super::{Core, Dirty, Machine, Points};
+use super::{Contests, Core, Dirty, Machine, Points};
 use crate::codec::{self, AppliedRecord};
-use crate::engine::{Batch, Engine, EngineError};
+use crate::engine::{Engine, EngineError};
 use crate::entry::{LogEntry, Payload};
 use crate::error::StoreError;
-use crate::keys;
 use crate::lock::locked;
-use crate::records::StateSums;
 
-/// The result of a round, before it is written.
+/// The result of a round, before it takes effect.
 struct RoundResult {
     answers: Vec<Vec<Answer>>,
     applied: AppliedRecord,
-    sums: StateSums,
     points: Points,
-    slots: BTreeMap<RowKey, Slot>,
+    changes: Layer,
+    contests: Contests,
     catalog: Catalog,
-    batch: Batch,
-    bytes: usize,
     /// Whether a rehearsal began, ended, or was cleared further.
     rehearsal_changed: bool,
 }
@@ -70,17 +65,16 @@ fn decide_item<E: Engine>(
     let rows = load(&mut EntryRows { round, index }, header, item)?;
     let decision = decide(&rows, place, header, item).map_err(rules)?;
     *place = place.after(&decision).map_err(rules)?;
-    round.change(decision.effects)?;
+    round.change(&item.command, decision.effects)?;
     Ok(decision.answer)
 }
 
 impl<E: Engine> Core<E> {
     /// Computes the result of the entries without changing any state.
     fn work(&self, entries: Vec<LogEntry>) -> Result<RoundResult, StoreError> {
-        let mut round = Round::new(&self.engine, &self.hot, self.sums.clone());
+        let mut round = Round::new(self);
         let mut applied = self.applied.clone();
         let mut points = Arc::clone(&self.points);
-        let mut batch = Batch::new();
         let mut answers = Vec::with_capacity(entries.len());
         for entry in entries {
             let id = entry.id;
@@ -113,35 +107,27 @@ impl<E: Engine> Core<E> {
             answers.push(entry_answers);
             applied.id = Some(id);
             if cuts {
-                let point = SumsPoint { index: id.index, sums: round.settle().clone() };
-                remember(Arc::make_mut(&mut points), point, &mut batch);
+                let point = SumsPoint { index: id.index, sums: round.sums() };
+                remember(Arc::make_mut(&mut points), point);
             }
         }
-        let sums = round.settle().clone();
-        applied.hash = sums.hash;
-        let bytes = round.write(&mut batch);
-        batch.put(keys::APPLIED, codec::encode_applied(&applied));
-        batch.put(keys::SUMS, codec::encode_sums(&sums));
         let [before, after] = round.master_data()?;
         // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let catalog = round.catalog(cleared && !after.clearing())?;
         let rehearsal_changed = cleared || before.rehearsal != after.rehearsal;
+        let contests = round.contests();
         Ok(RoundResult {
             answers,
             applied,
-            sums,
             points,
+            changes: round.into_layer(),
+            contests,
             catalog,
-            slots: round.slots,
-            batch,
-            bytes,
             rehearsal_changed,
         })
     }
-}
 
-impl<E: Engine> Core<E> {
     /// Stops before an unknown feature level takes effect, because this build would then decide differently from its
     /// peers.
     fn refuse_unknown_level(&self, place: &ItemPosition, answer: &Answer) -> Result<(), StoreError> {
@@ -159,19 +145,23 @@ fn is_hash_point(proposal: &Proposal) -> bool {
 }
 
 /// Adds a hash point, and drops the oldest beyond the limit.
-fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint, batch: &mut Batch) {
-    batch.put(keys::hash_point(point.index), codec::encode_sums(&point.sums));
+fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint) {
     points.push(point);
-    let surplus = points.len().saturating_sub(POINTS_MAX);
-    for oldest in points.drain(..surplus) {
-        batch.delete(keys::hash_point(oldest.index));
-    }
+    points.drain(..points.len().saturating_sub(POINTS_MAX));
 }
 
 impl<E: Engine> Machine<E> {
-    /// Applies committed entries in order, each once, and returns the answers to their items. Writes one batch, visible
+    /// Applies committed entries in order, each once, and returns the answers to their items. Their effects are visible
     /// in the view on return. Any error stops the machine permanently, and the caller must stop the node.
     pub fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
+        let answers = self.apply_in_memory(entries)?;
+        self.write_back_when_due()?;
+        Ok(answers)
+    }
+
+    /// The first half of [`Self::apply`], for a caller that delivers the answers in between. It must call
+    /// [`Self::write_back_when_due`] next.
+    pub fn apply_in_memory(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
         let shared = &self.shared;
         let mut core = locked(&shared.core);
         if core.stopped {
@@ -179,32 +169,24 @@ impl<E: Engine> Machine<E> {
             return Err(EngineError { operation: "apply", message }.into());
         }
         let count = units::to_u64(entries.len());
-        let finished = core.work(entries).and_then(|finished| {
-            core.engine.write(&finished.batch)?;
-            Ok(finished)
-        });
-        let finished = finished.inspect_err(|_| core.stopped = true)?;
+        let finished = core.work(entries).inspect_err(|_| core.stopped = true)?;
         {
             let mut dirty = locked(&shared.dirty);
             let mut named = locked(&shared.named);
             if finished.rehearsal_changed {
                 *dirty = Dirty::All;
             }
-            let changed = finished.slots.iter().filter(|(_, slot)| slot.changed());
-            changed.for_each(|(key, _)| {
+            for (key, _) in &finished.changes {
                 dirty.add(key);
                 named.add(key);
-            });
+            }
         }
         core.applied = finished.applied;
-        core.sums = finished.sums;
         core.points = finished.points;
-        core.hot.catalog = finished.catalog;
-        core.hot.keep(finished.slots);
+        core.contests = finished.contests;
+        core.catalog = finished.catalog;
+        core.rows.pending.push(finished.changes);
         shared.entries_since_flush.fetch_add(count, Ordering::AcqRel);
-        shared
-            .bytes_since_flush
-            .fetch_add(u64::try_from(finished.bytes).unwrap_or(u64::MAX), Ordering::AcqRel);
         shared.moment.store(StateSnapshot::of(&core));
         Ok(finished.answers)
     }

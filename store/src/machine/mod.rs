@@ -1,30 +1,37 @@
-//! The state machine: applies entries and returns answers, with one write batch per round.
+//! The state machine: applies entries and returns answers. Changed rows stay in memory until they are written back.
 //!
-//! Invariant: a round's rows, applied position and running hash reach the database in one batch, and memory is updated
-//! only afterwards. A view is a snapshot and never changes. After the first error nothing more is applied, because
-//! memory may be ahead of a half-written database.
+//! Invariant: a round takes effect whole or not at all, and the database always holds the state at one log index. A
+//! view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
+mod cache;
 mod dirty;
 mod hash;
-mod hot;
+mod key_hash;
 mod named;
 mod open;
+mod pending;
 pub(crate) mod quarantine;
 mod round;
+mod rows;
 mod scrub;
 mod snapshots;
 mod source;
 mod verify;
 mod view;
+mod write_back;
 
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
 use tally::Levels;
+use tally::contest::Contest;
+use tally::election::Catalog;
+use tally::ids::ContestId;
 
 pub use crate::records::{BUCKETS, StateSums};
 pub use dirty::Dirty;
@@ -46,12 +53,15 @@ use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::lock::locked;
+use crate::options::StateMemory;
 use crate::snapshot::Library;
-use hot::RowCache;
+use rows::Rows;
 use view::StateSnapshot;
 
 /// Remembered sums, oldest first. Shared: a view of every round holds them.
 type Points = Arc<Vec<SumsPoint>>;
+/// All contests, by id.
+type Contests = Arc<BTreeMap<ContestId, Arc<Contest>>>;
 
 /// The applied position and membership of the state.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -77,10 +87,17 @@ struct Core<E: Engine> {
     directory: String,
     /// See [`Machine::levels`].
     levels: Levels,
+    /// Its hash is not kept current.
     applied: AppliedRecord,
-    sums: StateSums,
     points: Points,
-    hot: RowCache,
+    rows: Rows,
+    contests: Contests,
+    catalog: Catalog,
+    /// The database after the last write-back, and what it holds.
+    snapshot: Arc<E::Snapshot>,
+    stored_applied: Option<LogId>,
+    stored_sums: StateSums,
+    stored_points: Points,
     /// Set by the first error.
     stopped: bool,
 }
@@ -89,6 +106,7 @@ struct Shared<E: Engine> {
     disk: E::Disk,
     identity: Identity,
     levels: Levels,
+    memory: StateMemory,
     core: Mutex<Core<E>>,
     moment: ArcSwap<StateSnapshot<E>>,
     dirty: Mutex<Dirty>,
@@ -148,10 +166,10 @@ impl<E: Engine> Machine<E> {
         View::of(self.shared.moment.load_full())
     }
 
-    /// Hash of all rows now, kept up to date entry by entry.
+    /// Hash of all rows now. Takes up to a few milliseconds.
     #[must_use]
     pub fn state_hash(&self) -> HashPoint {
-        self.shared.moment.load().hash
+        self.shared.moment.load_full().hash()
     }
 
     /// The sums at the last 64 hash points, oldest first: after each entry in which the leader marked time.
@@ -163,8 +181,8 @@ impl<E: Engine> Machine<E> {
     /// The hash of all rows, by reading them all: slow. Equals [`Self::state_hash`] of the same index, or the
     /// state is damaged.
     pub fn recompute_hash(&self) -> Result<HashPoint, StoreError> {
-        let moment = self.shared.moment.load_full();
-        Ok(HashPoint { index: moment.hash.index, hash: recompute(&moment.snapshot)?.hash })
+        let moment = self.stored_state()?;
+        Ok(HashPoint { index: moment.index(), hash: recompute(&*moment.snapshot)?.hash })
     }
 
     /// Takes the regions invalidated since the last call.
@@ -188,7 +206,8 @@ impl<E: Engine> Machine<E> {
     pub fn flush(&self) -> Result<Option<LogId>, StoreError> {
         let _flushing = locked(&self.shared.flushing);
         let (engine, id, entries, bytes) = {
-            let core = locked(&self.shared.core);
+            let mut core = locked(&self.shared.core);
+            self.write_back(&mut core)?;
             let entries = self.shared.entries_since_flush.load(Ordering::Acquire);
             let bytes = self.shared.bytes_since_flush.load(Ordering::Acquire);
             (core.engine.clone(), core.applied.id, entries, bytes)
@@ -235,7 +254,7 @@ impl<E: Engine> Machine<E> {
         self.shared.entries_since_flush.load(Ordering::Acquire)
     }
 
-    /// Bytes of rows written since the last flush began.
+    /// Bytes of rows written back since the last flush began.
     #[must_use]
     pub fn bytes_since_flush(&self) -> u64 {
         self.shared.bytes_since_flush.load(Ordering::Acquire)
@@ -253,10 +272,5 @@ impl<E: Engine> Machine<E> {
 
     pub(crate) fn disk(&self) -> &E::Disk {
         &self.shared.disk
-    }
-
-    /// The database as it is now.
-    pub(crate) fn engine(&self) -> E {
-        locked(&self.shared.core).engine.clone()
     }
 }

@@ -12,9 +12,9 @@ use tally::election::Catalog;
 use tally::row::{Ledger, Row, RowKey};
 
 use super::hash::SumsPoint;
-use super::hot::{Contests, RowCache};
+use super::rows::{Rows, stored_between};
 use super::view::StateSnapshot;
-use super::{AppliedPosition, Core, Dirty, Machine, NewAttachments, Shared};
+use super::{AppliedPosition, Contests, Core, Dirty, Machine, NewAttachments, Shared};
 use crate::blobs::Blobs;
 use crate::codec::{self, AppliedRecord};
 use crate::engine::{Batch, Direction, Disk, Engine, Reader};
@@ -22,6 +22,7 @@ use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
 use crate::lock::locked;
+use crate::options::StateMemory;
 use crate::records::StateSums;
 use crate::snapshot::Library;
 
@@ -80,7 +81,7 @@ pub(crate) fn read_points<R: Reader>(reader: &R) -> Result<Vec<SumsPoint>, Store
 
 fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
     let mut contests = BTreeMap::new();
-    super::view::rows_between(reader, &keys::CONTESTS_FIRST, &keys::CONTESTS_END, |key, row| {
+    stored_between(reader, &keys::CONTESTS_FIRST, &keys::CONTESTS_END, |key, row| {
         if let (RowKey::Contest(id), Row::Contest(contest)) = (key, row) {
             contests.insert(id, contest);
         }
@@ -92,7 +93,7 @@ fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
 fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result<Catalog, StoreError> {
     Catalog::load(contests.values().cloned().collect(), |first, last| {
         let mut rows = Vec::new();
-        super::view::rows_between(reader, &keys::row(&first), &keys::after(keys::row(&last)), |key, row| {
+        stored_between(reader, &keys::row(&first), &keys::after(keys::row(&last)), |key, row| {
             rows.push((key, row));
             ControlFlow::Continue(())
         })?;
@@ -116,7 +117,7 @@ pub(super) fn read_level<R: Reader>(reader: &R) -> Result<u32, StoreError> {
 fn core<E: Engine>(
     engine: E,
     (root, directory): (&Path, String),
-    levels: Levels,
+    (levels, memory): (Levels, StateMemory),
 ) -> Result<Core<E>, StoreError> {
     check_level_of(&engine, (root, &directory), levels)?;
     let applied = read_applied(&engine)?;
@@ -124,8 +125,21 @@ fn core<E: Engine>(
     let points = Arc::new(read_points(&engine)?);
     let contests = read_contests(&engine)?;
     let catalog = read_catalog(&engine, &contests)?;
-    let hot = RowCache::new(contests, catalog);
-    Ok(Core { engine, directory, levels, applied, sums, points, hot, stopped: false })
+    Ok(Core {
+        snapshot: Arc::new(engine.snapshot()),
+        stored_applied: applied.id,
+        stored_sums: sums,
+        stored_points: Arc::clone(&points),
+        engine,
+        directory,
+        levels,
+        applied,
+        points,
+        rows: Rows::new(memory.cached_rows_max),
+        contests,
+        catalog,
+        stopped: false,
+    })
 }
 
 /// Refuses a database of a level that this build does not know.
@@ -159,16 +173,17 @@ pub(crate) fn open<E: Engine>(
     (engine, directory): (E, String),
     disk: &E::Disk,
     identity: Identity,
-    levels: Levels,
+    (levels, memory): (Levels, StateMemory),
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Machine<E>, StoreError> {
-    let core = core(engine, (disk.root(), directory), levels)?;
+    let core = core(engine, (disk.root(), directory), (levels, memory))?;
     let library = Library::open(disk)?;
     let blobs = Blobs::open(disk.clone())?;
     let shared = Shared {
         disk: disk.clone(),
         identity,
         levels,
+        memory,
         moment: ArcSwap::new(StateSnapshot::of(&core)),
         dirty: Mutex::new(Dirty::All),
         named: Mutex::new(NewAttachments::Any),
@@ -195,7 +210,7 @@ impl<E: Engine> Machine<E> {
 
     /// Switches to another state database, which must be durable already. The old one closes with its last view.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
-        let fresh = core(engine, (self.disk().root(), directory), self.levels())?;
+        let fresh = core(engine, (self.disk().root(), directory), (self.levels(), self.shared.memory))?;
         let mut core = locked(&self.shared.core);
         locked(&self.shared.retired).push((core.directory.clone(), core.engine.life()));
         *core = fresh;

@@ -20,13 +20,16 @@ impl<E: Engine> Machine<E> {
     /// Reads every row of the newest view. Each checksum must hold, and the rows must add up to the running sums of
     /// that index.
     pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
-        let moment = self.shared.moment.load_full();
-        let index = moment.hash.index;
+        let moment = match self.stored_state() {
+            Ok(moment) => moment,
+            Err(error) => return ScrubResult::Wrong(format!("the rows cannot be written: {error}")),
+        };
+        let index = moment.index();
         let mut turns = RowCounter::new(rest);
         let mut summing = SumsBuilder::default();
         let mut wrong = None;
         let mut interrupted = false;
-        let scanned = walk(&moment.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
+        let scanned = walk(&*moment.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
             let row = keys::parse_row(key);
             if let Err(error) = codec::check_row(value) {
                 wrong = Some(format!("row {row:?} at index {index}: {error}"));
@@ -51,10 +54,10 @@ impl<E: Engine> Machine<E> {
             return ScrubResult::Wrong(wrong);
         }
         let found = summing.finish();
-        if found == moment.sums {
+        if found == moment.stored_sums {
             return ScrubResult::Sound { index, rows: turns.rows };
         }
-        let parts = differing_parts(&found, &moment.sums);
+        let parts = differing_parts(&found, &moment.stored_sums);
         ScrubResult::Wrong(format!(
             "the rows at index {index} do not have the running hash; they differ in: {parts}"
         ))

@@ -2,8 +2,6 @@
 //!
 //! Invariant: every answer is the same however entries were grouped into rounds.
 
-use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tally::RowSource;
@@ -11,10 +9,8 @@ use tally::contest::Contest;
 use tally::row::{Change, MissingRow, Row, RowKey};
 
 use super::round::Round;
-use super::view::rows_between;
 use crate::engine::Engine;
 use crate::error::StoreError;
-use crate::keys;
 
 /// A round, while it applies the entry of this index.
 pub(super) struct EntryRows<'r, 'a, E: Engine> {
@@ -34,20 +30,11 @@ impl<E: Engine> RowSource for EntryRows<'_, '_, E> {
     }
 
     fn contests(&self) -> Vec<Arc<Contest>> {
-        self.round.contests()
+        self.round.contests().values().cloned().collect()
     }
 
     fn feed(&self, first_index: u64, limit: usize) -> Result<Vec<(u64, Change)>, StoreError> {
         let (first, last) = (RowKey::Change(first_index, 0), RowKey::Change(u64::MAX, u16::MAX));
-        let mut found = BTreeMap::new();
-        rows_between(self.round.engine, &keys::row(&first), &keys::after(keys::row(&last)), |key, row| {
-            if !self.round.slots.contains_key(&key) {
-                found.insert(key, row);
-            }
-            if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        let touched = self.round.slots.range(first..=last);
-        found.extend(touched.filter_map(|(key, slot)| Some((key.clone(), slot.row()?.clone()))));
         let entry = |entry| {
             if let (RowKey::Change(index, _), Row::Change(change)) = entry {
                 Some((index, change))
@@ -55,6 +42,6 @@ impl<E: Engine> RowSource for EntryRows<'_, '_, E> {
                 None
             }
         };
-        Ok(found.into_iter().filter_map(entry).take(limit).collect())
+        Ok(self.round.between(first, last, limit)?.into_iter().filter_map(entry).collect())
     }
 }

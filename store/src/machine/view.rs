@@ -2,8 +2,7 @@
 //!
 //! Invariant: all answers of a view refer to the same index. No method waits for a lock that applying holds.
 
-use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use tally::contest::Contest;
 use tally::election::Catalog;
@@ -11,35 +10,48 @@ use tally::ids::ContestId;
 use tally::query::{RowVisitor, StateQueries};
 use tally::row::{Change, Row, RowKey};
 
-use super::hot::Contests;
-use super::{AppliedPosition, Core, HashPoint, Points, StateSums};
-use crate::engine::{Direction, Engine, Reader};
+use super::pending::sums_with;
+use super::rows::Rows;
+use super::{AppliedPosition, Contests, Core, HashPoint, Points, StateSums};
+use crate::codec;
+use crate::engine::Engine;
 use crate::error::StoreError;
-use crate::{codec, keys};
 
 /// A database snapshot with the matching in-memory state.
 pub(super) struct StateSnapshot<E: Engine> {
-    pub(super) snapshot: E::Snapshot,
+    pub(super) snapshot: Arc<E::Snapshot>,
+    /// The sums of the rows in `snapshot`.
+    pub(super) stored_sums: StateSums,
+    rows: Rows,
     pub(super) applied: AppliedPosition,
-    pub(super) hash: HashPoint,
+    hash: OnceLock<u128>,
     pub(super) points: Points,
-    pub(super) sums: StateSums,
-    pub(super) contests: Contests,
-    pub(super) catalog: Catalog,
+    contests: Contests,
+    catalog: Catalog,
 }
 
 impl<E: Engine> StateSnapshot<E> {
     pub(super) fn of(core: &Core<E>) -> Arc<Self> {
-        let index = core.applied.id.map_or(0, |id| id.index);
         Arc::new(Self {
-            snapshot: core.engine.snapshot(),
+            snapshot: Arc::clone(&core.snapshot),
+            stored_sums: core.stored_sums.clone(),
+            rows: core.rows.clone(),
             applied: AppliedPosition::of(&core.applied),
-            hash: HashPoint { index, hash: core.sums.hash },
+            hash: OnceLock::new(),
             points: Arc::clone(&core.points),
-            sums: core.sums.clone(),
-            contests: Arc::clone(&core.hot.contests),
-            catalog: core.hot.catalog.clone(),
+            contests: Arc::clone(&core.contests),
+            catalog: core.catalog.clone(),
         })
+    }
+
+    pub(super) fn index(&self) -> u64 {
+        self.applied.id.map_or(0, |id| id.index)
+    }
+
+    /// The state hash. The first call encodes the pending rows.
+    pub(super) fn hash(&self) -> HashPoint {
+        let compute = || sums_with(&self.stored_sums, self.rows.pending.all_below(&[])).hash;
+        HashPoint { index: self.index(), hash: *self.hash.get_or_init(compute) }
     }
 }
 
@@ -54,31 +66,6 @@ impl<E: Engine> Clone for View<E> {
     }
 }
 
-/// Visits the decoded rows between two keys. Stops at the first unreadable row.
-pub(super) fn rows_between<R: Reader>(
-    reader: &R,
-    lower: &[u8],
-    upper: &[u8],
-    mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
-) -> Result<(), StoreError> {
-    let mut broken = None;
-    reader.scan(lower, upper, Direction::Forward, &mut |key, value| {
-        let Some(parsed) = keys::parse_row(key) else {
-            let source = codec::CodecError::Value("key");
-            broken = Some(StoreError::Damaged { what: format!("the key {key:02x?}"), source });
-            return ControlFlow::Break(());
-        };
-        match codec::decode_row(&parsed, value) {
-            Ok(row) => visit(parsed, row),
-            Err(source) => {
-                broken = Some(StoreError::Damaged { what: format!("row {parsed:?}"), source });
-                ControlFlow::Break(())
-            }
-        }
-    })?;
-    broken.map_or(Ok(()), Err)
-}
-
 impl<E: Engine> View<E> {
     pub(super) fn of(moment: Arc<StateSnapshot<E>>) -> Self {
         Self { moment }
@@ -87,7 +74,7 @@ impl<E: Engine> View<E> {
     /// Log index of the view.
     #[must_use]
     pub fn index(&self) -> u64 {
-        self.moment.hash.index
+        self.moment.index()
     }
 
     /// The applied position and membership of this view.
@@ -99,7 +86,7 @@ impl<E: Engine> View<E> {
     /// Hash of the state at [`Self::index`].
     #[must_use]
     pub fn state_hash(&self) -> HashPoint {
-        self.moment.hash
+        self.moment.hash()
     }
 }
 
@@ -107,17 +94,15 @@ impl<E: Engine> StateQueries for View<E> {
     type Error = StoreError;
 
     fn index(&self) -> u64 {
-        self.moment.hash.index
+        self.moment.index()
     }
 
     fn row(&self, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        let value = self.moment.snapshot.get(&keys::row(key))?;
-        let row = value.map(|value| codec::decode_row(key, &value)).transpose();
-        row.map_err(|source| StoreError::Damaged { what: format!("row {key:?}"), source })
+        self.moment.rows.row(&*self.moment.snapshot, key)
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
-        rows_between(&self.moment.snapshot, &keys::row(first), &keys::after(keys::row(last)), visit)
+        self.moment.rows.between(&*self.moment.snapshot, (first, last), visit)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {

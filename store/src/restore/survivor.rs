@@ -12,11 +12,13 @@ use tally::ids::{LogTime, NodeId};
 use tally::row::Ledger;
 
 use super::copy;
-use crate::engine::{Direction, Disk, Engine, OpenMode, Purpose, Reader};
+use crate::engine::{Disk, Engine, OpenMode, Purpose};
 use crate::entry::{LogEntry, LogId, Payload, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
+use crate::log::StoredLog;
 use crate::machine::{self, Sums, read_applied, read_ledger, sums};
+use crate::options::StateMemory;
 use crate::snapshot::incidental;
 use crate::{codec, directory, keys, log};
 
@@ -56,7 +58,7 @@ pub struct SurvivorReport {
 pub struct Survivor<D: Disk> {
     disk: D,
     state: String,
-    log: D::Engine,
+    log: StoredLog<D::Engine>,
     /// First entry that is not in the state.
     first: u64,
     report: SurvivorReport,
@@ -69,8 +71,9 @@ impl<D: Disk> Survivor<D> {
         let lock = directory::lock_existing(&disk)?;
         let (identity, state) = directory::inspect(&disk)?;
         let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::ReadOnly)?;
+        let stored = StoredLog::open(log_engine, &disk, &identity)?;
         let rows = disk.open(&state, Purpose::State, OpenMode::ReadOnly)?;
-        let found = log::inspect(&log_engine, &disk)?.0;
+        let found = log::inspect(&stored)?.0;
         let record = read_applied(&rows)?;
         // If the node died before its first flush, the state is empty and everything is in the log.
         let mut ledger = read_ledger(&rows)?.unwrap_or_default();
@@ -89,9 +92,9 @@ impl<D: Disk> Survivor<D> {
         // A log begins at 0 or 1, depending on how it was founded.
         let first = match record.id {
             Some(id) => id.index.saturating_add(1),
-            None => first_index(&log_engine)?,
+            None => first_index(&stored)?,
         };
-        let walked = walk(&log_engine, first, last.index, |round| {
+        let walked = walk(&stored, first, last.index, |round| {
             for entry in round {
                 match entry.payload {
                     Payload::Blank => {}
@@ -107,10 +110,7 @@ impl<D: Disk> Survivor<D> {
         if ledger.epoch == 0 {
             faults.push("it belongs to no cluster: it was never founded".to_owned());
         }
-        let committed = log_engine.get(&keys::COMMITTED)?.map(|value| codec::decode_log_id(&value));
-        let committed = committed
-            .transpose()
-            .map_err(|source| StoreError::Damaged { what: "committed mark".to_owned(), source })?;
+        let committed = stored.committed()?;
         let report = SurvivorReport {
             identity,
             name: ledger.name,
@@ -124,7 +124,7 @@ impl<D: Disk> Survivor<D> {
             membership,
             faults,
         };
-        Ok(Self { disk, state, log: log_engine, first, report, _lock: lock })
+        Ok(Self { disk, state, log: stored, first, report, _lock: lock })
     }
 
     /// The result of the examination.
@@ -146,12 +146,12 @@ impl<D: Disk> Survivor<D> {
             (engine, state.to_owned()),
             disk,
             self.report.identity,
-            tally::Levels::KNOWN,
+            (tally::Levels::KNOWN, StateMemory::default()),
             Arc::clone(lock),
         )?;
         walk(&self.log, self.first, self.report.last.index, |round| machine.apply(round).map(drop))?;
         machine.flush()?;
-        let sums = sums(&machine.engine())?;
+        let sums = sums(&machine.engine()?)?;
         if sums.state != machine.state_hash().hash || machine.applied().id != Some(self.report.last) {
             let why = "replaying the log did not produce the expected state".to_owned();
             return Err(StoreError::BackupRefused(why));
@@ -161,9 +161,9 @@ impl<D: Disk> Survivor<D> {
 }
 
 /// Index of the first entry there is.
-fn first_index<E: Engine>(log: &E) -> Result<u64, StoreError> {
+fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
     let mut found = 0;
-    log.scan(&keys::entry(0), &keys::ENTRIES_END, Direction::Forward, &mut |key, _| {
+    log.entries(0, &mut |key, _| {
         found = keys::entry_index(key).unwrap_or_default();
         ControlFlow::Break(())
     })?;
@@ -189,7 +189,7 @@ fn note(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), StoreError>
 
 /// Visits the entries from `first` to `last`, both included, in rounds. A gap or a damaged entry is an error.
 fn walk<E: Engine>(
-    log: &E,
+    log: &StoredLog<E>,
     first: u64,
     last: u64,
     mut show: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
@@ -199,30 +199,25 @@ fn walk<E: Engine>(
         let mut round = Vec::new();
         let mut bytes: usize = 0;
         let mut broken = None;
-        log.scan(
-            &keys::entry(next),
-            &keys::after(keys::entry(last)),
-            Direction::Forward,
-            &mut |key, value| match keys::entry_index(key) {
-                Some(index) if index == next => {
-                    match codec::decode_entry(index, &Bytes::copy_from_slice(value)) {
-                        Ok(entry) => {
-                            bytes = bytes.saturating_add(entry.payload.size());
-                            round.push(entry);
-                            next = next.saturating_add(1);
-                        }
-                        Err(source) => {
-                            broken = Some(StoreError::Damaged { what: format!("log entry {index}"), source });
-                        }
+        log.entries(next, &mut |key, value| match keys::entry_index(key) {
+            Some(index) if index == next && index <= last => {
+                match codec::decode_entry(index, &Bytes::copy_from_slice(value)) {
+                    Ok(entry) => {
+                        bytes = bytes.saturating_add(entry.payload.size());
+                        round.push(entry);
+                        next = next.saturating_add(1);
                     }
-                    if broken.is_some() || round.len() >= ROUND_ENTRIES_MAX || bytes >= ROUND_BYTES_MAX {
-                        return ControlFlow::Break(());
+                    Err(source) => {
+                        broken = Some(StoreError::Damaged { what: format!("log entry {index}"), source });
                     }
-                    ControlFlow::Continue(())
                 }
-                _ => ControlFlow::Break(()),
-            },
-        )?;
+                if broken.is_some() || round.len() >= ROUND_ENTRIES_MAX || bytes >= ROUND_BYTES_MAX {
+                    return ControlFlow::Break(());
+                }
+                ControlFlow::Continue(())
+            }
+            _ => ControlFlow::Break(()),
+        })?;
         if let Some(broken) = broken {
             return Err(broken);
         }

@@ -6,7 +6,6 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::fmt::Write;
 
 use sha2::{Digest, Sha256};
 
@@ -53,21 +52,38 @@ fn optional<T>(json: &mut String, part: Option<T>, write: impl Fn(&mut String, T
     }
 }
 
-fn count(json: &mut String, count: u32) {
-    // Writing to a string cannot fail.
-    _ = write!(json, "{count}");
+/// Writes the digits by hand: the formatting machinery would cost as much as the hash.
+fn count(json: &mut String, number: u32) {
+    if number >= 10 {
+        count(json, number / 10);
+    }
+    json.extend(char::from_digit(number % 10, 10));
+}
+
+/// Writes an object. Each count comes with the text before it.
+fn counts<const N: usize>(json: &mut String, members: [(&str, u32); N]) {
+    for (before, number) in members {
+        json.push_str(before);
+        count(json, number);
+    }
+    json.push('}');
 }
 
 fn people(json: &mut String, people: &People) {
-    let People { male, female, total } = people;
-    _ = write!(json, "{{\"female\":{female},\"male\":{male},\"total\":{total}}}");
+    let People { male, female, total } = *people;
+    counts(json, [("{\"female\":", female), (",\"male\":", male), (",\"total\":", total)]);
 }
 
 fn ballots(json: &mut String, ballots: &Ballots) {
-    let Ballots { received, used, returned, unused } = ballots;
-    _ = write!(
+    let Ballots { received, used, returned, unused } = *ballots;
+    counts(
         json,
-        "{{\"received\":{received},\"returned\":{returned},\"unused\":{unused},\"used\":{used}}}"
+        [
+            ("{\"received\":", received),
+            (",\"returned\":", returned),
+            (",\"unused\":", unused),
+            (",\"used\":", used),
+        ],
     );
 }
 
@@ -93,11 +109,7 @@ fn votes(json: &mut String, form: &Form, contest: &Contest) {
         }
         // Identifiers hold no character that JSON escapes (see `DefineContest`).
         json.extend(["\"", id, "\":"]);
-        // Nearly all counts of a long ballot have one digit.
-        match char::from_digit(votes, 10) {
-            Some(digit) => json.push(digit),
-            None => count(json, votes),
-        }
+        count(json, votes);
     }
 }
 

@@ -16,26 +16,36 @@ use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::row::{Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
 
+/// Room for the rows of a form without photos.
+const FORM_ROWS: usize = 20;
+
 /// The rows that can be named knowing only the ledger; each once, always with [`RowKey::Ledger`].
 #[must_use]
 pub fn footprint(ledger: &Ledger, header: &Header, item: &Item) -> Vec<RowKey> {
-    let mut keys = BTreeSet::from([RowKey::Ledger]);
+    let mut keys = Vec::with_capacity(FORM_ROWS);
+    keys.push(RowKey::Ledger);
     if let Principal::Session { account, session } = header.principal {
         keys.extend([RowKey::Account(account), RowKey::Session(session)]);
     }
     if let Some(request) = &item.request {
-        keys.insert(RowKey::Request(header.principal.account(), request.key));
+        keys.push(RowKey::Request(header.principal.account(), request.key));
     }
     keys.extend(request::expirable(ledger).map(RowKey::RequestQueue));
     command_rows(&item.command, &mut keys);
-    keys.into_iter().collect()
+    distinct(keys)
 }
 
-fn earlier_rows(contest: ContestId, results: &[EarlierResult], keys: &mut BTreeSet<RowKey>) {
+fn distinct(mut keys: Vec<RowKey>) -> Vec<RowKey> {
+    keys.sort_unstable();
+    keys.dedup();
+    keys
+}
+
+fn earlier_rows(contest: ContestId, results: &[EarlierResult], keys: &mut Vec<RowKey>) {
     keys.extend(results.iter().take(REGIONS_MAX).map(|result| RowKey::EarlierResult(contest, result.region)));
 }
 
-fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
+fn command_rows(command: &Command, keys: &mut Vec<RowKey>) {
     match command {
         Command::Mark
         | Command::Found { .. }
@@ -48,17 +58,17 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
         | Command::Amend { .. }
         | Command::Observe(_) => {}
         Command::NoteStart { node, .. } => {
-            keys.insert(RowKey::Node(*node));
+            keys.push(RowKey::Node(*node));
         }
         Command::DefineEarlier { contest, results } => earlier_rows(*contest, results, keys),
         Command::DefineSeats(plan) => {
-            keys.insert(RowKey::SeatPlan(plan.election));
+            keys.push(RowKey::SeatPlan(plan.election));
         }
         Command::ExpireSessions(sessions) => {
             keys.extend(sessions.iter().take(EXPIRED_SESSIONS_MAX).copied().map(RowKey::Session));
         }
         Command::EndSessions(account) => {
-            keys.insert(RowKey::Account(*account));
+            keys.push(RowKey::Account(*account));
         }
         Command::DefineRegions(regions) => {
             let codes = regions.iter().map(|region| region.code);
@@ -70,7 +80,7 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
             keys.extend(stations.iter().map(|station| RowKey::Station(station.code)));
         }
         Command::DefineContest(contest) => {
-            keys.insert(RowKey::Contest(contest.id));
+            keys.push(RowKey::Contest(contest.id));
             keys.extend(contest.regions.iter().copied().map(RowKey::Region));
         }
         Command::DefineAccounts(accounts) => {
@@ -83,7 +93,7 @@ fn command_rows(command: &Command, keys: &mut BTreeSet<RowKey>) {
     }
 }
 
-fn step_rows(contest: ContestId, station: StationCode, step: &FormStep, keys: &mut BTreeSet<RowKey>) {
+fn step_rows(contest: ContestId, station: StationCode, step: &FormStep, keys: &mut Vec<RowKey>) {
     keys.extend([RowKey::Contest(contest), RowKey::Station(station)]);
     match step {
         FormStep::Report { submission } | FormStep::Correct { submission, .. } => {
@@ -97,7 +107,7 @@ fn step_rows(contest: ContestId, station: StationCode, step: &FormStep, keys: &m
         FormStep::Review { .. } => {
             tally_rows(contest, station, keys);
             // A third reading may replace the form with the second.
-            keys.insert(RowKey::Neighbourhood(contest, station.village()));
+            keys.push(RowKey::Neighbourhood(contest, station.village()));
         }
         FormStep::Complain { .. } => {
             keys.extend([RowKey::Tally(contest, station), RowKey::Complaints(station, contest)]);
@@ -112,15 +122,15 @@ fn username_row(definition: &AccountDefinition) -> RowKey {
     RowKey::Username(definition.username.clone())
 }
 
-fn photo_rows(contest: ContestId, station: StationCode, named: &[AttachmentId], keys: &mut BTreeSet<RowKey>) {
+fn photo_rows(contest: ContestId, station: StationCode, named: &[AttachmentId], keys: &mut Vec<RowKey>) {
     tally_rows(contest, station, keys);
-    keys.insert(RowKey::Neighbourhood(contest, station.village()));
+    keys.push(RowKey::Neighbourhood(contest, station.village()));
     // A longer list is refused before any row is read.
     keys.extend(named.iter().take(ATTACHMENTS_MAX).copied().map(RowKey::Attachment));
 }
 
-fn tally_rows(contest: ContestId, station: StationCode, keys: &mut BTreeSet<RowKey>) {
-    keys.insert(RowKey::Tally(contest, station));
+fn tally_rows(contest: ContestId, station: StationCode, keys: &mut Vec<RowKey>) {
+    keys.push(RowKey::Tally(contest, station));
     keys.extend(station.village().ancestry().map(|region| RowKey::Aggregate(contest, region)));
 }
 
@@ -128,18 +138,19 @@ fn tally_rows(contest: ContestId, station: StationCode, keys: &mut BTreeSet<RowK
 /// behind user names, the last event of a form whose state changes. Call it until it returns none. A replayed request
 /// needs only its event.
 pub fn footprint_more(rows: &WorkingSet, header: &Header, item: &Item) -> Result<Vec<RowKey>, MissingRow> {
-    let mut keys = BTreeSet::new();
+    let mut keys = Vec::new();
     if let Some(record) = request::record(rows, header, item)? {
         if let RememberedAnswer::Event(change) = &record.answer {
-            keys.insert(RowKey::Event(change.contest, change.station, change.event));
+            keys.push(RowKey::Event(change.contest, change.station, change.event));
         }
     } else {
         pointed_to(rows, &item.command, &mut keys)?;
     }
-    Ok(keys.into_iter().filter(|key| !rows.contains(key)).collect())
+    keys.retain(|key| !rows.contains(key));
+    Ok(distinct(keys))
 }
 
-fn pointed_to(rows: &WorkingSet, command: &Command, keys: &mut BTreeSet<RowKey>) -> Result<(), MissingRow> {
+fn pointed_to(rows: &WorkingSet, command: &Command, keys: &mut Vec<RowKey>) -> Result<(), MissingRow> {
     if let Command::DefineAccounts(accounts) = command {
         for definition in accounts {
             keys.extend(rows.username(&definition.username)?.map(RowKey::Account));

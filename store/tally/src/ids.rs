@@ -1,6 +1,7 @@
 //! Identifiers. Each has its own type, so they cannot be mixed up.
 
 use alloc::string::String;
+use core::cmp::Ordering;
 use core::fmt;
 
 /// Number of an account, given out by the log and never used twice. Zero is the system itself.
@@ -49,8 +50,22 @@ pub type Address = [u8; 16];
 pub const CONTEST_ID_BYTES_MAX: usize = 24;
 
 /// Identifier of a contest such as `ppwp` or `pdpr-3101`: 1 to 24 of `a-z`, `0-9` and `-`, padded with zero bytes.
-#[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct ContestId([u8; CONTEST_ID_BYTES_MAX]);
+
+/// Byte order. Most row keys hold a contest, usually the same one, and equality needs no call of `memcmp`.
+impl Ord for ContestId {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        if self.0 == other.0 { Ordering::Equal } else { self.0.cmp(&other.0) }
+    }
+}
+
+impl PartialOrd for ContestId {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
 
 impl ContestId {
     /// The smallest identifier, for range scans.

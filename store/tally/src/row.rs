@@ -208,10 +208,9 @@ pub struct QueuedRequest {
 
 /// A change that a decision asks for. The list is closed: rows are put or deleted, nothing else.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "nearly every effect is a put; a box would cost each of them")]
 pub enum Effect {
-    /// Write the row under the key.
-    Put(RowKey, Row),
+    /// Write the row under the key. It is shared because rows are large and move several times.
+    Put(RowKey, Arc<Row>),
     /// Remove the row under the key.
     Delete(RowKey),
 }

@@ -25,7 +25,9 @@ use tally::station::{CountKind, StationKind};
 
 use crate::codec::golden;
 use crate::elections::contest;
-use crate::world::{entries, form, founding, memory, ppwp, proposal, station, submission};
+use crate::world::{
+    entries, form, founding, machine_with, memory, ppwp, proposal, state_memory, station, submission,
+};
 
 /// Three stations of the country, and three codes that are free at first.
 fn code(number: u64) -> StationCode {
@@ -114,12 +116,13 @@ proptest! {
         rehearsed in any::<bool>(),
         steps in prop::collection::vec(prop::collection::vec(item(), 1..5), 10..40),
         round in 1..9_usize,
+        kept in state_memory(),
     ) {
         let begin = rehearsed.then(|| unkeyed([amend(Amendment::BeginRehearsal)]));
         let steps = begin.into_iter().chain(steps).zip(6..).map(|(items, number)| proposal(number, items));
         let all: Vec<Proposal> = country().into_iter().chain(steps).collect();
         let (mut model, mut expected) = (Model::default(), Vec::new());
-        let (_, (_log, machine)) = memory();
+        let machine = machine_with(kept);
         for (chunk, log) in all.chunks(round).zip(entries(1, &all).chunks(round)) {
             for (proposal, entry) in chunk.iter().zip(log) {
                 expected.push(model.apply(proposal, entry.id.index, 3).unwrap());

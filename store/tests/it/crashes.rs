@@ -23,7 +23,8 @@ const OTHER: Identity = Identity { node: 3, incarnation: [8; 16], ..IDENTITY };
 
 /// No background threads, and a failed flush is an ordinary error, because this disk fails permanently.
 fn driven() -> Options {
-    Options { flusher: Flusher::Driven, fatal: Arc::new(|_| ()), levels: LEVELS_NEXT, ..Options::default() }
+    let (fatal, segment_bytes): (store::Fatal, _) = (Arc::new(|_| ()), Some(600));
+    Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }
 }
 
 /// Runs `work` with a power loss before each of its steps in turn, then runs `check`. Returns the number of steps.
@@ -126,10 +127,18 @@ fn an_installation_leaves_the_old_state_or_the_new_one() {
 }
 
 /// A node's life in short: entries, votes, state, snapshots, a purge, a level. `acknowledged` is the last entry
-/// whose callback came.
-fn live<D: Disk>(disk: &D, all: &[LogEntry], acknowledged: &Arc<AtomicU64>) -> Result<(), StoreError> {
+/// whose callback came. The log moves to segments before the entry at the place `segments_from`.
+fn live<D: Disk>(
+    disk: &D,
+    all: &[LogEntry],
+    segments_from: usize,
+    acknowledged: &Arc<AtomicU64>,
+) -> Result<(), StoreError> {
     let (log, machine) = open_on(disk, None, driven())?;
     let append = |part: &[LogEntry]| {
+        if part.first() == all.get(segments_from) {
+            log.use_segments()?;
+        }
         let (acknowledged, last) = (Arc::clone(acknowledged), part.last().unwrap().id.index);
         let flushed = move |result: std::io::Result<()>| {
             if result.is_ok() {
@@ -190,8 +199,10 @@ fn a_log_and_its_state_fit_together_after_a_crash_anywhere() {
         assert_eq!(machine.recompute_hash().unwrap(), wanted, "step {step}");
         assert_eq!(machine.verify(&|| true).unwrap(), Vec::<String>::new(), "step {step}");
     };
-    let steps = at_every_step(prepare, |disk| live(disk, &all, &acknowledged), check);
-    assert!(steps >= 18, "only {steps} steps were found");
+    for segments_from in [0, 4, 8, usize::MAX] {
+        let steps = at_every_step(prepare, |disk| live(disk, &all, segments_from, &acknowledged), check);
+        assert!(steps >= 18, "only {steps} steps were found");
+    }
 }
 
 const DIRECTORY: &str = "RAKIT_TEST_CRASH_DIRECTORY";

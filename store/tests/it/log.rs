@@ -1,4 +1,4 @@
-//! The log against a plain list, on both engines, through restarts and power losses.
+//! The log against a plain list, on both engines and in both formats, through restarts and power losses.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -7,13 +7,14 @@ use std::sync::{Arc, Mutex};
 use proptest::prelude::*;
 use store::engine::{Disk, Engine};
 use store::{
-    Flusher, Log, LogEntry, LogId, MemoryDisk, Options, Payload, StoreError, Vote, create_on, open_on,
+    Flusher, Log, LogEntry, LogId, MemoryDisk, Options, Payload, RocksDisk, StoreError, Vote, create_on,
+    open_on,
 };
 
 use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{IDENTITY, flushed, memory, rocks, wait};
+use crate::world::{IDENTITY, flushed, memory, wait};
 
-fn entry(index: u64, term: u64, size: usize) -> LogEntry {
+pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
     let payload = match size {
         0 => Payload::Blank,
         size if size % 2 == 0 => Payload::Proposal(vec![1; size].into()),
@@ -36,6 +37,8 @@ enum Step {
     PurgeBy(u64),
     Vote(u64),
     Committed,
+    UseSegments,
+    Restart,
     Read(u64, u64, usize),
 }
 
@@ -46,6 +49,8 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (0..6_u64).prop_map(Step::PurgeBy),
         1 => (0..9_u64).prop_map(Step::Vote),
         1 => Just(Step::Committed),
+        1 => Just(Step::UseSegments),
+        1 => Just(Step::Restart),
         4 => (0..40_u64, 0..40_u64, 0..200_usize).prop_map(|(first, count, bytes)| Step::Read(first, count, bytes)),
     ]
 }
@@ -131,6 +136,8 @@ impl Model {
                 log.save_committed(self.last).unwrap();
                 self.committed = self.last;
             }
+            Step::UseSegments => log.use_segments().unwrap(),
+            Step::Restart => {}
             Step::Read(first, count, bytes) => {
                 let found = log.read(*first, first + count, *bytes).unwrap();
                 assert_eq!(found, self.read(*first, first + count, *bytes));
@@ -139,35 +146,38 @@ impl Model {
     }
 }
 
-fn history<D: Disk>(disk: &D, log: Log<D::Engine>, steps: &[Step]) {
+fn history<D: Disk>(disk: &D, tail: usize, steps: &[Step]) {
+    // A tail of next to nothing, of a few entries, of all. A segment holds a few groups.
+    let tail_bytes_max = [1, 300, 1_000_000][tail];
+    let options = Options { tail_bytes_max, segment_bytes: Some(500), ..Options::default() };
+    let mut log = create_on(disk, &IDENTITY, options.clone()).unwrap().0;
     let mut model = Model::default();
-    for step in steps {
+    for step in steps.iter().chain([&Step::Restart]) {
+        if let Step::Restart = step {
+            drop(log);
+            log = open_on(disk, None, options.clone()).unwrap().0;
+        }
         model.take(&log, step);
         model.check(&log);
     }
-    drop(log);
-    let (log, _machine) = open_on(disk, None, Options::default()).unwrap();
-    model.check(&log);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_log_in_memory_is_a_list(steps in proptest::collection::vec(step(), 1..60), tail in 0..3_usize) {
+        history(&MemoryDisk::new(), tail, &steps);
+    }
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_in_memory_is_a_list(steps in proptest::collection::vec(step(), 1..40), tail in 0..3_usize) {
-        let disk = MemoryDisk::new();
-        // A tail of next to nothing, of a few entries, of all.
-        let options = Options { tail_bytes_max: [1, 300, 1_000_000][tail], ..Options::default() };
-        let (log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
-        drop(machine);
-        history(&disk, log, &steps);
-    }
-
-    #[test]
-    fn a_log_on_disk_is_a_list(steps in proptest::collection::vec(step(), 1..30)) {
-        let (place, (log, machine)) = rocks();
-        drop(machine);
-        history(&place.disk, log, &steps);
+    fn a_log_on_disk_is_a_list(steps in proptest::collection::vec(step(), 1..40), tail in 0..3_usize) {
+        let directory = tempfile::tempdir().unwrap();
+        history(&RocksDisk::new(directory.path()), tail, &steps);
     }
 }
 
@@ -238,8 +248,8 @@ fn a_node_that_lost_an_election_it_stood_in_may_come_back() {
 fn a_disk_that_lost_acknowledged_entries_is_refused() {
     let (disk, (log, machine)) = memory();
     append(&log, (0..5).map(|index| entry(index, 1, 10)).collect());
-    let mark = disk.read("SYNCED").unwrap().unwrap();
     drop((log, machine));
+    let mark = disk.read("SYNCED").unwrap().unwrap();
     let disk = MemoryDisk::new();
     drop(create_on(&disk, &IDENTITY, Options::default()).unwrap());
     disk.write_whole("SYNCED", &mark).unwrap();
@@ -250,21 +260,29 @@ fn a_disk_that_lost_acknowledged_entries_is_refused() {
 
 #[test]
 fn the_first_failed_flush_is_fatal_and_nothing_is_acknowledged_after_it() {
-    let disk = MemoryDisk::new();
-    let calls = Arc::new(AtomicUsize::new(0));
-    let counted = Arc::clone(&calls);
-    let fatal: store::Fatal = Arc::new(move |_| {
-        counted.fetch_add(1, Ordering::SeqCst);
-    });
-    let (log, _machine) = create_on(&disk, &IDENTITY, Options { fatal, ..driven() }).unwrap();
-    disk.database("log").unwrap().fail_next_sync();
-    for index in 0..2 {
-        let (callback, result) = flushed();
-        log.append(vec![entry(index, 1, 10)], callback).unwrap();
-        log.drive();
-        assert!(result.recv().unwrap().is_err(), "entry {index}");
+    for segments in [false, true] {
+        let disk = MemoryDisk::new();
+        let calls = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&calls);
+        let fatal: store::Fatal = Arc::new(move |_| {
+            counted.fetch_add(1, Ordering::SeqCst);
+        });
+        let (log, _machine) = create_on(&disk, &IDENTITY, Options { fatal, ..driven() }).unwrap();
+        if segments {
+            log.use_segments().unwrap();
+            log.drive();
+            disk.fail_next_file_sync("segments/log-");
+        } else {
+            disk.database("log").unwrap().fail_next_sync();
+        }
+        for index in 0..2 {
+            let (callback, result) = flushed();
+            log.append(vec![entry(index, 1, 10)], callback).unwrap();
+            log.drive();
+            assert!(result.recv().unwrap().is_err(), "entry {index}");
+        }
+        assert_eq!(calls.load(Ordering::SeqCst), 1);
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 1);
 }
 
 #[test]

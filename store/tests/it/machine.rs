@@ -15,7 +15,8 @@ use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
 use crate::world::{
-    STATIONS, apply, entries, founding, mark, memory, ppwp, proposals, reports, rocks, station,
+    STATIONS, apply, entries, founding, machine_with, mark, memory, ppwp, proposals, reports, rocks,
+    state_memory, station,
 };
 
 fn model_of(proposals: &[Proposal]) -> (Model, Vec<Vec<Answer>>) {
@@ -91,15 +92,19 @@ fn apply_in_rounds<E: Engine>(machine: &Machine<E>, all: &[LogEntry], rounds: &[
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn machine_equals_model(more in proposals(), rounds in proptest::collection::vec(1..6_usize, 1..4)) {
+    fn machine_equals_model(
+        more in proposals(),
+        rounds in proptest::collection::vec(1..6_usize, 1..4),
+        memory in state_memory(),
+    ) {
         let all: Vec<Proposal> = founding().into_iter().chain(more).collect();
         let (model, expected) = model_of(&all);
         prop_assert!(model.violations().is_empty());
         let log = entries(1, &all);
-        let (_disk, (_log, in_memory)) = memory();
+        let in_memory = machine_with(memory);
         let (_rocks, (_rocks_log, on_disk)) = rocks();
         prop_assert_eq!(&apply_in_rounds(&in_memory, &log, &rounds), &expected);
         prop_assert_eq!(&on_disk.apply(log).unwrap(), &expected);

@@ -20,6 +20,7 @@ mod fsck;
 mod levels;
 mod log;
 mod machine;
+mod segments;
 mod snapshot;
 mod steps;
 mod world;

@@ -7,8 +7,8 @@ use std::time::Duration;
 use proptest::prelude::*;
 use store::engine::{Disk, Engine};
 use store::{
-    FlushCallback, Identity, Log, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, RocksDisk, codec,
-    create_on,
+    FlushCallback, Identity, Log, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, RocksDisk,
+    StateMemory, codec, create_on,
 };
 use tally::account::{Role, Scope};
 use tally::command::{
@@ -32,6 +32,18 @@ pub(crate) fn memory() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     let disk = MemoryDisk::new();
     let opened = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     (disk, opened)
+}
+
+/// A machine in memory that keeps this many rows in front of its database.
+pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> {
+    create_on(&MemoryDisk::new(), &IDENTITY, Options { memory, ..Options::default() }).unwrap().1
+}
+
+/// From a write-back after every round to none at all, and from no cache to one that holds everything.
+pub(crate) fn state_memory() -> impl Strategy<Value = StateMemory> {
+    let rows = || proptest::sample::select(&[0, 4, 20, 60, 10_000]);
+    (rows(), rows())
+        .prop_map(|(pending_rows_max, cached_rows_max)| StateMemory { pending_rows_max, cached_rows_max })
 }
 
 pub(crate) struct Rocks {

@@ -35,6 +35,8 @@ const UNANSWERED_MAX: u64 = 3;
 pub struct Plan {
     /// Rounds.
     pub rounds: u32,
+    /// Rounds with the log in its database. The feature level is then raised, and the log moves to segments.
+    pub database_rounds: u32,
     /// Random seed.
     pub seed: u64,
     /// Faults, in equal shares.
@@ -54,7 +56,8 @@ pub struct Plan {
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
     let power = plan.faults.iter().any(|fault| fault.needs_disks());
     let plant = plan.plant.or_else(|| plan.faults.contains(&Fault::HangLeader).then_some(Plant::Machine));
-    let blueprint = Blueprint { plant, power, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+    let blueprint =
+        Blueprint { plant, power, level: 1, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
     let mut report = Report::default();
     let result =
         on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
@@ -73,6 +76,10 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
             chance.shuffle(&mut deck);
         }
         let Some(fault) = deck.pop() else { break };
+        if number.checked_sub(1) == Some(plan.database_rounds) {
+            stage.fleet.raise_level(tally::LEVEL_NEWEST).await?;
+            (stage.say)("the level is raised: the log moves to segments");
+        }
         let result = round(stage, fault, &Choices::draw(&mut chance)).await;
         let line = result.as_ref().map_or_else(|_| format!("{}: failed", fault.name()), Round::to_string);
         (stage.say)(&format!("round {number}/{}: {line}", plan.rounds));

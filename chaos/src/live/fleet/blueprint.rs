@@ -36,6 +36,8 @@ pub(in crate::live) struct Blueprint {
     pub(in crate::live) overrides: Vec<(String, String)>,
     /// Whether a node's ports stay open while it restarts.
     pub(in crate::live) ports: Ports,
+    /// The feature level at the start.
+    pub(in crate::live) level: u32,
 }
 
 /// Whether a node's ports stay open while it restarts.
@@ -63,6 +65,7 @@ impl Blueprint {
             guests: 0,
             overrides: Vec::new(),
             ports: Ports::Closed,
+            level: tally::LEVEL_NEWEST,
         }
     }
 

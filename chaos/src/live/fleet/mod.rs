@@ -114,6 +114,7 @@ impl Fleet {
         let every: Vec<usize> = (0..blueprint.nodes).collect();
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
+        fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
     }

@@ -1,6 +1,6 @@
-//! Changes the programs and ports of nodes, for rollouts.
+//! Changes the programs and ports of nodes and the feature level, for rollouts.
 //!
-//! Invariant: changes take effect at a node's next start.
+//! Invariant: changes of a node take effect at its next start.
 
 use std::path::Path;
 
@@ -16,6 +16,15 @@ impl Fleet {
     pub(in crate::live) fn install(&mut self, place: usize, rakit: &Path) -> Result<(), Trouble> {
         let node = self.nodes.get_mut(place).ok_or_else(|| harness("no such node"))?;
         rakit.clone_into(&mut node.spec.program);
+        Ok(())
+    }
+
+    /// Raises a new cluster to `level`. All its nodes must run.
+    pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), Trouble> {
+        let operator = self.operator(0)?;
+        for step in 2..=level {
+            operator.raise_level(step).await.map_err(harness)?;
+        }
         Ok(())
     }
 

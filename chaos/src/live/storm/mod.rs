@@ -148,6 +148,8 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         return Err(Trouble::TooLittle(format!("{} has no such fault", plan.scenario.name())));
     }
     let needs = |needed: Needs| kinds.iter().any(|kind| kind.needs() == needed);
+    let founders = plan.scenario.founders(&plan.rakit, plan.other.as_ref());
+    let has_releases = !founders.is_empty() || (plan.other.is_some() && needs(Needs::Releases));
     let blueprint = Blueprint {
         nodes: plan.nodes,
         links: needs(Needs::Links) && plan.scenario != Scenario::Hosts,
@@ -156,7 +158,9 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         stations: country::STATIONS.saturating_add(flagged::FLAGGED),
         plant: needs(Needs::Library).then_some(Plant::Machine),
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
-        founders: plan.scenario.founders(&plan.rakit, plan.other.as_ref()),
+        founders,
+        // Another release may know no other level.
+        level: if has_releases { 1 } else { tally::LEVEL_NEWEST },
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
         ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
     };

@@ -74,3 +74,41 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<Results, WireError> {
     }
     if answers.next().is_some() { Err(WireError::Leftover) } else { Ok(results) }
 }
+
+/// Wraps the frames of several requests, or of their responses.
+pub(crate) fn encode_group(kind: Kind, frames: &[Bytes]) -> Bytes {
+    let capacity = frames.iter().map(|frame| frame.len().saturating_add(4)).fold(4, usize::saturating_add);
+    encode(kind, capacity, |writer| {
+        writer.length(frames.len());
+        for frame in frames {
+            writer.bytes(frame);
+        }
+    })
+}
+
+pub(crate) fn decode_group(kind: Kind, frame: Bytes) -> Result<Vec<Bytes>, WireError> {
+    let mut reader = decode(kind, frame)?;
+    let frames = (0..reader.length(4)?).map(|_| reader.bytes()).collect::<Result<_, _>>()?;
+    reader.end()?;
+    Ok(frames)
+}
+
+#[cfg(test)]
+mod tests {
+    use tally::ids::hex;
+
+    use super::*;
+
+    #[test]
+    fn groups_of_forwarded_frames_are_what_they_were() {
+        let frames = [Bytes::from_static(b"ab"), Bytes::new()];
+        for (kind, golden) in [
+            (Kind::ForwardRequests, "01180000000eb579d1cc0000000200000002616200000000"),
+            (Kind::ForwardResponses, "01190000000eb579d1cc0000000200000002616200000000"),
+        ] {
+            let group = forward::encode_group(kind, &frames);
+            assert_eq!(hex(&group), golden);
+            assert_eq!(forward::decode_group(kind, group), Ok(frames.to_vec()));
+        }
+    }
+}

@@ -75,6 +75,10 @@ pub(crate) enum Kind {
     SumsRequest = 22,
     /// Its answer.
     SumsResponse = 23,
+    /// Several frames of [`Self::ForwardRequest`].
+    ForwardRequests = 24,
+    /// Their responses, in order.
+    ForwardResponses = 25,
     /// Attachments that the receiver must store.
     BlobHoldRequest = 30,
     /// Which of them it stores durably.

@@ -304,6 +304,7 @@ fn read_everything(body: &[u8]) {
     drop(append::decode_response(frame(Kind::AppendResponse)));
     drop(forward::decode_request(frame(Kind::ForwardRequest)));
     drop(forward::decode_response(frame(Kind::ForwardResponse)));
+    drop(forward::decode_group(Kind::ForwardRequests, frame(Kind::ForwardRequests)));
     drop(query::decode_hello_response(frame(Kind::HelloResponse)));
     query::decode_fenced(frame(Kind::Fenced)).ok();
     points::decode_points_request(frame(Kind::PointsRequest)).ok();

@@ -157,8 +157,8 @@ fn store(
         at: case.now,
     };
     let village = station.code.village();
-    let neighbourhood = case.rows.neighbourhood(contest.id, village)?.cloned().unwrap_or_default();
-    let neighbourhood = neighbourhood.with(neighbour);
+    let neighbourhood = case.rows.neighbourhood(contest.id, village)?;
+    let neighbourhood = neighbourhood.unwrap_or(&Neighbourhood::default()).with(neighbour);
     draft.put(RowKey::Neighbourhood(contest.id, village), Row::Neighbourhood(neighbourhood));
     let kind = if before.is_some() { EventKind::Correction } else { EventKind::Report };
     let target = Target { contest: contest.id, station: station.code };

@@ -1,6 +1,7 @@
 //! The input of a decision (`Case`) and the changes it collects (`Draft`).
 
 use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::audit::{Actor, AuditEvent, AuditRecord};
@@ -26,7 +27,7 @@ pub(super) struct Case<'a> {
 /// The pending changes: at most one per key, emitted in key order.
 pub(super) struct Draft {
     pub(super) ledger: Ledger,
-    rows: BTreeMap<RowKey, Option<Row>>,
+    rows: BTreeMap<RowKey, Option<Arc<Row>>>,
     notes: Vec<AuditEvent>,
     further_items: u16,
 }
@@ -49,7 +50,7 @@ impl Draft {
     }
 
     pub(super) fn put(&mut self, key: RowKey, row: Row) {
-        self.rows.insert(key, Some(row));
+        self.rows.insert(key, Some(Arc::new(row)));
     }
 
     pub(super) fn delete(&mut self, key: RowKey) {
@@ -75,11 +76,11 @@ impl Draft {
         let key = RowKey::Change(place.index, place.item);
         self.rows
             .get(&key)
-            .and_then(|row| if let Some(Row::Change(change)) = row { Some(*change) } else { None })
+            .and_then(|row| if let Some(Row::Change(change)) = row.as_deref() { Some(*change) } else { None })
     }
 
     pub(super) fn into_effects(mut self) -> Vec<Effect> {
-        self.rows.insert(RowKey::Ledger, Some(Row::Ledger(self.ledger)));
+        self.rows.insert(RowKey::Ledger, Some(Arc::new(Row::Ledger(self.ledger))));
         let effect = |(key, row)| match row {
             Some(row) => Effect::Put(key, row),
             None => Effect::Delete(key),

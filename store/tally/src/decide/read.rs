@@ -174,13 +174,13 @@ impl WorkingSet {
 /// The loaded rows with a decision's pending changes applied.
 #[derive(Clone, Copy)]
 pub(super) struct DraftRows<'a> {
-    pub(super) changed: &'a BTreeMap<RowKey, Option<Row>>,
+    pub(super) changed: &'a BTreeMap<RowKey, Option<Arc<Row>>>,
     pub(super) loaded: &'a WorkingSet,
 }
 
 impl<'a> DraftRows<'a> {
     fn get(self, key: &RowKey) -> Result<Option<&'a Row>, MissingRow> {
-        self.changed.get(key).map_or_else(|| self.loaded.get(key), |row| Ok(row.as_ref()))
+        self.changed.get(key).map_or_else(|| self.loaded.get(key), |row| Ok(row.as_deref()))
     }
 
     pub(super) fn region(self, code: RegionCode) -> Result<Option<&'a Region>, MissingRow> {

@@ -10,6 +10,7 @@ pub mod recount;
 mod violation;
 
 use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::convert::Infallible;
 
@@ -85,7 +86,7 @@ impl Model {
         *place = place.after(&decision)?;
         for effect in decision.effects {
             match effect {
-                Effect::Put(key, row) => self.rows.insert(key, row),
+                Effect::Put(key, row) => self.rows.insert(key, Arc::unwrap_or_clone(row)),
                 Effect::Delete(key) => self.rows.remove(&key),
             };
         }

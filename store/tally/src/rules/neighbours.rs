@@ -18,41 +18,48 @@ const Z_MAX: u64 = 6;
 
 /// R25: an option's share lies further from the village's median than its spread explains.
 pub(super) fn shares_are_the_villages(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let own = shares(&sheet.form.votes)?;
+    let own = &sheet.form.votes;
+    let own_sum = sum(own)?;
     let others = sheet.circumstances.neighbours?.others(sheet.station.code);
-    let others: Vec<Vec<u64>> = others
-        .filter(|other| other.votes.len() == sheet.form.votes.len())
-        .filter_map(|other| shares(&other.votes))
+    let others: Vec<(&[u32], u64)> = others
+        .filter(|other| other.votes.len() == own.len())
+        .filter_map(|other| Some((other.votes.as_slice(), sum(&other.votes)?)))
         .collect();
     if others.len() < OTHERS_MIN {
         return None;
     }
-    let rare = vote_fields(sheet.form).enumerate().zip(own).filter(|((option, _), share)| {
-        let column = others.iter().filter_map(|shares| shares.get(*option).copied());
-        far_from(column.collect(), *share)
+    let mut column = Vec::with_capacity(others.len());
+    let rare = vote_fields(sheet.form).enumerate().zip(own).filter(|((option, _), votes)| {
+        column.clear();
+        column.extend(others.iter().filter_map(|(votes, sum)| Some(share(*votes.get(*option)?, *sum))));
+        far_from(&mut column, share(**votes, own_sum))
     });
     finding(Severity::Note, rare.map(|((_, field), _)| field))
 }
 
-/// Each option's share of the votes; `None` if there are too few votes.
-fn shares(votes: &[u32]) -> Option<Vec<u64>> {
+/// The sum of the votes; `None` if there are too few.
+fn sum(votes: &[u32]) -> Option<u64> {
     let sum = votes.iter().fold(0_u64, |sum, votes| sum.saturating_add(u64::from(*votes)));
-    if sum < VOTES_MIN {
-        return None;
-    }
-    votes.iter().map(|votes| u64::from(*votes).checked_mul(WHOLE)?.checked_div(sum)).collect()
+    (sum >= VOTES_MIN).then_some(sum)
 }
 
-fn far_from(column: Vec<u64>, share: u64) -> bool {
-    let Some(usual) = median(column.clone()) else { return false };
-    let distances = column.into_iter().map(|other| other.abs_diff(usual)).collect();
-    let Some(spread) = median(distances) else { return false };
+fn share(votes: u32, sum: u64) -> u64 {
+    u64::from(votes).saturating_mul(WHOLE).checked_div(sum).unwrap_or(0)
+}
+
+/// Overwrites the column.
+fn far_from(column: &mut [u64], share: u64) -> bool {
+    let Some(usual) = median(column) else { return false };
+    for other in &mut *column {
+        *other = other.abs_diff(usual);
+    }
+    let Some(spread) = median(column) else { return false };
     let spread = spread.max(SPREAD_MIN);
     share.abs_diff(usual).saturating_mul(6_745) > spread.saturating_mul(Z_MAX).saturating_mul(10_000)
 }
 
 /// The middle one, the upper of two.
-fn median(mut numbers: Vec<u64>) -> Option<u64> {
+fn median(numbers: &mut [u64]) -> Option<u64> {
     numbers.sort_unstable();
     numbers.get(numbers.len().checked_div(2)?).copied()
 }

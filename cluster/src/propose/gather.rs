@@ -1,0 +1,85 @@
+//! Passes proposals to Raft in groups. A group shares its appends, flushes and apply round.
+//!
+//! Invariant: a proposal that finds Raft idle enters at once. Otherwise it waits until the group before it is applied, but
+//! no longer than [`GROUP_WAIT_MS_MAX`].
+
+use std::time::Duration;
+
+use openraft::errors::ClientWriteError;
+use openraft::impls::ProgressResponder;
+use openraft::type_config::alias::{OneshotReceiverOf, WriteResponderOf};
+use store::Engine;
+use tally::outcome::Answer;
+use tokio::sync::{mpsc, watch};
+
+use super::Attempt;
+use crate::adapter::RaftHandle;
+use crate::error::ProposeError;
+use crate::runtime;
+use crate::settings::{GROUP_WAIT_MS_MAX, ITEMS_IN_FLIGHT_MAX};
+use crate::types::{ProposalBytes, RaftLogId, TypeConfig};
+
+type Committed = OneshotReceiverOf<TypeConfig, RaftLogId>;
+
+struct Queued {
+    proposal: ProposalBytes,
+    responder: WriteResponderOf<TypeConfig>,
+    committed: Committed,
+}
+
+/// The entrance of Raft. Its task ends when this is dropped or Raft stops.
+pub(super) struct Gatherer(mpsc::Sender<Queued>);
+
+impl Gatherer {
+    pub(super) fn start<E: Engine>(raft: RaftHandle<E>, applied: watch::Receiver<u64>) -> Self {
+        let (sender, queue) = mpsc::channel(ITEMS_IN_FLIGHT_MAX);
+        runtime::spawn(run(raft, applied, queue));
+        Self(sender)
+    }
+
+    /// Writes one entry. Returns its index and answers, or how the attempt ended instead.
+    pub(super) async fn write(&self, proposal: ProposalBytes) -> Result<(u64, Vec<Answer>), Attempt> {
+        let (responder, committed, answered) = ProgressResponder::new();
+        self.0.try_send(Queued { proposal, responder, committed }).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => Attempt::Refused(ProposeError::Overloaded),
+            mpsc::error::TrySendError::Closed(_) => Attempt::NotWritten,
+        })?;
+        match answered.await {
+            Ok(Ok(response)) => Ok((response.log_id.index, response.data.0)),
+            Ok(Err(ClientWriteError::ForwardToLeader(_))) => Err(Attempt::NotWritten),
+            Ok(Err(error)) => {
+                tracing::debug!(%error, "the outcome of a write is not known");
+                Err(Attempt::Unknown)
+            }
+            Err(_) => Err(Attempt::Unknown),
+        }
+    }
+}
+
+async fn run<E: Engine>(
+    raft: RaftHandle<E>,
+    mut applied: watch::Receiver<u64>,
+    mut queue: mpsc::Receiver<Queued>,
+) {
+    let mut before: Option<Committed> = None;
+    let mut group = Vec::new();
+    while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
+        if let Some(committed) = before.take() {
+            // Waiting only for the commit would double the number of groups.
+            let done = async {
+                if let Ok(id) = committed.await {
+                    drop(applied.wait_for(|applied| *applied >= id.index).await);
+                }
+            };
+            runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), done).await.ok();
+        }
+        group.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
+        // openraft joins the writes that it finds in its channel into one append.
+        for Queued { proposal, responder, committed } in group.drain(..) {
+            if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
+                return;
+            }
+            before = Some(committed);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Carries forwarded writes to the leader over one stream, with one frame for all that are waiting.
+//!
+//! Invariant: responses arrive in request order. When the stream fails, a write that was not sent yet says so, and all
+//! others have an unknown outcome.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::{Either, select};
+use tokio::sync::{mpsc, oneshot};
+
+use super::body::Frames;
+use super::connection::{Link, PeerError};
+use super::route::Route;
+use super::wire::{self, Kind};
+use crate::runtime::{self, Instant};
+use crate::settings::{
+    APPENDS_IN_FLIGHT_MAX, GROUP_WAIT_MS_MAX, ITEMS_IN_FLIGHT_MAX, PROPOSE_DEADLINE_MS, SPLIT_BYTES,
+};
+
+/// The leader answers within its own deadline. A stream that stays silent for longer is dead.
+const SILENCE_MAX: Duration = Duration::from_millis(PROPOSE_DEADLINE_MS + 1_000);
+
+type Reply = oneshot::Sender<Result<Bytes, PeerError>>;
+
+/// The frame of one forwarded proposal.
+struct Call {
+    frame: Bytes,
+    reply: Reply,
+}
+
+/// The stream to the current leader. It opens on demand, and closes when it is replaced or dropped.
+#[derive(Default)]
+pub(crate) struct Forwarding(Mutex<Option<(Arc<Link>, mpsc::Sender<Call>)>>);
+
+impl Forwarding {
+    /// Like [`Link::call`] for [`Route::Forward`].
+    pub(crate) async fn call(
+        &self,
+        link: &Arc<Link>,
+        frame: Bytes,
+        deadline: Duration,
+    ) -> Result<Bytes, PeerError> {
+        let (reply, response) = oneshot::channel();
+        self.enqueue(link, Call { frame, reply })?;
+        let response = runtime::timeout(deadline, response).await.map_err(|_| PeerError::Timeout)?;
+        response.unwrap_or_else(|_| Err(PeerError::Broken("the stream was lost".into())))
+    }
+
+    fn enqueue(&self, link: &Arc<Link>, call: Call) -> Result<(), PeerError> {
+        let mut current = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        current.take_if(|(open, calls)| !Arc::ptr_eq(open, link) || calls.is_closed());
+        let (_, calls) = current.get_or_insert_with(|| {
+            let (calls, queue) = mpsc::channel(ITEMS_IN_FLIGHT_MAX);
+            runtime::spawn(run(Arc::clone(link), queue));
+            (Arc::clone(link), calls)
+        });
+        calls.try_send(call).map_err(|_| PeerError::Unreachable("the stream takes no more writes".into()))
+    }
+}
+
+async fn run(link: Arc<Link>, mut queue: mpsc::Receiver<Call>) {
+    let mut unsent = VecDeque::new();
+    let error = match link.open(Route::ForwardStream, SILENCE_MAX).await {
+        Ok((sender, responses)) => {
+            let mut stream = Stream { sender, responses, in_flight: VecDeque::new() };
+            let error = stream.serve(&mut queue, &mut unsent).await;
+            if matches!(error, PeerError::Timeout) {
+                link.reset();
+            }
+            error
+        }
+        Err(error) => error,
+    };
+    let error = if error.not_sent() { error } else { PeerError::Unreachable(error.to_string()) };
+    queue.close();
+    while let Some(call) = queue.recv().await {
+        unsent.push_back(call);
+    }
+    for call in unsent {
+        drop(call.reply.send(Err(error.clone())));
+    }
+}
+
+struct Stream {
+    sender: mpsc::Sender<Bytes>,
+    responses: Frames,
+    /// The groups in flight, oldest first, and when each was sent.
+    in_flight: VecDeque<(Vec<Reply>, Instant)>,
+}
+
+impl Stream {
+    /// Runs until the stream fails or is no longer needed.
+    async fn serve(&mut self, queue: &mut mpsc::Receiver<Call>, unsent: &mut VecDeque<Call>) -> PeerError {
+        loop {
+            if let Err(error) = self.step(queue, unsent).await {
+                return error;
+            }
+        }
+    }
+
+    async fn step(
+        &mut self,
+        queue: &mut mpsc::Receiver<Call>,
+        unsent: &mut VecDeque<Call>,
+    ) -> Result<(), PeerError> {
+        if self.in_flight.len() >= APPENDS_IN_FLIGHT_MAX {
+            return self.receive().await;
+        }
+        if unsent.is_empty() {
+            let call = match select(std::pin::pin!(self.receive()), std::pin::pin!(queue.recv())).await {
+                Either::Left((received, _)) => return received,
+                Either::Right((call, _)) => call,
+            };
+            match call {
+                Some(call) => unsent.push_back(call),
+                None if self.in_flight.is_empty() => return Err(PeerError::Unreachable("replaced".into())),
+                None => return self.receive().await,
+            }
+            // More writes join while the group before them is under way.
+            if !self.in_flight.is_empty() {
+                runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), self.receive())
+                    .await
+                    .unwrap_or(Ok(()))?;
+            }
+            unsent.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
+        }
+        self.send(unsent)
+    }
+
+    /// Sends the first calls as one group. Leaves out those whose callers have given up.
+    fn send(&mut self, unsent: &mut VecDeque<Call>) -> Result<(), PeerError> {
+        let place = self.sender.try_reserve().map_err(|error| PeerError::Broken(error.to_string()))?;
+        let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);
+        while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
+            if !reply.is_closed() {
+                bytes = bytes.saturating_add(frame.len());
+                frames.push(frame);
+                replies.push(reply);
+            }
+        }
+        if !frames.is_empty() {
+            place.send(wire::forward::encode_group(Kind::ForwardRequests, &frames));
+            self.in_flight.push_back((replies, runtime::now()));
+        }
+        Ok(())
+    }
+
+    /// Delivers the next group's responses. With nothing in flight it only notices the end of the stream. Cancel safe.
+    async fn receive(&mut self) -> Result<(), PeerError> {
+        let broken = |text: &dyn std::fmt::Display| PeerError::Broken(text.to_string());
+        let frame = match self.in_flight.front() {
+            None => self.responses.next().await,
+            Some((_, sent_at)) => {
+                let patience = runtime::remaining(runtime::after(*sent_at, SILENCE_MAX));
+                runtime::timeout(patience, self.responses.next()).await.map_err(|_| PeerError::Timeout)?
+            }
+        };
+        let frame =
+            frame.map_err(|error| broken(&error))?.ok_or_else(|| broken(&"the peer ended the stream"))?;
+        let frames =
+            wire::forward::decode_group(Kind::ForwardResponses, frame).map_err(|error| broken(&error))?;
+        let group = self.in_flight.pop_front().filter(|(replies, _)| replies.len() == frames.len());
+        let (replies, _) = group.ok_or_else(|| broken(&"the responses do not match the requests"))?;
+        for (reply, frame) in replies.into_iter().zip(frames) {
+            drop(reply.send(Ok(frame)));
+        }
+        Ok(())
+    }
+}

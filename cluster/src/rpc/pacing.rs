@@ -1,0 +1,157 @@
+//! Decides when a follower learns the commit index.
+//!
+//! openraft sends each new commit index at once, in an append of its own, and the follower applies a few entries for each.
+//! Under a steady stream of writes the index instead travels with later entries, once in [`INTERVAL`]. A linearizable read
+//! does not wait for that: its heartbeats carry the index.
+//!
+//! Invariant: entries are never delayed. A commit index is delayed only while writes stream, by at most two intervals.
+
+use std::pin::Pin;
+use std::time::Duration;
+
+use futures_util::{Stream, StreamExt as _};
+use openraft::raft::AppendEntriesRequest;
+
+use crate::runtime::{self, Instant};
+use crate::types::{RaftLogId, TypeConfig};
+
+type Request = AppendEntriesRequest<TypeConfig>;
+pub(super) type Requests = Pin<Box<dyn Stream<Item = Request> + Send>>;
+
+/// Time between two commit indexes while writes stream.
+const INTERVAL: Duration = Duration::from_millis(4);
+/// Writes stream after this many appends,
+const STREAK_MIN: u32 = 16;
+/// each within this time of the one before.
+const GAP_MAX: Duration = Duration::from_millis(20);
+
+#[derive(Default)]
+struct Pacer {
+    streak: u32,
+    entries_at: Option<Instant>,
+    /// The commit index that the follower has, and when it was sent.
+    sent: Option<(Option<RaftLogId>, Instant)>,
+    /// An empty append with a newer commit index, and when it is due unless entries carry the index first.
+    owed: Option<(Request, Instant)>,
+}
+
+impl Pacer {
+    /// Returns what to send now.
+    fn pace(&mut self, mut request: Request, now: Instant) -> Option<Request> {
+        if self.entries_at.is_none_or(|at| now > runtime::after(at, GAP_MAX)) {
+            self.streak = 0;
+        }
+        let last = request.entries.last().map(|entry| entry.log_id);
+        if last.is_some() {
+            self.streak = self.streak.saturating_add(1);
+            self.entries_at = Some(now);
+        }
+        let owed_at = self.owed.take().map(|(_, at)| at);
+        let delays = |(sent, at): &(Option<RaftLogId>, Instant)| {
+            let early = last.is_none() || now < runtime::after(*at, INTERVAL);
+            self.streak >= STREAK_MIN && request.leader_commit > *sent && early
+        };
+        let Some((sent, _)) = self.sent.filter(delays) else { return Some(self.note_sent(request, now)) };
+        let owed = Request { prev_log_id: last.or(request.prev_log_id), entries: Vec::new(), ..request };
+        self.owed = Some((owed, owed_at.unwrap_or_else(|| runtime::after(now, INTERVAL.saturating_mul(2)))));
+        request.leader_commit = sent;
+        last.map(|_| request)
+    }
+
+    fn note_sent(&mut self, request: Request, now: Instant) -> Request {
+        if self.sent.is_none_or(|(sent, _)| request.leader_commit > sent) {
+            self.sent = Some((request.leader_commit, now));
+        }
+        request
+    }
+
+    async fn next(&mut self, input: &mut Requests) -> Option<Request> {
+        loop {
+            let request = match &self.owed {
+                None => input.next().await,
+                Some((_, due)) => match runtime::timeout(runtime::remaining(*due), input.next()).await {
+                    Ok(request) => request,
+                    Err(_) => return self.owed.take().map(|(owed, _)| self.note_sent(owed, runtime::now())),
+                },
+            };
+            // A commit index that is still owed when the input ends follows in the next stream or heartbeat.
+            if let Some(request) = self.pace(request?, runtime::now()) {
+                return Some(request);
+            }
+        }
+    }
+}
+
+/// The appends of one stream, with their commit indexes paced.
+pub(super) fn paced(input: Requests) -> Requests {
+    Box::pin(futures_util::stream::unfold((Pacer::default(), input), |(mut pacer, mut input)| async move {
+        Some((pacer.next(&mut input).await?, (pacer, input)))
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::mpsc;
+
+    use super::*;
+    use crate::types::{RaftEntry, raft_log_id, raft_vote};
+
+    fn id(index: u64) -> RaftLogId {
+        raft_log_id(store::LogId { term: 1, index })
+    }
+
+    /// The append of an entry, and then that of its commit index.
+    fn appends(index: u64) -> [Request; 2] {
+        let (vote, before) =
+            (raft_vote(store::Vote { term: 1, node: 1, committed: true }), index.checked_sub(1).map(id));
+        let entries = vec![RaftEntry { log_id: id(index), payload: openraft::EntryPayload::Blank }];
+        [
+            Request { vote, prev_log_id: before, entries, leader_commit: before },
+            Request {
+                vote,
+                prev_log_id: Some(id(index)),
+                entries: Vec::new(),
+                leader_commit: Some(id(index)),
+            },
+        ]
+    }
+
+    /// Sends 100 writes at this interval. Returns the number of appends that the follower gets.
+    async fn appends_sent(gap: Duration) -> usize {
+        let (sender, mut receiver) = mpsc::channel(1);
+        let mut output =
+            paced(Box::pin(futures_util::stream::poll_fn(move |context| receiver.poll_recv(context))));
+        let began = runtime::now();
+        let due = |index: u64| runtime::after(began, gap.saturating_mul(u32::try_from(index).unwrap()));
+        let writing = async {
+            for index in 0..100 {
+                runtime::sleep(runtime::remaining(due(index))).await;
+                for request in appends(index) {
+                    sender.send(request).await.unwrap();
+                }
+            }
+        };
+        let following = async {
+            let (mut count, mut last, mut committed) = (0_usize, None, None);
+            while committed != Some(id(99)) {
+                let request = output.next().await.unwrap();
+                assert!(request.prev_log_id == last && request.leader_commit >= committed);
+                for entry in request.entries {
+                    assert_eq!(runtime::now(), due(entry.log_id.index), "an entry is never delayed");
+                    last = Some(entry.log_id);
+                }
+                let oldest_untold = committed.map_or(0, |id: RaftLogId| id.index.saturating_add(1));
+                assert!(runtime::now() <= runtime::after(due(oldest_untold), INTERVAL.saturating_mul(2)));
+                (count, committed) = (count.saturating_add(1), request.leader_commit);
+            }
+            count
+        };
+        futures_util::future::join(writing, following).await.1
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_commit_index_travels_with_entries_only_while_writes_stream() {
+        assert_eq!(appends_sent(Duration::from_millis(30)).await, 200);
+        assert_eq!(appends_sent(Duration::from_millis(1)).await, 116);
+    }
+}

@@ -1,0 +1,134 @@
+//! A group: what one flush adds to a log segment. `docs/data-format.md` has the layout.
+//!
+//! Invariant: both checksums start from a salt of the node and the segment. So neither the old content of a recycled
+//! segment nor text inside an entry can pass for a group.
+
+use std::ops::Range;
+
+use bytes::{Buf as _, BufMut as _};
+
+use super::entry::{append_entry, entry_bytes};
+use super::frame::{CodecError, Format};
+use super::meta::{LogPositions, decode_positions, encode_positions};
+use crate::entry::LogEntry;
+
+/// Format, checksum of the header, sequence, length of the entries, length of the body, checksum of the body.
+const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
+/// Where the part begins that the header's checksum covers.
+const COVERED_FROM: usize = 5;
+/// Index and length, before each entry.
+const ENTRY_PREFIX_BYTES: usize = 8 + 4;
+
+/// The start value of the checksums in one segment.
+#[derive(Clone, Copy)]
+pub(crate) struct Salt(u32);
+
+impl Salt {
+    pub(crate) fn of(incarnation: &[u8; 16], segment: u64) -> Self {
+        Self(crc32c::crc32c_append(crc32c::crc32c(incarnation), &segment.to_be_bytes()))
+    }
+
+    fn checksum(self, bytes: &[u8]) -> u32 {
+        crc32c::crc32c_append(self.0, bytes)
+    }
+}
+
+/// A group that still takes entries.
+pub(crate) struct OpenGroup(Vec<u8>);
+
+impl OpenGroup {
+    pub(crate) fn new() -> Self {
+        let mut bytes = Vec::with_capacity(4_096);
+        bytes.resize(HEADER_BYTES, 0);
+        Self(bytes)
+    }
+
+    /// Adds an entry. Returns where its value lies in the group.
+    pub(crate) fn push(&mut self, entry: &LogEntry) -> Range<usize> {
+        self.0.put_u64(entry.id.index);
+        // Frames between nodes limit an entry to 4 MiB.
+        self.0.put_u32(u32::try_from(entry_bytes(entry)).unwrap_or(u32::MAX));
+        let begin = self.0.len();
+        append_entry(entry, &mut self.0);
+        begin..self.0.len()
+    }
+
+    /// The bytes of the whole group.
+    pub(crate) fn seal(self, salt: Salt, sequence: u64, positions: &LogPositions) -> Vec<u8> {
+        let mut bytes = self.0;
+        let entries_bytes = bytes.len().saturating_sub(HEADER_BYTES);
+        bytes.extend_from_slice(&encode_positions(positions));
+        with_header(bytes, salt, sequence, entries_bytes)
+    }
+}
+
+/// Fills in the header, for which `bytes` begins with room.
+fn with_header(mut bytes: Vec<u8>, salt: Salt, sequence: u64, entries_bytes: usize) -> Vec<u8> {
+    if let Some((header, body)) = bytes.split_first_chunk_mut::<HEADER_BYTES>() {
+        let (mut front, covered) = header.split_at_mut(COVERED_FROM);
+        let mut fields = &mut *covered;
+        fields.put_u64(sequence);
+        fields.put_u64(tally::units::to_u64(entries_bytes));
+        fields.put_u64(tally::units::to_u64(body.len()));
+        fields.put_u32(salt.checksum(body));
+        front.put_u8(Format::GroupV1.byte());
+        front.put_u32(salt.checksum(covered));
+    }
+    bytes
+}
+
+/// An intact group.
+#[derive(Debug, Eq, PartialEq)]
+pub(crate) struct Group {
+    pub(crate) sequence: u64,
+    /// The index of each entry, and where its value lies in the group.
+    pub(crate) entries: Vec<(u64, Range<usize>)>,
+    pub(crate) positions: LogPositions,
+    pub(crate) bytes: usize,
+}
+
+/// The checked fields of the header at the start of `bytes`, if there is one.
+fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
+    let (mut front, covered) = bytes.first_chunk::<HEADER_BYTES>()?.split_at(COVERED_FROM);
+    (front.get_u8() == Format::GroupV1.byte() && front.get_u32() == salt.checksum(covered)).then_some(covered)
+}
+
+/// Whether any group begins after the first byte. It proves that the write before it had been flushed.
+pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
+    let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
+    starts.filter_map(|(start, _)| bytes.get(start..)).any(|rest| header(salt, rest).is_some())
+}
+
+/// Reads the group at the start of `bytes`. `None` if there is none or its checksum is wrong.
+pub(crate) fn decode_group(salt: Salt, bytes: &[u8]) -> Result<Option<Group>, CodecError> {
+    let Some(mut fields) = header(salt, bytes) else { return Ok(None) };
+    let sequence = fields.get_u64();
+    let mut end = || usize::try_from(fields.get_u64()).unwrap_or(usize::MAX).saturating_add(HEADER_BYTES);
+    let (entries_end, group_end) = (end(), end());
+    if bytes.get(HEADER_BYTES..group_end).is_none_or(|body| salt.checksum(body) != fields.get_u32()) {
+        return Ok(None);
+    }
+    let positions = decode_positions(bytes.get(entries_end..group_end).ok_or(CodecError::Short)?)?;
+    let (mut entries, mut offset) = (Vec::new(), HEADER_BYTES);
+    while offset != entries_end {
+        let begin = offset.saturating_add(ENTRY_PREFIX_BYTES);
+        let mut prefix =
+            bytes.get(offset..begin).filter(|_| begin <= entries_end).ok_or(CodecError::Short)?;
+        let index = prefix.get_u64();
+        offset = begin.saturating_add(usize::try_from(prefix.get_u32()).unwrap_or(usize::MAX));
+        entries.push((index, begin..offset));
+    }
+    Ok(Some(Group { sequence, entries, positions, bytes: group_end }))
+}
+
+/// Decodes any body behind valid checksums. The first byte is the length of its entries.
+#[cfg(any(test, fuzzing))]
+pub(crate) fn fuzz(data: &[u8]) {
+    let Some((entries_bytes, body)) = data.split_first() else { return };
+    let salt = Salt(0);
+    let bytes = [&[0; HEADER_BYTES], body, &encode_positions(&LogPositions::default())].concat();
+    let bytes = with_header(bytes, salt, 1, usize::from(*entries_bytes));
+    if let Ok(Some(group)) = decode_group(salt, &bytes) {
+        assert!(group.entries.into_iter().all(|(_, value)| bytes.get(value).is_some()));
+    }
+}

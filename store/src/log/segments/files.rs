@@ -1,0 +1,123 @@
+//! The files of the segments: writing, prefilling and recycling.
+//!
+//! Overwriting allocated blocks changes no metadata that a flush must wait for. On a file system with a journal, a flush
+//! after growing a file takes several times as long.
+//!
+//! Invariant: a spare holds no group of any future segment. Segments are removed oldest first.
+
+use std::io;
+use std::sync::Mutex;
+
+use super::{DIRECTORY, SealedGroup, path};
+use crate::engine::Disk;
+use crate::engine::disk::DataFile;
+use crate::lock::locked;
+
+const SPARE_PREFIX: &str = "spare-";
+/// Most spares. Further segments that are no longer needed are deleted.
+const SPARES_MAX: usize = 16;
+/// Bytes in one write while prefilling. Larger writes make the page cache track, and flush, larger units.
+const FILL_BYTES: usize = 4_096;
+/// Bytes between two flushes while prefilling, so that the log's own flush never waits behind much more.
+const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
+
+/// The numbers of the segments on a disk, in order.
+pub(super) fn segments<D: Disk>(disk: &D) -> io::Result<Vec<u64>> {
+    Ok(disk.list(DIRECTORY)?.iter().filter_map(|name| name.strip_prefix("log-")?.parse().ok()).collect())
+}
+
+/// Allocated files that wait to become segments.
+pub(in crate::log) struct Spares(Mutex<Vec<String>>);
+
+impl Spares {
+    pub(in crate::log) fn open<D: Disk>(disk: &D) -> io::Result<Self> {
+        let names = disk.list(DIRECTORY)?.into_iter().filter(|name| name.starts_with(SPARE_PREFIX));
+        Ok(Self(Mutex::new(names.map(|name| format!("{DIRECTORY}/{name}")).collect())))
+    }
+
+    /// Turns the segments before `first_segment` into spares, or deletes them.
+    pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
+        for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
+            if locked(&self.0).len() < SPARES_MAX {
+                let spare = format!("{DIRECTORY}/{SPARE_PREFIX}{segment:010}");
+                disk.rename(&path(segment), &spare)?;
+                locked(&self.0).push(spare);
+            } else {
+                disk.remove_tree(&path(segment))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Fills a new spare with zeros if there is none. Without one the next segment grows, which is only slower.
+    pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
+        if !locked(&self.0).is_empty() {
+            return;
+        }
+        let spare = format!("{DIRECTORY}/{SPARE_PREFIX}new");
+        match fill(disk, &spare, segment_bytes) {
+            Ok(()) => locked(&self.0).push(spare),
+            Err(error) => {
+                tracing::warn!(%error, "cannot prefill a log segment; flushes may be slower");
+                drop(disk.remove_tree(&spare));
+            }
+        }
+    }
+
+    /// Durably gives a spare the name of a segment, or creates an empty file.
+    fn take<D: Disk>(&self, disk: &D, segment: &str) -> io::Result<()> {
+        // Held during the rename, so that `refill` cannot reuse the name before it is free.
+        let mut spares = locked(&self.0);
+        match spares.pop() {
+            Some(spare) if disk.exists(&spare)? => disk.rename(&spare, segment),
+            Some(_) | None => disk.write_whole(segment, &[]),
+        }
+    }
+}
+
+fn fill<D: Disk>(disk: &D, path: &str, bytes: u32) -> io::Result<()> {
+    disk.write_whole(path, &[])?;
+    let file = disk.open_file(path)?;
+    for offset in (0..bytes).step_by(FILL_BYTES) {
+        if offset > 0 && offset.is_multiple_of(FILL_UNSYNCED_BYTES) {
+            file.sync()?;
+        }
+        file.write_at(offset.into(), &[0; FILL_BYTES])?;
+    }
+    file.sync()
+}
+
+/// The open segment.
+#[derive(Default)]
+pub(in crate::log) struct SegmentWriter(Option<(u64, Box<dyn DataFile>)>);
+
+impl SegmentWriter {
+    /// Writes and flushes a group. Returns whether it opened a segment.
+    pub(in crate::log) fn write<D: Disk>(
+        &mut self,
+        disk: &D,
+        spares: &Spares,
+        group: &SealedGroup,
+    ) -> io::Result<bool> {
+        let segment = group.place.segment;
+        let (file, opened) = match self.0.take() {
+            Some((open, file)) if open == segment => (file, false),
+            Some(_) | None => {
+                let path = path(segment);
+                if !disk.exists(&path)? {
+                    spares.take(disk, &path)?;
+                }
+                (disk.open_file(&path)?, true)
+            }
+        };
+        file.write_at(group.place.offset, &group.bytes)?;
+        file.sync()?;
+        self.0 = Some((segment, file));
+        Ok(opened)
+    }
+
+    /// Whether this process has written a group.
+    pub(in crate::log) const fn has_begun(&self) -> bool {
+        self.0.is_some()
+    }
+}

@@ -1,0 +1,153 @@
+//! Where each entry lies in the segments: 24 bytes of memory for an entry.
+//!
+//! Invariant: the indexed entries are contiguous. Earlier entries are in the log database or purged.
+
+use std::collections::VecDeque;
+use std::ops::{ControlFlow, Range};
+
+use tally::units;
+
+use super::path;
+use crate::engine::{Disk, Engine, Visit};
+use crate::error::StoreError;
+use crate::keys;
+
+/// Most bytes in one read from a segment, unless a single entry is larger.
+const READ_BYTES_MAX: u64 = 1024 * 1024;
+
+/// A position in the segments.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(in crate::log) struct Place {
+    pub(super) segment: u64,
+    pub(super) offset: u64,
+}
+
+impl Place {
+    pub(super) fn after(self, bytes: usize) -> Self {
+        Self { offset: self.offset.saturating_add(units::to_u64(bytes)), ..self }
+    }
+
+    /// The start of the next segment if this one is full. The last group of a segment may make its file grow.
+    pub(super) const fn or_next_segment(self, segment_bytes: u64) -> Self {
+        if self.offset < segment_bytes {
+            self
+        } else {
+            Self { segment: self.segment.saturating_add(1), offset: 0 }
+        }
+    }
+}
+
+/// The value of one entry.
+#[derive(Clone, Copy, Debug)]
+struct Location {
+    place: Place,
+    bytes: usize,
+}
+
+#[derive(Debug, Default)]
+pub(in crate::log) struct SegmentIndex {
+    first: u64,
+    locations: VecDeque<Location>,
+}
+
+impl SegmentIndex {
+    /// The first indexed entry.
+    pub(in crate::log) fn first(&self) -> Option<u64> {
+        (!self.locations.is_empty()).then_some(self.first)
+    }
+
+    /// The index after the last indexed entry.
+    pub(in crate::log) fn end(&self) -> u64 {
+        self.first.saturating_add(units::to_u64(self.locations.len()))
+    }
+
+    /// The number of indexed entries before an index.
+    fn count_before(&self, index: u64) -> usize {
+        usize::try_from(index.saturating_sub(self.first)).unwrap_or(usize::MAX).min(self.locations.len())
+    }
+
+    pub(super) fn place_of(&self, index: u64) -> Option<Place> {
+        self.locations.get(self.count_before(index)).filter(|_| index >= self.first).map(|found| found.place)
+    }
+
+    /// Adds an entry whose value lies at `value` in the group at `group`. It replaces any entries from its index on.
+    pub(super) fn push(&mut self, index: u64, group: Place, value: Range<usize>) {
+        self.cut_from(index);
+        if self.locations.is_empty() || index != self.end() {
+            self.locations.clear();
+            self.first = index;
+        }
+        self.locations.push_back(Location { place: group.after(value.start), bytes: value.len() });
+    }
+
+    /// Drops the entries from an index on.
+    pub(in crate::log) fn cut_from(&mut self, index: u64) {
+        self.locations.truncate(self.count_before(index));
+    }
+
+    /// Drops the entries up to and including an index.
+    pub(in crate::log) fn cut_through(&mut self, index: u64) {
+        let count = self.count_before(index.saturating_add(1));
+        self.locations.drain(..count);
+        self.first = self.first.saturating_add(units::to_u64(count));
+    }
+}
+
+/// Entries that one read of the disk returns.
+pub(in crate::log) struct Stretch {
+    pub(in crate::log) entries: Range<u64>,
+    /// Their values in one segment; empty if they are in the log database.
+    locations: Vec<Location>,
+}
+
+impl Stretch {
+    /// The first stretch of some entries.
+    pub(in crate::log) fn of(index: Option<&SegmentIndex>, entries: Range<u64>) -> Self {
+        let in_database =
+            |end: u64| Self { entries: entries.start..entries.end.min(end), locations: Vec::new() };
+        let Some((index, first)) = index.and_then(|index| Some((index, index.first()?))) else {
+            return in_database(u64::MAX);
+        };
+        let Some(begin) = index.place_of(entries.start) else {
+            return in_database(if entries.start < first { first } else { entries.start });
+        };
+        let near = |found: &&Location| {
+            found.place.segment == begin.segment
+                && found.place.offset.saturating_sub(begin.offset) < READ_BYTES_MAX
+        };
+        let wanted = index.count_before(entries.start)..index.count_before(entries.end.max(entries.start));
+        let locations: Vec<Location> = index.locations.range(wanted).take_while(near).copied().collect();
+        Self {
+            entries: entries.start..entries.start.saturating_add(units::to_u64(locations.len())),
+            locations,
+        }
+    }
+
+    /// Visits the key and value of each entry. A value that is not whole on disk is passed as an empty one.
+    pub(in crate::log) fn visit<E: Engine>(
+        &self,
+        (database, disk): (&E, &E::Disk),
+        visit: Visit<'_>,
+    ) -> Result<(), StoreError> {
+        let (Some(first), Some(last)) = (self.locations.first(), self.locations.last()) else {
+            let (lower, upper) = (keys::entry(self.entries.start), keys::entry(self.entries.end));
+            return Ok(database.scan(&lower, &upper, crate::engine::Direction::Forward, visit)?);
+        };
+        let within = |found: &Location| {
+            let begin =
+                usize::try_from(found.place.offset.saturating_sub(first.place.offset)).unwrap_or(usize::MAX);
+            begin..begin.saturating_add(found.bytes)
+        };
+        let file = path(first.place.segment);
+        let bytes = disk.read_at(&file, first.place.offset, within(last).end);
+        let bytes = bytes.map_err(StoreError::file(format!("reading {file}")))?;
+        for (index, found) in self.entries.clone().zip(&self.locations) {
+            if visit(&keys::entry(index), bytes.get(within(found)).unwrap_or_default())
+                == ControlFlow::Break(())
+            {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,93 @@
+//! The log's own files, used from feature level 6 on. A flush is one write of a group into space that is already
+//! allocated, and one `fdatasync`. Entries from before the first segment stay in the log database until they are purged.
+//!
+//! Invariant: groups are numbered without gaps, and one is written only after the one before it is durable. Each ends
+//! with all positions of the log, so a segment can go as soon as none of its entries is needed.
+
+mod files;
+mod index;
+mod recovery;
+
+pub(super) use files::{SegmentWriter, Spares};
+pub(super) use index::{Place, SegmentIndex, Stretch};
+pub(super) use recovery::{Recovered, recover};
+
+use crate::codec::LogPositions;
+use crate::codec::group::{OpenGroup, Salt};
+use crate::entry::LogEntry;
+
+/// The directory of the segments.
+pub(super) const DIRECTORY: &str = "segments";
+/// The sequence before that of the first group. No log database reaches it, so `SYNCED` shows that segments are missing.
+const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
+
+/// The path of a segment.
+fn path(segment: u64) -> String {
+    format!("{DIRECTORY}/log-{segment:010}")
+}
+
+/// A group that waits for its flush.
+pub(super) struct SealedGroup {
+    pub(super) place: Place,
+    pub(super) bytes: Vec<u8>,
+    pub(super) sequence: u64,
+    pub(super) positions: LogPositions,
+    /// Whether the log needs no entry of its database once this group is durable.
+    pub(super) frees_database: bool,
+}
+
+/// The writing end of the segments. Never touches the disk.
+pub(super) struct Appender {
+    pub(super) index: SegmentIndex,
+    group: OpenGroup,
+    /// Where `group` will be written.
+    place: Place,
+    /// Everything before it is on disk.
+    flushed: Place,
+    sequence: u64,
+    incarnation: [u8; 16],
+    segment_bytes: u64,
+}
+
+impl Appender {
+    /// Continues recovered segments, or begins the first.
+    pub(super) fn new(recovered: Option<Recovered>, incarnation: [u8; 16], segment_bytes: u32) -> Self {
+        let first = || (SegmentIndex::default(), Place { segment: 1, offset: 0 }, SEQUENCE_BEFORE_FIRST);
+        let (index, end, sequence) =
+            recovered.map_or_else(first, |found| (found.index, found.end, found.sequence));
+        let segment_bytes = u64::from(segment_bytes);
+        let place = end.or_next_segment(segment_bytes);
+        Self { index, group: OpenGroup::new(), place, flushed: place, sequence, incarnation, segment_bytes }
+    }
+
+    pub(super) fn push(&mut self, entry: &LogEntry) {
+        self.index.push(entry.id.index, self.place, self.group.push(entry));
+    }
+
+    /// Whether an entry can be read from disk.
+    pub(super) fn is_flushed(&self, index: u64) -> bool {
+        self.index.place_of(index).is_none_or(|place| place < self.flushed)
+    }
+
+    /// Ends the open group. Fills in `first_segment`.
+    pub(super) fn seal(&mut self, positions: LogPositions) -> SealedGroup {
+        let (place, first) = (self.place, self.index.first());
+        let first_segment = first.and_then(|first| self.index.place_of(first)).unwrap_or(place).segment;
+        let positions = LogPositions { first_segment, ..positions };
+        self.sequence = self.sequence.saturating_add(1);
+        let salt = Salt::of(&self.incarnation, place.segment);
+        let bytes =
+            std::mem::replace(&mut self.group, OpenGroup::new()).seal(salt, self.sequence, &positions);
+        self.place = place.after(bytes.len()).or_next_segment(self.segment_bytes);
+        let frees_database = positions.purged.is_some_and(|purged| match first {
+            Some(first) => first <= purged.index.saturating_add(1),
+            None => positions.last == Some(purged),
+        });
+        SealedGroup { place, bytes, sequence: self.sequence, positions, frees_database }
+    }
+
+    /// Records that all sealed groups are on disk.
+    pub(super) const fn note_flushed(&mut self) {
+        self.flushed = self.place;
+    }
+}

@@ -1,0 +1,88 @@
+//! Reads all segments at opening, and tells a torn tail from a loss.
+//!
+//! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
+//! group that is followed by another is a loss, and so is a missing segment. `SYNCED` shows the loss of the last groups.
+
+use std::io;
+
+use super::files::segments;
+use super::{DIRECTORY, Place, SegmentIndex, path};
+use crate::codec::group::{Group, Salt, decode_group, has_later_group};
+use crate::codec::{CodecError, LogPositions};
+use crate::directory::damaged_file;
+use crate::engine::Disk;
+use crate::error::StoreError;
+
+/// The log after its last intact group.
+pub(in crate::log) struct Recovered {
+    pub(in crate::log) index: SegmentIndex,
+    pub(in crate::log) positions: LogPositions,
+    pub(in crate::log) sequence: u64,
+    /// Where that group ends.
+    pub(super) end: Place,
+    /// The segment of the first group found.
+    first_segment: u64,
+}
+
+impl Recovered {
+    /// The file of the last group.
+    pub(in crate::log) fn last_file(&self) -> String {
+        path(self.end.segment)
+    }
+
+    /// Flushes the last group. A killed process may have left it in the page cache, and Raft takes it for durable.
+    pub(in crate::log) fn make_durable<D: Disk>(&self, disk: &D) -> io::Result<()> {
+        disk.open_file(&self.last_file())?.sync()
+    }
+
+    fn after(before: Option<Self>, place: Place, group: Group) -> Self {
+        let Group { sequence, entries, positions, bytes } = group;
+        let (mut index, first_segment) = before
+            .map_or((SegmentIndex::default(), place.segment), |before| (before.index, before.first_segment));
+        for (entry, value) in entries {
+            index.push(entry, place, value);
+        }
+        index.cut_from(positions.last.map_or(0, |last| last.index.saturating_add(1)));
+        if let Some(purged) = positions.purged {
+            index.cut_through(purged.index);
+        }
+        Self { index, positions, sequence, end: place.after(bytes), first_segment }
+    }
+}
+
+/// Replays the segments without changing them. `None` if they hold no group.
+pub(in crate::log) fn recover<D: Disk>(
+    disk: &D,
+    incarnation: &[u8; 16],
+) -> Result<Option<Recovered>, StoreError> {
+    let failed = |file: &str| StoreError::file(format!("reading {}", disk.root().join(file).display()));
+    let damaged = |segment: u64, source| damaged_file(disk, &path(segment), source);
+    let mut found: Option<Recovered> = None;
+    for segment in segments(disk).map_err(failed(DIRECTORY))? {
+        let bytes = disk.read(&path(segment)).map_err(failed(&path(segment)))?.unwrap_or_default();
+        let (salt, mut rest, mut place) =
+            (Salt::of(incarnation, segment), &*bytes, Place { segment, offset: 0 });
+        while let Some(group) = decode_group(salt, rest).map_err(|source| damaged(segment, source))? {
+            if let Some(before) =
+                found.as_ref().filter(|before| before.sequence.checked_add(1) != Some(group.sequence))
+            {
+                // Either a whole segment is gone, or the end of the one before.
+                let lacking = before.end.segment.saturating_add(1).min(segment.saturating_sub(1));
+                return Err(damaged(lacking.max(before.end.segment), CodecError::Short));
+            }
+            rest = rest.get(group.bytes..).unwrap_or_default();
+            let recovered = Recovered::after(found, place, group);
+            place = recovered.end;
+            found = Some(recovered);
+        }
+        if has_later_group(salt, rest) {
+            return Err(damaged(segment, CodecError::Checksum));
+        }
+    }
+    match found {
+        Some(found) if found.first_segment > found.positions.first_segment => {
+            Err(damaged(found.first_segment.saturating_sub(1), CodecError::Short))
+        }
+        found => Ok(found),
+    }
+}

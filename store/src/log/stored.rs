@@ -1,0 +1,108 @@
+//! A log as it lies on disk, for opening, `fsck` and recovery: the database, and the segments that continue it.
+//!
+//! Invariant: nothing is changed.
+
+use std::ops::ControlFlow;
+
+use super::damaged;
+use super::segments::{Recovered, Stretch, recover};
+use crate::codec::{self, CodecError, LogPositions, Mark};
+use crate::directory::{LOG, unopenable};
+use crate::engine::{Engine, Visit};
+use crate::entry::{LogId, Vote};
+use crate::error::StoreError;
+use crate::identity::Identity;
+use crate::keys;
+
+pub(crate) struct StoredLog<E: Engine> {
+    pub(super) database: E,
+    pub(super) disk: E::Disk,
+    pub(super) segments: Option<Recovered>,
+}
+
+impl<E: Engine> StoredLog<E> {
+    /// Reads the segments, if there are any.
+    pub(crate) fn open(database: E, disk: &E::Disk, identity: &Identity) -> Result<Self, StoreError> {
+        Ok(Self { database, disk: disk.clone(), segments: recover(disk, &identity.incarnation)? })
+    }
+
+    /// A position from the last group, or else from the database.
+    fn position<T>(
+        &self,
+        (key, name): (&[u8], &str),
+        decode: fn(&[u8]) -> Result<T, CodecError>,
+        of_group: fn(&LogPositions) -> Option<T>,
+    ) -> Result<Option<T>, StoreError> {
+        if let Some(segments) = &self.segments {
+            return Ok(of_group(&segments.positions));
+        }
+        let value = self.database.get(key).map_err(|source| unopenable(&self.disk, "log", LOG, source))?;
+        value.map(|value| decode(&value)).transpose().map_err(damaged(name))
+    }
+
+    pub(crate) fn vote(&self) -> Result<Option<Vote>, StoreError> {
+        self.position((&keys::VOTE, "vote"), codec::decode_vote, |positions| positions.vote)
+    }
+
+    pub(crate) fn committed(&self) -> Result<Option<LogId>, StoreError> {
+        self.position((&keys::COMMITTED, "committed mark"), codec::decode_log_id, |positions| {
+            positions.committed
+        })
+    }
+
+    pub(crate) fn purged(&self) -> Result<Option<LogId>, StoreError> {
+        self.position((&keys::PURGED, "purged mark"), codec::decode_log_id, |positions| positions.purged)
+    }
+
+    /// The key after the last entry that counts in the database. Later ones were replaced or truncated in the segments.
+    pub(super) fn database_end(&self) -> Vec<u8> {
+        let Some(segments) = &self.segments else { return keys::ENTRIES_END.to_vec() };
+        let end = segments.positions.last.map_or(0, |last| last.index.saturating_add(1));
+        keys::entry(segments.index.first().unwrap_or(end))
+    }
+
+    /// Visits the key and value of each entry from an index on.
+    pub(crate) fn entries(&self, first: u64, visit: Visit<'_>) -> Result<(), StoreError> {
+        let mut flow = ControlFlow::Continue(());
+        self.database.survey(&keys::entry(first), &self.database_end(), &mut |key, value| {
+            flow = visit(key, value);
+            flow
+        })?;
+        let Some(index) = self.segments.as_ref().map(|segments| &segments.index) else { return Ok(()) };
+        let mut next = index.first().map_or(u64::MAX, |held| held.max(first));
+        while flow.is_continue() && next < index.end() {
+            let stretch = Stretch::of(Some(index), next..index.end());
+            stretch.visit((&self.database, &self.disk), &mut |key, value| {
+                flow = visit(key, value);
+                flow
+            })?;
+            next = stretch.entries.end;
+        }
+        Ok(())
+    }
+
+    /// Describes data that the mark covers and the log lacks. A log that grew or was truncated since has a larger
+    /// sequence and is fine.
+    pub(crate) fn missing(&self, mark: Mark, vote: Option<Vote>, last: Option<LogId>) -> Option<String> {
+        let sequence =
+            self.segments.as_ref().map_or_else(|| self.database.sequence(), |found| found.sequence);
+        if sequence < mark.sequence {
+            return Some(format!(
+                "its last sequence number is {sequence}, but {} was flushed",
+                mark.sequence
+            ));
+        }
+        if older(vote, mark.vote) {
+            return Some(format!("vote {vote:?} is older than {:?}", mark.vote));
+        }
+        let shorter = sequence == mark.sequence && last < mark.last;
+        shorter.then(|| format!("its last entry is {last:?}, but {:?} was flushed", mark.last))
+    }
+}
+
+/// Whether `vote` must have been saved before `than`. Within a term a node may vote for itself and then follow the
+/// elected leader, so the node voted for says nothing about the order.
+fn older(vote: Option<Vote>, than: Option<Vote>) -> bool {
+    let order = |vote: Option<Vote>| vote.map(|vote| (vote.term, vote.committed));
+    order(vote) < order(than)
+}

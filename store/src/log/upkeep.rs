@@ -1,0 +1,81 @@
+//! The log's work that no answer waits for: `SYNCED`, deleting purged entries, and spare segments.
+//!
+//! Invariant: nothing reads below the purged mark, so deletion can be late or skipped. Each step writes one range
+//! tombstone, never one per entry.
+
+use std::ops::ControlFlow;
+
+use super::Shared;
+use super::mark::{MARK_FILE, MarkFile};
+use super::worker::Chores;
+use crate::engine::{Batch, Direction, Engine, EngineError};
+use crate::keys;
+use crate::lock::locked;
+
+/// What earlier chores have done.
+pub(super) struct Upkeep {
+    mark: MarkFile,
+    first_segment: u64,
+    database_empty: bool,
+}
+
+impl Upkeep {
+    pub(super) const fn new(mark: MarkFile) -> Self {
+        Self { mark, first_segment: 0, database_empty: false }
+    }
+
+    fn run<E: Engine>(&mut self, shared: &Shared<E>, chores: &Chores, closing: bool) -> Result<(), String> {
+        let Shared { engine, disk, spares, .. } = shared;
+        if let Some(mark) = chores.mark {
+            self.mark.record(disk, mark, closing).map_err(|error| format!("{MARK_FILE}: {error}"))?;
+        }
+        // The next start repeats the rest.
+        if closing {
+            return Ok(());
+        }
+        if let Some(through) = chores.purge_through {
+            delete(engine, keys::entry(through.saturating_add(1))).map_err(|error| error.to_string())?;
+        }
+        if let Some(first_segment) = chores.first_segment.filter(|first| *first > self.first_segment) {
+            spares.recycle(disk, first_segment).map_err(|error| format!("recycling a segment: {error}"))?;
+            self.first_segment = first_segment;
+        }
+        if let Some(segment_bytes) = shared.segment_bytes.filter(|_| chores.refill) {
+            spares.refill(disk, segment_bytes);
+        }
+        if chores.empty_database && !self.database_empty {
+            empty(engine).map_err(|error| error.to_string())?;
+            self.database_empty = true;
+        }
+        Ok(())
+    }
+}
+
+fn delete<E: Engine>(engine: &E, end: Vec<u8>) -> Result<(), EngineError> {
+    let mut batch = Batch::new();
+    batch.delete_range(keys::entry(0), end);
+    engine.write(&batch)
+}
+
+/// Deletes all entries of the database. No later write would make it free their space.
+fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
+    let mut holds_entries = false;
+    engine.scan(&keys::entry(0), &keys::ENTRIES_END, Direction::Forward, &mut |_, _| {
+        holds_entries = true;
+        ControlFlow::Break(())
+    })?;
+    if holds_entries {
+        delete(engine, keys::ENTRIES_END.to_vec())?;
+        engine.flush()?;
+        engine.compact();
+    }
+    Ok(())
+}
+
+/// Does the pending chores. When the log is `closing`, it only records the mark, durably.
+pub(super) fn run_once<E: Engine>(shared: &Shared<E>, closing: bool) {
+    let Some(chores) = shared.worker.take_chores().filter(|_| !shared.worker.failed()) else { return };
+    if let Err(message) = locked(&shared.upkeep).run(shared, &chores, closing) {
+        shared.worker.fail(&message);
+    }
+}

@@ -1,0 +1,180 @@
+//! The queues between the callers of a log and its two threads, and the statistics of flushes.
+//!
+//! Invariant: a thread is woken only while it waits, because each wake-up is a system call.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Condvar, Mutex, PoisonError};
+use std::time::Duration;
+
+use super::durations::Durations;
+use super::{Fatal, LogStatistics};
+use crate::clock::LogClock;
+use crate::codec::Mark;
+use crate::entry::FlushCallback;
+use crate::lock::locked;
+
+/// Work that no answer waits for.
+#[derive(Default)]
+pub(super) struct Chores {
+    /// The newest durable position, for `SYNCED`.
+    pub(super) mark: Option<Mark>,
+    /// The last entry to delete from the database.
+    pub(super) purge_through: Option<u64>,
+    /// The oldest segment that is still needed.
+    pub(super) first_segment: Option<u64>,
+    /// Whether a segment was opened, which may have used the last spare.
+    pub(super) refill: bool,
+    /// Whether the segments have replaced all entries of the database.
+    pub(super) empty_database: bool,
+}
+
+#[derive(Default)]
+struct Queues {
+    callbacks: Vec<FlushCallback>,
+    chores: Option<Chores>,
+    sync_waits: bool,
+    upkeep_waits: bool,
+    stopped: bool,
+}
+
+pub(super) struct Worker {
+    queues: Mutex<Queues>,
+    wake_sync: Condvar,
+    wake_upkeep: Condvar,
+    fatal: Fatal,
+    pace: LogClock,
+    failed: AtomicBool,
+    fsyncs: Durations,
+    fsync_total_us: AtomicU64,
+    fsync_last_us: AtomicU64,
+    /// When the oldest write that waits for a flush was made, and the oldest one in a running flush; 0 for none.
+    oldest_waiting_us: AtomicU64,
+    oldest_flushing_us: AtomicU64,
+}
+
+impl Worker {
+    pub(super) fn new(fatal: Fatal, pace: LogClock) -> Self {
+        Self {
+            queues: Mutex::default(),
+            wake_sync: Condvar::new(),
+            wake_upkeep: Condvar::new(),
+            fatal,
+            pace,
+            failed: AtomicBool::new(false),
+            fsyncs: Durations::default(),
+            fsync_total_us: AtomicU64::new(0),
+            fsync_last_us: AtomicU64::new(0),
+            oldest_waiting_us: AtomicU64::new(0),
+            oldest_flushing_us: AtomicU64::new(0),
+        }
+    }
+
+    /// Queues a callback for the next flush. Call [`Self::wake`] next.
+    pub(super) fn enqueue(&self, flushed: FlushCallback) {
+        let mut queues = locked(&self.queues);
+        if queues.callbacks.is_empty() {
+            // Set under the lock: if a flush took the callback first, nothing would clear the timestamp.
+            self.oldest_waiting_us.store(self.now_us(), Ordering::Release);
+        }
+        queues.callbacks.push(flushed);
+    }
+
+    /// Starts the next flush. Call it without holding a lock that the flush needs.
+    pub(super) fn wake(&self) {
+        if std::mem::take(&mut locked(&self.queues).sync_waits) {
+            self.wake_sync.notify_one();
+        }
+        (self.pace.on_work)();
+    }
+
+    pub(super) fn add_chores(&self, add: impl FnOnce(&mut Chores)) {
+        let waits = {
+            let mut queues = locked(&self.queues);
+            add(queues.chores.get_or_insert_default());
+            std::mem::take(&mut queues.upkeep_waits)
+        };
+        if waits {
+            self.wake_upkeep.notify_one();
+        }
+    }
+
+    pub(super) fn take_chores(&self) -> Option<Chores> {
+        locked(&self.queues).chores.take()
+    }
+
+    fn now_us(&self) -> u64 {
+        (self.pace.now_us)()
+    }
+
+    /// Reports a disk failure to the hook, once.
+    pub(super) fn fail(&self, what: &str) {
+        if !self.failed.swap(true, Ordering::AcqRel) {
+            (self.fatal)(what);
+        }
+    }
+
+    pub(super) fn failed(&self) -> bool {
+        self.failed.load(Ordering::Acquire)
+    }
+
+    /// Runs a flush and records its duration.
+    pub(super) fn timed<T>(&self, flush: impl FnOnce() -> T) -> T {
+        let begun = self.now_us();
+        let result = flush();
+        let took = self.now_us().saturating_sub(begun);
+        self.fsyncs.note(took);
+        self.fsync_total_us.fetch_add(took, Ordering::AcqRel);
+        self.fsync_last_us.store(took, Ordering::Release);
+        self.oldest_flushing_us.store(0, Ordering::Release);
+        result
+    }
+
+    pub(super) fn statistics(&self) -> LogStatistics {
+        let flushing = self.oldest_flushing_us.load(Ordering::Acquire);
+        let oldest = if flushing == 0 { self.oldest_waiting_us.load(Ordering::Acquire) } else { flushing };
+        let age_us = if oldest == 0 { 0 } else { self.now_us().saturating_sub(oldest) };
+        let fsync_counts = self.fsyncs.counts();
+        LogStatistics {
+            fsyncs: fsync_counts.iter().sum(),
+            fsync_counts,
+            fsync_total_us: self.fsync_total_us.load(Ordering::Acquire),
+            fsync_last_us: self.fsync_last_us.load(Ordering::Acquire),
+            oldest_unsynced_ms: age_us.checked_div(1_000).unwrap_or(0),
+        }
+    }
+
+    /// Waits for callbacks; `false` once there are none and the log is closing.
+    pub(super) fn wait_for_callbacks(&self) -> bool {
+        let mut queues = locked(&self.queues);
+        while queues.callbacks.is_empty() && !queues.stopped {
+            queues.sync_waits = true;
+            queues = self.wake_sync.wait(queues).unwrap_or_else(PoisonError::into_inner);
+        }
+        !queues.callbacks.is_empty()
+    }
+
+    /// Rests for a pause, then waits for chores; `false` once the log is closing.
+    pub(super) fn wait_for_chores(&self, pause: Duration) -> bool {
+        let rested =
+            self.wake_upkeep.wait_timeout_while(locked(&self.queues), pause, |queues| !queues.stopped);
+        let mut queues = rested.unwrap_or_else(PoisonError::into_inner).0;
+        while queues.chores.is_none() && !queues.stopped {
+            queues.upkeep_waits = true;
+            queues = self.wake_upkeep.wait(queues).unwrap_or_else(PoisonError::into_inner);
+        }
+        !queues.stopped
+    }
+
+    pub(super) fn take_callbacks(&self) -> Vec<FlushCallback> {
+        let mut queues = locked(&self.queues);
+        self.oldest_flushing_us.store(self.oldest_waiting_us.swap(0, Ordering::AcqRel), Ordering::Release);
+        std::mem::take(&mut queues.callbacks)
+    }
+
+    /// Ends both threads.
+    pub(super) fn stop(&self) {
+        locked(&self.queues).stopped = true;
+        self.wake_sync.notify_all();
+        self.wake_upkeep.notify_all();
+    }
+}

@@ -1,0 +1,127 @@
+//! The log's segments: a torn tail is cut off, a loss is refused, and the files do not grow without end.
+
+use store::engine::Disk as _;
+use store::fsck::fsck_on;
+use store::{
+    Flusher, Log, LogEntry, LogId, MemoryDisk, MemoryEngine, Options, StoreError, create_on, open_on,
+};
+
+use crate::log::entry;
+use crate::world::IDENTITY;
+
+const SEGMENT_BYTES: u32 = 4_096;
+/// Fills three segments and a part of the fourth.
+const ENTRIES: u64 = 40;
+
+fn options() -> Options {
+    Options { flusher: Flusher::Driven, segment_bytes: Some(SEGMENT_BYTES), ..Options::default() }
+}
+
+fn entries(indexes: std::ops::Range<u64>) -> Vec<LogEntry> {
+    // An odd size gives a membership, which the store does not decode.
+    indexes.map(|index| entry(index, 1, 281)).collect()
+}
+
+/// Flushes each entry by itself.
+fn append(log: &Log<MemoryEngine>, indexes: std::ops::Range<u64>) {
+    for entry in entries(indexes) {
+        log.append(vec![entry], Box::new(drop)).unwrap();
+        log.drive();
+    }
+}
+
+/// A log whose first `in_database` entries precede its segments.
+fn filled(in_database: u64) -> (MemoryDisk, Log<MemoryEngine>) {
+    let disk = MemoryDisk::new();
+    let (log, _machine) = create_on(&disk, &IDENTITY, options()).unwrap();
+    append(&log, 0..in_database);
+    log.use_segments().unwrap();
+    append(&log, in_database..ENTRIES);
+    (disk, log)
+}
+
+fn files(disk: &MemoryDisk, prefix: &str) -> Vec<String> {
+    let names = disk.list("segments").unwrap().into_iter().filter(|name| name.starts_with(prefix));
+    names.map(|name| format!("segments/{name}")).collect()
+}
+
+fn read_all(disk: &MemoryDisk) -> Result<Vec<LogEntry>, StoreError> {
+    open_on(disk, None, options())?.0.read(0, u64::MAX, usize::MAX)
+}
+
+#[test]
+fn a_torn_last_write_is_cut_off_wherever_it_tore() {
+    let (disk, log) = filled(0);
+    let (before, last) = (disk.copy(), files(&disk, "log-").pop().unwrap());
+    append(&log, ENTRIES..ENTRIES + 1);
+    let (old, new) = (before.read(&last).unwrap().unwrap(), disk.read(&last).unwrap().unwrap());
+    let changed: Vec<usize> = (0..old.len()).filter(|place| old[*place] != new[*place]).collect();
+    assert!(changed.len() > 280);
+    // A disk may write the end of a group before its start.
+    for (place, front_first) in changed[1..].iter().flat_map(|place| [(*place, true), (*place, false)]) {
+        let (front, back) = if front_first { (&new, &old) } else { (&old, &new) };
+        let torn = before.copy();
+        torn.write_whole(&last, &[&front[..place], &back[place..]].concat()).unwrap();
+        assert_eq!(read_all(&torn).unwrap(), entries(0..ENTRIES), "at {place}");
+        // A shorter group over the remains of the torn one.
+        let (log, machine) = open_on(&torn, None, options()).unwrap();
+        log.append(vec![entry(ENTRIES, 2, 0)], Box::new(drop)).unwrap();
+        drop((log, machine));
+        assert_eq!(read_all(&torn).unwrap().pop(), Some(entry(ENTRIES, 2, 0)), "at {place}");
+    }
+}
+
+#[test]
+fn a_changed_byte_is_refused_or_harmless() {
+    let (disk, log) = filled(3);
+    drop(log);
+    let mut refused = 0;
+    for file in files(&disk, "log-") {
+        let bytes = disk.read(&file).unwrap().unwrap();
+        for place in (0..bytes.len()).step_by(7) {
+            let damaged = disk.copy();
+            damaged.write_at(&file, u64::try_from(place).unwrap(), &[bytes[place] ^ 0x10]).unwrap();
+            match read_all(&damaged) {
+                Ok(found) => assert_eq!(found, entries(0..ENTRIES), "{file} at {place}"),
+                Err(error) => {
+                    assert!(error.to_string().contains("segments/log-"), "{file} at {place}: {error}");
+                    refused += 1;
+                }
+            }
+        }
+    }
+    assert!(refused > (ENTRIES - 3) * 280 / 7, "{refused}");
+}
+
+#[test]
+fn missing_segments_are_refused_and_found_by_fsck() {
+    for in_database in [0, 3] {
+        let (disk, log) = filled(in_database);
+        drop(log);
+        assert!(fsck_on(&disk).unwrap().checks.iter().all(|check| check.wrong == 0));
+        let segments = files(&disk, "log-");
+        assert_eq!(segments.len(), 4);
+        for missing in segments.iter().map(String::as_str).chain(["segments"]) {
+            let damaged = disk.copy();
+            damaged.remove_tree(missing).unwrap();
+            let error = read_all(&damaged).unwrap_err();
+            assert!(error.to_string().contains("segments/"), "{missing}: {error}");
+            let found = fsck_on(&damaged).map(|report| report.checks.iter().any(|check| check.wrong > 0));
+            assert!(found.unwrap_or(true), "{missing}");
+        }
+    }
+}
+
+#[test]
+fn purged_segments_are_used_again_and_their_old_content_stays_dead() {
+    let (disk, log) = filled(5);
+    for end in (ENTRIES..1_000).step_by(20) {
+        append(&log, end..end + 20);
+        log.purge(LogId { term: 1, index: end }).unwrap();
+        log.drive();
+        assert!(files(&disk, "").len() <= 8, "{:?}", files(&disk, ""));
+        assert_eq!(read_all(&disk.after_power_loss()).unwrap(), entries(end + 1..end + 20));
+    }
+    let first_key = [&[1_u8][..], &0_u64.to_be_bytes()].concat();
+    assert_eq!(store::engine::Reader::get(&disk.database("log").unwrap(), &first_key).unwrap(), None);
+}
