@@ -140,7 +140,7 @@ impl<E: Engine> Housekeeping<E> {
         let flushed = TypeConfig::spawn_blocking(move || machine.flush()).await;
         *flushed_at = runtime::now();
         if let Ok(Err(error)) = flushed {
-            // The store aborts the process on the first failed flush. This only logs the cause.
+            // The database now refuses writes, so the next write-back stops the node.
             tracing::error!(%error, "the state could not be flushed");
         }
     }

@@ -175,6 +175,8 @@ fn a_group_is_read_only_whole_and_in_its_own_segment() {
     assert_eq!(decode_group(salt(5), &whole), Ok(None));
     let shifted = [&[0], &*whole].concat();
     assert!(has_later_group(salt(4), &shifted) && !has_later_group(salt(5), &shifted));
+    let by_chance = [&[0], &*OpenGroup::new().seal(salt(4), 0x1234_5678_9abc_def0, &POSITIONS)].concat();
+    assert!(!has_later_group(salt(4), &by_chance));
     for bit in 0..whole.len() * 8 {
         let mut flipped = whole.clone();
         flipped[bit / 8] ^= 1 << (bit % 8);

@@ -18,6 +18,10 @@ const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
 const COVERED_FROM: usize = 5;
 /// Index and length, before each entry.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
+/// The sequence before that of the first group. No log database reaches it, so `SYNCED` shows that segments are missing.
+pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
+/// More groups than a node writes in thirty years.
+const GROUPS_MAX: u64 = 1 << 44;
 
 /// The start value of the checksums in one segment.
 #[derive(Clone, Copy)]
@@ -96,7 +100,9 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
 /// Whether any group begins after the first byte. It proves that the write before it had been flushed.
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
-    starts.filter_map(|(start, _)| bytes.get(start..)).any(|rest| header(salt, rest).is_some())
+    let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));
+    // Among the megabytes of old bytes in a recycled file, a checksum alone could match by chance.
+    headers.any(|mut fields| fields.get_u64().wrapping_sub(SEQUENCE_BEFORE_FIRST) < GROUPS_MAX)
 }
 
 /// Reads the group at the start of `bytes`. `None` if there is none or its checksum is wrong.

@@ -71,6 +71,8 @@ struct Ends {
     committed: Option<LogId>,
     /// Whether the database has `committed`.
     committed_saved: bool,
+    /// Counts truncations, so that a read notices one.
+    truncations: u64,
     tail: Tail,
     /// `None` while writes go to the database.
     segments: Option<Appender>,
@@ -201,6 +203,7 @@ impl<E: Engine> Log<E> {
                 })?;
                 ends.segments.iter_mut().for_each(|segments| segments.index.cut_from(first_removed));
                 ends.tail.cut_from(first_removed);
+                ends.truncations = ends.truncations.wrapping_add(1);
                 let purged = ends.state.purged.filter(|purged| purged.index >= first_removed);
                 ends.state.last = purged.or(last_kept);
             }

@@ -104,7 +104,15 @@ pub(crate) fn open<E: Engine>(
         .map(|(found, bytes)| Appender::new(Some(found), identity.incarnation, bytes));
     let (state, tail) = (LogState { purged, last }, Tail::new(options.tail_bytes_max));
     let shared = Shared {
-        ends: Mutex::new(Ends { state, vote, committed, committed_saved: true, tail, segments }),
+        ends: Mutex::new(Ends {
+            state,
+            vote,
+            committed,
+            committed_saved: true,
+            truncations: 0,
+            tail,
+            segments,
+        }),
         writer: Mutex::default(),
         spares: Spares::open(&disk).map_err(failed())?,
         upkeep: Mutex::new(super::upkeep::Upkeep::new(file.paced(options.pace.now_us))),

@@ -44,6 +44,11 @@ impl<E: Engine> Log<E> {
             if !whole && self.state().purged.is_some_and(|purged| purged.index >= found.next) {
                 continue;
             }
+            // A truncation can free the segment that is being read.
+            if read.is_err() && locked(&self.shared.ends).truncations != found.truncations {
+                found = ReadBatch::new(range.start, bytes_max);
+                continue;
+            }
             read?;
             if found.begins_anywhere && found.entries.is_empty() && !stretch.entries.is_empty() {
                 found.next = stretch.entries.end;
@@ -61,6 +66,7 @@ impl<E: Engine> Log<E> {
         if found.next < kept {
             *found = ReadBatch::new(kept, found.bytes_max);
         }
+        found.truncations = ends.truncations;
         // A log that was never purged may begin above the first index asked for.
         found.begins_anywhere = ends.state.purged.is_none();
         let end = end.min(ends.state.last.map_or(0, |last| last.index.saturating_add(1)));
@@ -88,12 +94,22 @@ struct ReadBatch {
     bytes_max: usize,
     next: u64,
     begins_anywhere: bool,
+    /// The log's count of truncations when the last stretch was chosen.
+    truncations: u64,
     error: Option<StoreError>,
 }
 
 impl ReadBatch {
     const fn new(next: u64, bytes_max: usize) -> Self {
-        Self { entries: Vec::new(), bytes: 0, bytes_max, next, begins_anywhere: false, error: None }
+        Self {
+            entries: Vec::new(),
+            bytes: 0,
+            bytes_max,
+            next,
+            begins_anywhere: false,
+            truncations: 0,
+            error: None,
+        }
     }
 
     /// Takes the next entry, unless it exceeds the limit.

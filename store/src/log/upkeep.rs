@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 
 use super::Shared;
 use super::mark::{MARK_FILE, MarkFile};
+use super::segments::has_room;
 use super::worker::Chores;
 use crate::engine::{Batch, Direction, Engine, EngineError};
 use crate::keys;
@@ -43,7 +44,7 @@ impl Upkeep {
         if let Some(segment_bytes) = shared.segment_bytes.filter(|_| chores.refill) {
             spares.refill(disk, segment_bytes);
         }
-        if chores.empty_database && !self.database_empty {
+        if chores.empty_database && !self.database_empty && has_room(disk) {
             empty(engine).map_err(|error| error.to_string())?;
             self.database_empty = true;
         }

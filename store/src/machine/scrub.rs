@@ -22,7 +22,11 @@ impl<E: Engine> Machine<E> {
     pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
         let moment = match self.stored_state() {
             Ok(moment) => moment,
-            Err(error) => return ScrubResult::Wrong(format!("the rows cannot be written: {error}")),
+            // This says nothing about the rows. The machine has stopped, and the next round ends the node.
+            Err(error) => {
+                tracing::error!(%error, "the state could not be written");
+                return ScrubResult::Interrupted;
+            }
         };
         let index = moment.index();
         let mut turns = RowCounter::new(rest);

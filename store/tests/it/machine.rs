@@ -1,11 +1,14 @@
 //! On both engines, the machine gives the same answers and rows as the model.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use proptest::prelude::*;
 use store::codec::encode_row;
 use store::engine::Engine;
-use store::{Dirty, LogEntry, LogId, Machine, Options, Payload, StoreError, open_on};
+use store::scrub::ScrubResult;
+use store::{Dirty, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, StoreError, create_on, open_on};
 use tally::command::Proposal;
 use tally::model::Model;
 use tally::outcome::{Answer, Outcome};
@@ -14,9 +17,10 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
+use crate::steps::{Death, StepDisk, Steps};
 use crate::world::{
-    STATIONS, apply, entries, founding, machine_with, mark, memory, ppwp, proposals, reports, rocks,
-    state_memory, station,
+    IDENTITY, STATIONS, apply, entries, founding, machine_with, mark, memory, ppwp, proposals, reports,
+    rocks, state_memory, station,
 };
 
 fn model_of(proposals: &[Proposal]) -> (Model, Vec<Vec<Answer>>) {
@@ -115,6 +119,19 @@ proptest! {
         prop_assert_eq!(in_memory.recompute_hash().unwrap(), in_memory.state_hash());
         prop_assert_eq!(on_disk.recompute_hash().unwrap(), on_disk.state_hash());
     }
+}
+
+#[test]
+fn a_failed_write_back_stops_the_machine_and_blames_no_row() {
+    let steps = Steps::new(u64::MAX, Death::Errors);
+    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
+    let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
+    steps.arm(0);
+    machine.flush().unwrap_err();
+    apply(&machine, 1, &founding());
+    assert!(matches!(machine.scrub(&mut || ControlFlow::Continue(())), ScrubResult::Interrupted));
+    machine.apply(entries(5, &reports(1))).unwrap_err();
 }
 
 #[test]

@@ -1,12 +1,14 @@
 //! The log's segments: a torn tail is cut off, a loss is refused, and the files do not grow without end.
 
 use store::engine::Disk as _;
+use store::engine::disk::Space;
 use store::fsck::fsck_on;
 use store::{
     Flusher, Log, LogEntry, LogId, MemoryDisk, MemoryEngine, Options, StoreError, create_on, open_on,
 };
 
 use crate::log::entry;
+use crate::steps::{Death, StepDisk, Steps};
 use crate::world::IDENTITY;
 
 const SEGMENT_BYTES: u32 = 4_096;
@@ -124,4 +126,30 @@ fn purged_segments_are_used_again_and_their_old_content_stays_dead() {
     }
     let first_key = [&[1_u8][..], &0_u64.to_be_bytes()].concat();
     assert_eq!(store::engine::Reader::get(&disk.database("log").unwrap(), &first_key).unwrap(), None);
+}
+
+#[test]
+fn a_full_disk_gets_no_new_spare_and_purged_segments_free_their_space() {
+    let (disk, log) = filled(0);
+    disk.set_space(Space { free_bytes: 1 << 20, total_bytes: 1 << 40 });
+    append(&log, ENTRIES..100);
+    assert_eq!(files(&disk, "spare-"), Vec::<String>::new());
+    log.purge(LogId { term: 1, index: 98 }).unwrap();
+    log.drive();
+    assert_eq!((files(&disk, "spare-").len(), files(&disk, "log-").len()), (1, 1));
+    assert_eq!(read_all(&disk.after_power_loss()).unwrap(), entries(99..100));
+}
+
+#[test]
+fn a_read_survives_a_truncation_that_frees_its_segment() {
+    let (disk, log) = filled(0);
+    drop(log);
+    let steps = Steps::new(u64::MAX, Death::Errors);
+    let (log, _machine) = open_on(&StepDisk { inner: disk, steps: steps.clone() }, None, options()).unwrap();
+    let truncating = log.clone();
+    steps.before_scan(move || {
+        truncating.truncate_after(None, Box::new(drop)).unwrap();
+        truncating.drive();
+    });
+    assert_eq!(log.read(0, u64::MAX, usize::MAX).unwrap(), []);
 }

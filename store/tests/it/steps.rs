@@ -46,7 +46,7 @@ impl Steps {
         self.limit.store(limit, Ordering::SeqCst);
     }
 
-    /// Runs `hook` once, when the next scan of a database begins.
+    /// Runs `hook` once, when the next scan of a database or read inside a file begins.
     pub(crate) fn before_scan(&self, hook: impl FnOnce() + Send + 'static) {
         *self.before_scan.lock().unwrap() = Some(Box::new(hook));
     }
@@ -54,6 +54,13 @@ impl Steps {
     /// Whether the fatal step was reached.
     pub(crate) fn over(&self) -> bool {
         self.taken.load(Ordering::SeqCst) > self.limit.load(Ordering::SeqCst)
+    }
+
+    fn run_hook(&self) {
+        let hook = self.before_scan.lock().unwrap().take();
+        if let Some(hook) = hook {
+            hook();
+        }
     }
 
     fn alive(&self) -> io::Result<()> {
@@ -101,10 +108,7 @@ impl<D: Disk> Reader for StepEngine<D> {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
-        let hook = self.steps.before_scan.lock().unwrap().take();
-        if let Some(hook) = hook {
-            hook();
-        }
+        self.steps.run_hook();
         self.inner.scan(lower, upper, direction, visit)
     }
 }
@@ -170,6 +174,7 @@ impl<D: Disk> Disk for StepDisk<D> {
     }
 
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
+        self.steps.run_hook();
         self.inner.read_at(path, offset, length)
     }
 

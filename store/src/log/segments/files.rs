@@ -20,6 +20,13 @@ const SPARES_MAX: usize = 16;
 const FILL_BYTES: usize = 4_096;
 /// Bytes between two flushes while prefilling, so that the log's own flush never waits behind much more.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
+/// Free bytes below which the log takes no space that it can do without.
+const ROOM_BYTES_MIN: u64 = 64 * 1024 * 1024;
+
+/// Whether the disk has room for spares and other optional files.
+pub(in crate::log) fn has_room<D: Disk>(disk: &D) -> bool {
+    disk.space().is_ok_and(|space| space.free_bytes >= ROOM_BYTES_MIN)
+}
 
 /// The numbers of the segments on a disk, in order.
 pub(super) fn segments<D: Disk>(disk: &D) -> io::Result<Vec<u64>> {
@@ -37,8 +44,9 @@ impl Spares {
 
     /// Turns the segments before `first_segment` into spares, or deletes them.
     pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
+        let spares_max = if has_room(disk) { SPARES_MAX } else { 1 };
         for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
-            if locked(&self.0).len() < SPARES_MAX {
+            if locked(&self.0).len() < spares_max {
                 let spare = format!("{DIRECTORY}/{SPARE_PREFIX}{segment:010}");
                 disk.rename(&path(segment), &spare)?;
                 locked(&self.0).push(spare);
@@ -51,7 +59,7 @@ impl Spares {
 
     /// Fills a new spare with zeros if there is none. Without one the next segment grows, which is only slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
-        if !locked(&self.0).is_empty() {
+        if !locked(&self.0).is_empty() || !has_room(disk) {
             return;
         }
         let spare = format!("{DIRECTORY}/{SPARE_PREFIX}new");
@@ -104,7 +112,10 @@ impl SegmentWriter {
             Some((open, file)) if open == segment => (file, false),
             Some(_) | None => {
                 let path = path(segment);
-                if !disk.exists(&path)? {
+                if disk.exists(&path)? {
+                    // A killed process may have renamed the file without flushing its directory.
+                    disk.sync_file(&path)?;
+                } else {
                     spares.take(disk, &path)?;
                 }
                 (disk.open_file(&path)?, true)

@@ -8,18 +8,16 @@ mod files;
 mod index;
 mod recovery;
 
-pub(super) use files::{SegmentWriter, Spares};
+pub(super) use files::{SegmentWriter, Spares, has_room};
 pub(super) use index::{Place, SegmentIndex, Stretch};
 pub(super) use recovery::{Recovered, recover};
 
 use crate::codec::LogPositions;
-use crate::codec::group::{OpenGroup, Salt};
+use crate::codec::group::{OpenGroup, SEQUENCE_BEFORE_FIRST, Salt};
 use crate::entry::LogEntry;
 
 /// The directory of the segments.
 pub(super) const DIRECTORY: &str = "segments";
-/// The sequence before that of the first group. No log database reaches it, so `SYNCED` shows that segments are missing.
-const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
 
 /// The path of a segment.
 fn path(segment: u64) -> String {
