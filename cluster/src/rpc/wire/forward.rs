@@ -106,9 +106,9 @@ mod tests {
             (Kind::ForwardRequests, "01180000000eb579d1cc0000000200000002616200000000"),
             (Kind::ForwardResponses, "01190000000eb579d1cc0000000200000002616200000000"),
         ] {
-            let group = forward::encode_group(kind, &frames);
+            let group = encode_group(kind, &frames);
             assert_eq!(hex(&group), golden);
-            assert_eq!(forward::decode_group(kind, group), Ok(frames.to_vec()));
+            assert_eq!(decode_group(kind, group), Ok(frames.to_vec()));
         }
     }
 }
