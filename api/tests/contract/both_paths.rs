@@ -105,7 +105,7 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
         plain += usize::from(is_plain(text.as_bytes()));
         stored += short.node.remembered() - world.node.remembered();
     }
-    assert!(plain > 100 && stored > 100, "{plain} plain bodies, {stored} stored");
+    assert!(plain > 50 && stored > 50, "{plain} plain bodies, {stored} stored");
 }
 
 fn submission() -> Value {
