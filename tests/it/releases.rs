@@ -199,8 +199,11 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
         old.args(["serve", "--config", &settings]).env("LANG", "en_US.UTF-8");
         let ended = run(&mut old).await.expect_code(PRECONDITION);
         // 0.1.0 opens the log before it reads the level, and misses the entries that are in segments.
-        let words =
-            if release.level == 1 { ["acknowledged", "sequence"] } else { ["level", "nothing was changed"] };
+        let words = if release.level == 1 {
+            ["acknowledged", "were flushed"]
+        } else {
+            ["level", "nothing was changed"]
+        };
         assert!(words.iter().all(|word| ended.stderr.contains(word)), "{ended:?}");
         assert_eq!(held(&node.dir.join("data")).await, before, "{} changed the data", release.version);
     }
