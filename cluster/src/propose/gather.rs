@@ -1,7 +1,7 @@
 //! Passes proposals to Raft in groups. A group shares its appends, flushes and apply round.
 //!
 //! Invariant: a proposal that finds Raft idle enters at once. Otherwise it waits until the group before it is applied, but
-//! no longer than [`GROUP_WAIT_MS_MAX`].
+//! at most [`GROUP_WAIT_MS_MAX`].
 
 use std::time::Duration;
 

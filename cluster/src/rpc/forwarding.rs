@@ -92,7 +92,7 @@ struct Stream {
 }
 
 impl Stream {
-    /// Runs until the stream fails or is no longer needed.
+    /// Runs until the stream fails or is replaced.
     async fn serve(&mut self, queue: &mut mpsc::Receiver<Call>, unsent: &mut VecDeque<Call>) -> PeerError {
         loop {
             if let Err(error) = self.step(queue, unsent).await {

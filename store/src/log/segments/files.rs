@@ -14,7 +14,7 @@ use crate::engine::disk::DataFile;
 use crate::lock::locked;
 
 const SPARE_PREFIX: &str = "spare-";
-/// Most spares. Further segments that are no longer needed are deleted.
+/// Maximum of spares. Purged segments beyond it are deleted.
 const SPARES_MAX: usize = 16;
 /// Bytes in one write while prefilling. Larger writes make the page cache track, and flush, larger units.
 const FILL_BYTES: usize = 4_096;
