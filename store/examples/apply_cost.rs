@@ -1,5 +1,5 @@
-//! Measures the cost of applying a form on both engines (one thread, 100 reports per proposal, ten proposals per
-//! round), and of a full read by the unthrottled scrubber and by `fsck`.
+//! Measures the cost of applying a form on both engines (one thread, one report per entry, 16 entries per
+//! round, each for another village), and of a full read by the unthrottled scrubber and by `fsck`.
 //!
 //! `cargo run --release -p store --example apply_cost -- 20000`
 #![allow(
@@ -24,8 +24,9 @@ use tally::rules::RuleSet;
 use tally::sample::{ADMIN, CLUSTER, Country, item, ppwp, proposal};
 use tally::station::Submission;
 
-const ITEMS: usize = 100;
-const ENTRIES_A_ROUND: usize = 10;
+const ENTRIES_A_ROUND: usize = 16;
+/// A prime, so that stepping by it reaches every station.
+const STRIDE: u64 = 7_919;
 
 /// Eight stations a village, ten villages a district.
 fn station(number: u64) -> StationCode {
@@ -72,9 +73,9 @@ fn measure<E: Engine>(name: &str, machine: &Machine<E>, stations: u64) {
         let answers = machine.apply(vec![entry(&proposal(principal, 0, items))]).unwrap();
         assert!(!format!("{answers:?}").contains("Refused"), "{answers:?}");
     }
-    let items: Vec<Item> = (0..stations).map(report).collect();
-    let entries: Vec<LogEntry> =
-        items.chunks(ITEMS).map(|part| entry(&proposal(ADMIN, 0, part.to_vec()))).collect();
+    let reports = (0..stations).map(|step| report(step * STRIDE % stations));
+    let entries: Vec<LogEntry> = reports.map(|item| entry(&proposal(ADMIN, 0, vec![item]))).collect();
+    machine.flush().unwrap();
     let started = Instant::now();
     for round in entries.chunks(ENTRIES_A_ROUND) {
         machine.apply(round.to_vec()).unwrap();

@@ -82,6 +82,7 @@ const fn encoding() -> Configuration<LittleEndian, Varint, Limit<DECODED_BYTES_M
 struct Body<'a>(&'a mut Vec<u8>);
 
 impl Writer for Body<'_> {
+    #[inline]
     fn write(&mut self, bytes: &[u8]) -> Result<(), EncodeError> {
         self.0.extend_from_slice(bytes);
         Ok(())

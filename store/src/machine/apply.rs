@@ -72,7 +72,7 @@ fn decide_item<E: Engine>(
 impl<E: Engine> Core<E> {
     /// Computes the result of the entries without changing any state.
     fn work(&self, entries: Vec<LogEntry>) -> Result<RoundResult, StoreError> {
-        let mut round = Round::new(self);
+        let mut round = Round::new(self, entries.len());
         let mut applied = self.applied.clone();
         let mut points = Arc::clone(&self.points);
         let mut answers = Vec::with_capacity(entries.len());
@@ -107,21 +107,21 @@ impl<E: Engine> Core<E> {
             answers.push(entry_answers);
             applied.id = Some(id);
             if cuts {
-                let point = SumsPoint { index: id.index, sums: round.sums() };
+                let point = SumsPoint { index: id.index, sums: round.changes().sums() };
                 remember(Arc::make_mut(&mut points), point);
             }
         }
         let [before, after] = round.master_data()?;
         // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
-        let catalog = round.catalog(cleared && !after.clearing())?;
+        let (contests, changes) = (round.contests(), round.into_changes());
+        let catalog = changes.catalog(&contests, cleared && !after.clearing())?;
         let rehearsal_changed = cleared || before.rehearsal != after.rehearsal;
-        let contests = round.contests();
         Ok(RoundResult {
             answers,
             applied,
             points,
-            changes: round.into_layer(),
+            changes: changes.rows,
             contests,
             catalog,
             rehearsal_changed,

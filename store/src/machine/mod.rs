@@ -5,6 +5,7 @@
 
 mod apply;
 mod cache;
+mod changes;
 mod dirty;
 mod hash;
 mod key_hash;

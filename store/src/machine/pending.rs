@@ -87,11 +87,7 @@ impl PendingRows {
 
     /// The newest slot of each key from `first` to `last`, both included.
     pub(super) fn between(&self, first: &RowKey, last: &RowKey) -> Layer {
-        let parts = self.layers.iter().rev().map(|layer| {
-            let begin = layer.rows.partition_point(|(key, _)| key < first);
-            let end = layer.rows.partition_point(|(key, _)| key <= last);
-            layer.rows.get(begin..end).unwrap_or_default()
-        });
+        let parts = self.layers.iter().rev().map(|layer| part_between(&layer.rows, first, last));
         newest(parts).into_iter().cloned().collect()
     }
 
@@ -99,6 +95,13 @@ impl PendingRows {
     pub(super) fn all_below<'a>(&'a self, newer: &'a [KeyedSlot]) -> Vec<&'a KeyedSlot> {
         newest(std::iter::once(newer).chain(self.layers.iter().rev().map(|layer| &*layer.rows)))
     }
+}
+
+/// The rows of a layer from `first` to `last`, both included.
+pub(super) fn part_between<'a>(layer: &'a [KeyedSlot], first: &RowKey, last: &RowKey) -> &'a [KeyedSlot] {
+    let begin = layer.partition_point(|(key, _)| key < first);
+    let end = layer.partition_point(|(key, _)| key <= last);
+    layer.get(begin..end).unwrap_or_default()
 }
 
 /// The first slot of each key in some layers, in key order.

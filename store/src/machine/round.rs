@@ -4,22 +4,20 @@
 //! Nothing outside the round changes.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use indexmap::map::Entry;
 use tally::amendment::MasterData;
 use tally::command::Command;
 use tally::contest::Contest;
-use tally::election::Catalog;
 use tally::ids::ContestId;
-use tally::row::{Effect, Row, RowKey};
+use tally::row::{Effect, FORM_ROWS, Row, RowKey, RowMap, row_map};
 
-use super::pending::{Layer, Slot, sums_with};
+use super::changes::Changes;
+use super::pending::Slot;
 use super::{Contests, Core};
 use crate::engine::Engine;
 use crate::error::StoreError;
-use crate::records::StateSums;
 
 struct RoundRow {
     slot: Slot,
@@ -29,7 +27,9 @@ struct RoundRow {
 /// The rows of a round, on top of the state before it.
 pub(super) struct Round<'a, E: Engine> {
     core: &'a Core<E>,
-    rows: BTreeMap<RowKey, RoundRow>,
+    rows: RowMap<RoundRow>,
+    /// The contests that this round wrote. No command deletes one.
+    contests: BTreeMap<ContestId, Arc<Contest>>,
 }
 
 /// Whether a command writes this row under a key that is free: the next event of a form, a position in the
@@ -40,13 +40,8 @@ const fn is_new(command: &Command, key: &RowKey) -> bool {
 }
 
 impl<'a, E: Engine> Round<'a, E> {
-    pub(super) const fn new(core: &'a Core<E>) -> Self {
-        Self { core, rows: BTreeMap::new() }
-    }
-
-    /// A row as it was before this round.
-    fn before(&self, key: &RowKey) -> Result<Slot, StoreError> {
-        self.core.rows.slot(&self.core.engine, key)
+    pub(super) fn new(core: &'a Core<E>, entries: usize) -> Self {
+        Self { core, rows: row_map(entries.saturating_mul(FORM_ROWS)), contests: BTreeMap::new() }
     }
 
     /// The row under a key, loaded when it is not there yet.
@@ -67,24 +62,16 @@ impl<'a, E: Engine> Round<'a, E> {
     /// All contests after this round.
     pub(super) fn contests(&self) -> Contests {
         let mut contests = Arc::clone(&self.core.contests);
-        for contest in self.touched_contests() {
+        for contest in self.contests.values() {
             Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));
         }
         contests
     }
 
-    /// The contests that this round wrote. No command deletes one.
-    fn touched_contests(&self) -> impl Iterator<Item = &Arc<Contest>> {
-        let rows = self.rows.range(RowKey::Contest(ContestId::FIRST)..=RowKey::Contest(ContestId::LAST));
-        rows.filter_map(|(_, held)| {
-            if let Some(Row::Contest(contest)) = held.slot.row.as_deref() { Some(contest) } else { None }
-        })
-    }
-
     /// The ledger's master data record before and after this round.
     pub(super) fn master_data(&self) -> Result<[MasterData; 2], StoreError> {
         let Some(after) = self.rows.get(&RowKey::Ledger) else { return Ok([MasterData::default(); 2]) };
-        Ok([&self.before(&RowKey::Ledger)?, &after.slot].map(|slot| {
+        Ok([&self.core.rows.slot(&self.core.engine, &RowKey::Ledger)?, &after.slot].map(|slot| {
             if let Some(Row::Ledger(ledger)) = slot.row.as_deref() {
                 ledger.master_data
             } else {
@@ -100,6 +87,9 @@ impl<'a, E: Engine> Round<'a, E> {
                 Effect::Put(key, row) => (key, Some(row)),
                 Effect::Delete(key) => (key, None),
             };
+            if let Some(Row::Contest(contest)) = row.as_deref() {
+                self.contests.insert(contest.id, Arc::clone(contest));
+            }
             let held = match self.rows.entry(key) {
                 Entry::Occupied(held) => held.into_mut(),
                 Entry::Vacant(place) => {
@@ -118,66 +108,17 @@ impl<'a, E: Engine> Round<'a, E> {
         Ok(())
     }
 
-    fn changes(&self) -> impl Iterator<Item = (&RowKey, &Slot)> {
-        self.rows.iter().filter(|(_, held)| held.changed).map(|(key, held)| (key, &held.slot))
+    /// A copy of the changes so far.
+    pub(super) fn changes(&self) -> Changes<'a, E> {
+        let changed = self.rows.iter().filter(|(_, held)| held.changed);
+        Changes::new(self.core, changed.map(|(key, held)| (key.clone(), held.slot.clone())).collect())
     }
 
-    /// The sums of the state hash with the changes so far. Encodes all pending rows.
-    pub(super) fn sums(&self) -> StateSums {
-        let changes: Layer = self.changes().map(|(key, slot)| (key.clone(), slot.clone())).collect();
-        sums_with(&self.core.stored_sums, self.core.rows.pending.all_below(&changes))
-    }
-
-    /// The changed rows.
-    pub(super) fn into_layer(self) -> Layer {
-        let mut layer = Layer::with_capacity(self.rows.len());
-        layer.extend(
-            self.rows.into_iter().filter(|(_, held)| held.changed).map(|(key, held)| (key, held.slot)),
-        );
-        layer
-    }
-
-    /// The catalog after this round. It is rebuilt from all rows if `rebuild` is set or a stored contest has changed.
-    pub(super) fn catalog(&self, rebuild: bool) -> Result<Catalog, StoreError> {
-        if rebuild || self.touched_contests().any(|contest| self.core.contests.contains_key(&contest.id)) {
-            let contests = self.contests().values().cloned().collect();
-            return Catalog::load(contests, |first, last| self.between(first, last, usize::MAX));
-        }
-        let mut catalog = self.core.catalog.clone();
-        // New contests start from the old rows too: this round's changes follow below.
-        catalog.add(self.touched_contests().cloned().collect(), |code| {
-            let before = self.before(&RowKey::Region(code))?.row;
-            Ok::<_, StoreError>(if let Some(Row::Region(region)) = before.as_deref() {
-                Some(region.clone())
-            } else {
-                None
-            })
-        })?;
-        for (key, slot) in self.changes() {
-            if catalog.depends_on(key) {
-                catalog.update(key, self.before(key)?.row.as_deref(), slot.row.as_deref());
-            }
-        }
-        Ok(catalog)
-    }
-
-    /// The first `limit` rows from one key to another, both included, with the changes so far.
-    pub(super) fn between(
-        &self,
-        first: RowKey,
-        last: RowKey,
-        limit: usize,
-    ) -> Result<Vec<(RowKey, Row)>, StoreError> {
-        let mut found = BTreeMap::new();
-        self.core.rows.between(&self.core.engine, (&first, &last), |key, row| {
-            if !self.rows.contains_key(&key) {
-                found.insert(key, row);
-            }
-            if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        let touched = self.rows.range(first..=last);
-        found
-            .extend(touched.filter_map(|(key, held)| Some((key.clone(), held.slot.row.as_deref()?.clone()))));
-        Ok(found.into_iter().take(limit).collect())
+    /// The changes of the whole round.
+    pub(super) fn into_changes(self) -> Changes<'a, E> {
+        let mut rows = Vec::with_capacity(self.rows.len());
+        let changed = self.rows.into_iter().filter(|(_, held)| held.changed);
+        rows.extend(changed.map(|(key, held)| (key, held.slot)));
+        Changes::new(self.core, rows)
     }
 }

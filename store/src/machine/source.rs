@@ -42,6 +42,6 @@ impl<E: Engine> RowSource for EntryRows<'_, '_, E> {
                 None
             }
         };
-        Ok(self.round.between(first, last, limit)?.into_iter().filter_map(entry).collect())
+        Ok(self.round.changes().between(&first, &last, limit)?.into_iter().filter_map(entry).collect())
     }
 }

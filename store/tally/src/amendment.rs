@@ -149,7 +149,7 @@ impl MasterData {
 }
 
 /// The subject of an amendment.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Subject {
     /// A contest.
     Contest(ContestId),

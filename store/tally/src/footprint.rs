@@ -14,12 +14,9 @@ use crate::earlier::{EarlierResult, REGIONS_MAX};
 use crate::ids::{AttachmentId, ContestId};
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
-use crate::row::{Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
+use crate::row::{FORM_ROWS, Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
 
-/// Room for the rows of a form without photos.
-const FORM_ROWS: usize = 20;
-
-/// The rows that can be named knowing only the ledger; each once, always with [`RowKey::Ledger`].
+/// The rows that can be named knowing only the ledger, always with [`RowKey::Ledger`].
 #[must_use]
 pub fn footprint(ledger: &Ledger, header: &Header, item: &Item) -> Vec<RowKey> {
     let mut keys = Vec::with_capacity(FORM_ROWS);
@@ -32,12 +29,6 @@ pub fn footprint(ledger: &Ledger, header: &Header, item: &Item) -> Vec<RowKey> {
     }
     keys.extend(request::expirable(ledger).map(RowKey::RequestQueue));
     command_rows(&item.command, &mut keys);
-    distinct(keys)
-}
-
-fn distinct(mut keys: Vec<RowKey>) -> Vec<RowKey> {
-    keys.sort_unstable();
-    keys.dedup();
     keys
 }
 
@@ -147,7 +138,7 @@ pub fn footprint_more(rows: &WorkingSet, header: &Header, item: &Item) -> Result
         pointed_to(rows, &item.command, &mut keys)?;
     }
     keys.retain(|key| !rows.contains(key));
-    Ok(distinct(keys))
+    Ok(keys)
 }
 
 fn pointed_to(rows: &WorkingSet, command: &Command, keys: &mut Vec<RowKey>) -> Result<(), MissingRow> {

@@ -1,7 +1,7 @@
 //! The rules of the count: a pure function from a command and its rows to a decision.
 //!
 //! Promise: the same rows and the same command give the same decision, on every node, in every build. This crate uses
-//! no clock, randomness, hash map, float or I/O. It fails only on a bug or on damaged rows. The caller gets the rows
+//! no clock, randomness, hash order, float or I/O. It fails only on a bug or on damaged rows. The caller gets the rows
 //! from [`load()`], calls [`decide()`], and writes the effects in one batch:
 //!
 //! ```text

@@ -7,13 +7,15 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use indexmap::map::Entry;
+
 use crate::amendment::{AMENDMENTS_LEVEL, Amendment};
 use crate::command::{Command, Header, Item, StationDefinition};
 use crate::contest::Contest;
 use crate::footprint::{footprint, footprint_more};
 use crate::ids::ContestId;
 use crate::region::{RegionCode, StationCode};
-use crate::row::{Change, MissingRow, Row, RowKey, WorkingSet};
+use crate::row::{Change, FORM_ROWS, MissingRow, Row, RowKey, WorkingSet, row_map};
 
 /// Change feed entries that one step of ending a rehearsal processes.
 const CLEARED_CHANGES_MAX: usize = 500;
@@ -34,7 +36,8 @@ pub trait RowSource {
 
 /// The rows for [`crate::decide()`].
 pub fn load<S: RowSource>(source: &mut S, header: &Header, item: &Item) -> Result<WorkingSet, S::Error> {
-    let mut loader = Loader { source, rows: WorkingSet::default(), contests: None };
+    let rows = WorkingSet { rows: row_map(FORM_ROWS), ..WorkingSet::default() };
+    let mut loader = Loader { source, rows, contests: None };
     loader.rows([RowKey::Ledger])?;
     let ledger = loader.with_rows(WorkingSet::ledger)?;
     let mut keys = footprint(&ledger, header, item);
@@ -65,9 +68,9 @@ struct Loader<'s, S> {
 impl<S: RowSource> Loader<'_, S> {
     fn rows(&mut self, keys: impl IntoIterator<Item = RowKey>) -> Result<(), S::Error> {
         for key in keys {
-            if !self.rows.contains(&key) {
-                let row = self.source.row(&key)?;
-                self.rows.insert_shared(key, row);
+            if let Entry::Vacant(place) = self.rows.rows.entry(key) {
+                let row = self.source.row(place.key())?;
+                place.insert(row);
             }
         }
         Ok(())

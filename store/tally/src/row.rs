@@ -21,7 +21,7 @@ use crate::seats::SeatPlan;
 use crate::station::{Event, Station, Tally};
 
 /// Key of a row. The order of variants is the order of the prefixes on disk.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum RowKey {
     /// The ledger, the one row that every decision reads.
     Ledger,
@@ -71,6 +71,19 @@ pub enum RowKey {
     SetAside(ContestId, StationCode),
     /// An earlier election's result in a region; from level 5 on.
     EarlierResult(ContestId, RegionCode),
+}
+
+/// A map for the few rows of one decision or round. It iterates in insertion order, so its hash decides nothing. A form
+/// makes about a hundred lookups, which cost a quarter of applying in ordered maps.
+pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
+
+/// Room for the rows that a form without photos reads or writes.
+pub const FORM_ROWS: usize = 20;
+
+/// An empty map with room for so many rows.
+#[must_use]
+pub fn row_map<V>(rows: usize) -> RowMap<V> {
+    RowMap::with_capacity_and_hasher(rows, rustc_hash::FxBuildHasher)
 }
 
 /// A row. Each variant goes with the [`RowKey`] of the same name.
@@ -218,7 +231,7 @@ pub enum Effect {
 /// The rows a footprint named, loaded; `None` for a row that is not there.
 #[derive(Clone, Debug, Default)]
 pub struct WorkingSet {
-    rows: BTreeMap<RowKey, Option<Arc<Row>>>,
+    pub(crate) rows: RowMap<Option<Arc<Row>>>,
     /// The contests of the villages in which master data changes.
     pub(crate) contests_at: BTreeMap<RegionCode, Vec<Arc<Contest>>>,
     /// The oldest entries of the change feed with their log index, when a rehearsal ends.
@@ -240,11 +253,6 @@ impl WorkingSet {
         }
     }
 
-    /// Adds a row shared with the loader, so that a contest of 2,000 options is not copied for each form.
-    pub fn insert_shared(&mut self, key: RowKey, row: Option<Arc<Row>>) {
-        self.rows.insert(key, row);
-    }
-
     /// Whether a key was loaded, whether or not there is a row under it.
     #[must_use]
     pub fn contains(&self, key: &RowKey) -> bool {
@@ -260,7 +268,7 @@ impl WorkingSet {
 /// The result of deciding one item.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Decision {
-    /// Changes to the rows, in order; at most one for a key.
+    /// Changes to the rows; at most one for a key.
     pub effects: Vec<Effect>,
     /// The answer for the caller.
     pub answer: crate::outcome::Answer,

@@ -1,6 +1,5 @@
 //! The input of a decision (`Case`) and the changes it collects (`Draft`).
 
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -8,7 +7,7 @@ use crate::audit::{Actor, AuditEvent, AuditRecord};
 use crate::command::Header;
 use crate::ids::LogTime;
 use crate::outcome::{DefinitionProblem, Refusal};
-use crate::row::{Change, Effect, Ledger, Row, RowKey, WorkingSet};
+use crate::row::{Change, Effect, FORM_ROWS, Ledger, Row, RowKey, RowMap, WorkingSet, row_map};
 
 use super::ItemPosition;
 use super::read::DraftRows;
@@ -24,17 +23,17 @@ pub(super) struct Case<'a> {
     pub(super) now: LogTime,
 }
 
-/// The pending changes: at most one per key, emitted in key order.
+/// The pending changes: at most one per key.
 pub(super) struct Draft {
     pub(super) ledger: Ledger,
-    rows: BTreeMap<RowKey, Option<Arc<Row>>>,
+    rows: RowMap<Option<Arc<Row>>>,
     notes: Vec<AuditEvent>,
     further_items: u16,
 }
 
 impl Draft {
-    pub(super) const fn new(ledger: Ledger) -> Self {
-        Self { ledger, rows: BTreeMap::new(), notes: Vec::new(), further_items: 0 }
+    pub(super) fn new(ledger: Ledger) -> Self {
+        Self { ledger, rows: row_map(FORM_ROWS), notes: Vec::new(), further_items: 0 }
     }
 
     /// The rows with the pending changes applied.

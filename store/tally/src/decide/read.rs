@@ -3,7 +3,6 @@
 //! Invariant: a row whose kind does not match its key is reported like a missing row.
 
 use alloc::borrow::ToOwned;
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -16,7 +15,7 @@ use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, Session
 use crate::neighbourhood::Neighbourhood;
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{
-    Change, Ledger, MissingRow, NodeRelease, QueuedRequest, RequestRecord, Row, RowKey, WorkingSet,
+    Change, Ledger, MissingRow, NodeRelease, QueuedRequest, RequestRecord, Row, RowKey, RowMap, WorkingSet,
 };
 use crate::seats::SeatPlan;
 use crate::station::{Event, Station, Tally};
@@ -174,7 +173,7 @@ impl WorkingSet {
 /// The loaded rows with a decision's pending changes applied.
 #[derive(Clone, Copy)]
 pub(super) struct DraftRows<'a> {
-    pub(super) changed: &'a BTreeMap<RowKey, Option<Arc<Row>>>,
+    pub(super) changed: &'a RowMap<Option<Arc<Row>>>,
     pub(super) loaded: &'a WorkingSet,
 }
 
