@@ -190,7 +190,7 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
 
     let gone = (cluster.leader().await + 1) % 3;
     cluster.uses_segments(gone).await;
-    cluster.terminate(gone).await;
+    cluster.kill(gone).await;
     let node = cluster.nodes()[gone].clone();
     let settings = node.settings().display().to_string();
     for release in releases::all().into_iter().filter(|release| u64::from(release.level) < raised) {
@@ -198,13 +198,7 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
         let mut old = Command::new(release.program());
         old.args(["serve", "--config", &settings]).env("LANG", "en_US.UTF-8");
         let ended = run(&mut old).await.expect_code(PRECONDITION);
-        // 0.1.0 opens the log before it reads the level, and misses the entries that are in segments.
-        let words = if release.level == 1 {
-            ["acknowledged", "were flushed"]
-        } else {
-            ["level", "nothing was changed"]
-        };
-        assert!(words.iter().all(|word| ended.stderr.contains(word)), "{ended:?}");
+        assert!(ended.stderr.contains("level") && ended.stderr.contains("nothing was changed"), "{ended:?}");
         assert_eq!(held(&node.dir.join("data")).await, before, "{} changed the data", release.version);
     }
     cluster.start(gone);

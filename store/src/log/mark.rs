@@ -6,6 +6,7 @@
 use std::io;
 
 use crate::clock::monotonic_us;
+use crate::codec::group::SEQUENCE_BEFORE_FIRST;
 use crate::codec::{self, Mark};
 use crate::engine::Disk;
 
@@ -13,6 +14,9 @@ use crate::engine::Disk;
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot: own sectors, so that a torn write of one does not touch the other.
 const SLOT_BYTES: u64 = 4096;
+/// Where a slot has the mark of a log in segments. The mark at its start then claims nothing: release 0.1.0 checks the
+/// log before the feature level, and would report the entries in segments as lost.
+const SEGMENTS_MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;
 
@@ -25,10 +29,24 @@ pub(crate) struct MarkFile {
     now_us: fn() -> u64,
 }
 
+/// The frame after a length; `None` if the length is 0 or missing.
+fn frame_in(bytes: &[u8]) -> Option<&[u8]> {
+    let (length, rest) = bytes.split_first_chunk::<2>()?;
+    let length = usize::from(u16::from_be_bytes(*length));
+    (length > 0).then(|| rest.get(..length).unwrap_or_default())
+}
+
+fn push_mark(slot: &mut Vec<u8>, mark: &Mark) -> io::Result<()> {
+    let frame = codec::encode_mark(mark);
+    slot.extend(u16::try_from(frame.len()).map_err(io::Error::other)?.to_be_bytes());
+    slot.extend(frame);
+    Ok(())
+}
+
 fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
     let bytes = disk.read_at(MARK_FILE, slot.saturating_mul(SLOT_BYTES), 4096)?;
-    let Some((length, rest)) = bytes.split_first_chunk::<2>() else { return Ok(None) };
-    let frame = rest.get(..usize::from(u16::from_be_bytes(*length))).unwrap_or_default();
+    let frame = [SEGMENTS_MARK_OFFSET, 0].into_iter().find_map(|offset| frame_in(bytes.get(offset..)?));
+    let frame = frame.unwrap_or_default();
     let mark = codec::decode_mark(frame);
     if let Err(error) = &mark
         && bytes.iter().any(|byte| *byte != 0)
@@ -63,9 +81,12 @@ impl MarkFile {
     /// Writes a mark. Flushes the file if that is due or `now` is set.
     pub(crate) fn record<D: Disk>(&mut self, disk: &D, mark: Mark, now: bool) -> io::Result<()> {
         self.generation = self.generation.saturating_add(1);
-        let frame = codec::encode_mark(&Mark { generation: self.generation, ..mark });
-        let mut bytes = u16::try_from(frame.len()).map_err(io::Error::other)?.to_be_bytes().to_vec();
-        bytes.extend_from_slice(&frame);
+        let mut bytes = Vec::new();
+        if mark.sequence > SEQUENCE_BEFORE_FIRST {
+            push_mark(&mut bytes, &Mark::default())?;
+            bytes.resize(SEGMENTS_MARK_OFFSET, 0);
+        }
+        push_mark(&mut bytes, &Mark { generation: self.generation, ..mark })?;
         disk.write_at(MARK_FILE, self.slot.saturating_mul(SLOT_BYTES), &bytes)?;
         let time = (self.now_us)();
         if now || self.flushed_us == 0 || time.saturating_sub(self.flushed_us) >= FLUSH_INTERVAL_US {
@@ -74,5 +95,23 @@ impl MarkFile {
             self.slot = 1_u64.saturating_sub(self.slot);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::MemoryDisk;
+
+    #[test]
+    fn the_mark_of_segments_survives_a_release_that_writes_the_start_of_a_slot() {
+        let (disk, sequence) = (MemoryDisk::new(), SEQUENCE_BEFORE_FIRST + 1);
+        MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
+        let slot = disk.read(MARK_FILE).unwrap().unwrap();
+        let (empty, segments) = slot.split_at(256);
+        assert_eq!(tally::ids::hex(empty), format!("{:0<512}", "0009414a32733700000000"));
+        assert_eq!(tally::ids::hex(segments), "001141b8a50f0f01fd01000000000001000000");
+        MarkFile::create(&disk, Mark { sequence: 7, ..Mark::default() }).unwrap();
+        assert_eq!(MarkFile::open(&disk).unwrap().1.unwrap().sequence, sequence);
     }
 }
