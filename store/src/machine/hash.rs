@@ -6,13 +6,14 @@
 
 use std::ops::ControlFlow;
 
+use tally::audit::{AuditEvent, AuditRecord};
 use tally::region::{Level, RegionCode};
-use tally::row::RowKey;
+use tally::row::{Row, RowKey};
 
 use crate::engine::{Direction, Reader};
 use crate::error::StoreError;
-use crate::keys;
-use crate::records::{BUCKETS, StateSums};
+use crate::records::{BUCKETS, INDEX_LEAP, StateSums};
+use crate::{codec, keys};
 
 /// Number of hash points kept.
 pub(super) const POINTS_MAX: usize = 64;
@@ -176,10 +177,18 @@ mod tests {
 pub struct Sums {
     /// The state hash.
     pub state: u128,
-    /// The hash without ledger, sessions, epoch records and node releases. A restore leaves it unchanged.
+    /// The hash without ledger, sessions, epoch records and what new nodes record of their release. A restore leaves it unchanged.
     pub content: u128,
     /// Stations' current forms.
     pub forms: u64,
+}
+
+/// Whether a row is the audit line of a node's start after a restore or recovery, which gives all nodes new numbers.
+/// Starts in the first epoch count, so that a backup keeps the content hash that earlier releases printed.
+fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
+    let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
+    let row = codec::decode_row(&key, value);
+    matches!(row, Ok(Row::Audit(AuditRecord { event: AuditEvent::NodeStarted { .. }, .. })))
 }
 
 /// Both hashes and the number of forms, from the rows.
@@ -189,7 +198,7 @@ pub(crate) fn sums<R: Reader>(rows: &R) -> Result<Sums, StoreError> {
     rows.scan(&keys::ROWS_FIRST, &keys::ROWS_END, Direction::Forward, &mut |key, value| {
         let added = contribution(&mut scratch, key, value);
         sums.state = sums.state.wrapping_add(added);
-        if keys::is_content(key) {
+        if keys::is_content(key) && !is_start_in_later_epoch(key, value) {
             sums.content = sums.content.wrapping_add(added);
         }
         sums.forms = sums.forms.saturating_add(u64::from(keys::is_tally(key)));

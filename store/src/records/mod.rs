@@ -9,3 +9,6 @@ mod sums;
 pub use attachment::{AttachmentMetadata, BlobRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals};
 pub use manifest::{BackupManifest, BackupObject, Manifest, ManifestFile, ObjectKind, SnapshotMeta};
 pub use sums::{BUCKETS, StateSums};
+
+/// Added to the last index at the start of a new epoch.
+pub const INDEX_LEAP: u64 = 1_000_000_000;

@@ -24,10 +24,9 @@ use crate::machine::{Sums, recompute, sums};
 use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
+pub use crate::records::INDEX_LEAP;
 pub use survivor::{Survivor, SurvivorReport};
 
-/// Added to the last index at the start of a new epoch.
-pub const INDEX_LEAP: u64 = 1_000_000_000;
 /// Added to the term.
 pub const TERM_LEAP: u64 = 1_000;
 /// Added to the next node number.

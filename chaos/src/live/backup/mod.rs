@@ -35,8 +35,7 @@ pub struct Plan {
 /// # Errors
 /// The first broken promise, or a harness failure.
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
-    // From level 2 on, the restored nodes add their starts to the audit log, which changes the content hash.
-    let blueprint = Blueprint { level: 1, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+    let blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
     let mut report = Report::default();
     let result =
         on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
