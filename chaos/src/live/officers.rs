@@ -62,16 +62,18 @@ pub(super) async fn contend(
     Ok(())
 }
 
-/// Writes single forms at the officer's own stations until `stop` is set. Each must be accepted within `tries`.
+/// Writes single forms at so many of the officer's own stations until `stop` is set. Each must be accepted within
+/// `tries`.
 pub(super) async fn write_steadily(
     client: &Client<HttpTransport>,
     record: &Record,
-    (officer, tries): (u64, u32),
+    (officer, stations, tries): (u64, u64, u32),
     mut chance: Chance,
     stop: &Cell<bool>,
 ) -> Result<(), Trouble> {
+    let offset = chance.below(OWN);
     while !stop.get() {
-        let station = first_own(officer).saturating_add(chance.below(OWN));
+        let station = first_own(officer).saturating_add(offset.saturating_add(chance.below(stations)) % OWN);
         let seen = record.revision(station);
         if let Some(error) =
             write(client, record, format!("officer {officer}"), (station, seen), tries).await?

@@ -8,7 +8,7 @@ use std::pin::pin;
 use futures_util::future::{Either, select, try_join_all};
 
 use super::fleet::{Blueprint, Fleet};
-use super::officers::{self, OFFICERS};
+use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
 use super::{Officers, Trouble, checks, harness};
 use crate::chance::Chance;
@@ -20,6 +20,8 @@ pub(super) enum Load {
     Contended,
     /// Single forms at each officer's own stations. Every write must be accepted.
     Steady,
+    /// Like `Steady`, at one station of each officer. Keeps the histories to check short in a run of many rounds.
+    Narrow,
     /// Like `Steady`, within one deadline of the client.
     Strict,
     /// Like `Steady`, for a script that destroys the majority. Writes in flight at its end are abandoned.
@@ -71,10 +73,11 @@ impl Stage<'_> {
             let chance = Chance::of(seed, officer.saturating_add(1));
             let tries = match load {
                 Load::Contended => return officers::contend(client, record, officer, chance, stop).await,
-                Load::Steady | Load::Abandoned => officers::PATIENCE,
+                Load::Steady | Load::Narrow | Load::Abandoned => officers::PATIENCE,
                 Load::Strict => 1,
             };
-            officers::write_steadily(client, record, (officer, tries), chance, stop).await
+            let stations = if load == Load::Narrow { 1 } else { OWN };
+            officers::write_steadily(client, record, (officer, stations, tries), chance, stop).await
         });
         match select(pin!(try_join_all(writers)), pin!(script(self))).await {
             Either::Left((written, _)) => written.and(Err(harness("the officers stopped early"))),

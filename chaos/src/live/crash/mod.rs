@@ -116,7 +116,7 @@ impl Choices {
 
 /// Injects one fault under load, then checks the stations that changed.
 async fn round(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, Trouble> {
-    let (load, first_index) = ((Load::Steady, choices.load_seed), stage.record.index());
+    let (load, first_index) = ((Load::Narrow, choices.load_seed), stage.record.index());
     let round = stage.under_load(load, async |stage| conduct(stage, fault, choices).await).await?;
     checks::exact_writes(&stage.fleet, stage.record, (first_index, stage.record.index())).await?;
     checks::equal_states(&stage.fleet).await?;
