@@ -221,15 +221,12 @@ impl Cluster {
     /// Raises the feature level as far as the nodes' release goes.
     pub async fn raise_level_fully(&self) {
         let file = self.file_path();
-        let possible = wait::until("the levels of all members", async || {
-            let levels = rakit(["--json", "level", "--cluster", file.to_str()?]).await;
-            (levels.code == 0)
-                .then(|| levels.json()["possible"].as_u64())
-                .flatten()
-                .filter(|level| *level > 1)
+        wait::until("the newest level", async || {
+            let words = ["--json", "level", "raise", "--all", "--yes", "--cluster", file.to_str()?];
+            let raised = rakit(words).await;
+            (raised.code == 0 && raised.json()["level"].as_u64()? > 1).then_some(())
         })
         .await;
-        self.raise_level(possible).await;
     }
 
     /// Waits until a node writes its log to segments.
