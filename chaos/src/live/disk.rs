@@ -74,6 +74,12 @@ impl PowerDisk {
             mount.end()?;
         }
         self.mount = Some(Mount::again(&self.image, self.target.clone())?);
-        Ok(())
+        // A mount namespace that was made meanwhile holds a copy of the old mount, and the kernel then reuses it.
+        self.settle().map_err(|error| {
+            format!(
+                "{} is still without power; another mount namespace may hold it: {error}",
+                self.target.display()
+            )
+        })
     }
 }

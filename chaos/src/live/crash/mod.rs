@@ -8,6 +8,7 @@ mod report;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tokio::time::sleep;
 
 use self::report::Round;
@@ -29,6 +30,11 @@ const JITTER_MS: u64 = 40;
 const BETWEEN: u64 = 10;
 /// Reads that a resumed node may leave unanswered before reading stops. Each takes the client's full deadline.
 const UNANSWERED_MAX: u64 = 3;
+
+/// Rounds between two snapshots. The log is purged after each, so that faults also hit recycled segments.
+const SNAPSHOT_ROUNDS: u32 = 20;
+/// Log entries that a purge keeps.
+const ENTRIES_KEPT: u64 = 2_000;
 
 /// Parameters of a run.
 #[derive(Clone, Debug)]
@@ -56,8 +62,14 @@ pub struct Plan {
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
     let power = plan.faults.iter().any(|fault| fault.needs_disks());
     let plant = plan.plant.or_else(|| plan.faults.contains(&Fault::HangLeader).then_some(Plant::Machine));
-    let blueprint =
-        Blueprint { plant, power, level: 1, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+    let overrides = vec![("RAKIT_LOG_ENTRIES_KEPT".to_owned(), ENTRIES_KEPT.to_string())];
+    let blueprint = Blueprint {
+        plant,
+        power,
+        overrides,
+        level: 1,
+        ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
+    };
     let mut report = Report::default();
     let result =
         on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
@@ -79,6 +91,9 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         if number.checked_sub(1) == Some(plan.database_rounds) {
             stage.fleet.raise_level(tally::LEVEL_NEWEST).await?;
             (stage.say)("the level is raised: the log moves to segments");
+        }
+        if number.is_multiple_of(SNAPSHOT_ROUNDS) {
+            try_join_all((0..NODES).map(|place| stage.fleet.build_snapshot(place))).await?;
         }
         let result = round(stage, fault, &Choices::draw(&mut chance)).await;
         let line = result.as_ref().map_or_else(|_| format!("{}: failed", fault.name()), Round::to_string);
