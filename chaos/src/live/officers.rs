@@ -62,7 +62,7 @@ pub(super) async fn contend(
     Ok(())
 }
 
-/// Writes single forms at so many of the officer's own stations until `stop` is set. Each must be accepted within
+/// Writes single forms at some of the officer's own stations until `stop` is set. Each must be accepted within
 /// `tries`.
 pub(super) async fn write_steadily(
     client: &Client<HttpTransport>,

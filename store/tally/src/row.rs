@@ -80,7 +80,7 @@ pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 /// Room for the rows that a form without photos reads or writes.
 pub const FORM_ROWS: usize = 20;
 
-/// An empty map with room for so many rows.
+/// An empty map with the capacity `rows`.
 #[must_use]
 pub fn row_map<V>(rows: usize) -> RowMap<V> {
     RowMap::with_capacity_and_hasher(rows, rustc_hash::FxBuildHasher)

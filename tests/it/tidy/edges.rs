@@ -60,8 +60,9 @@ const FENCES: &[(&str, &[&str])] = &[
     ("rcgen", &["node-setup"]),
 ];
 
-/// What the rules may be made with.
-const TALLY_LIBRARIES: &[&str] = &["sha2", "thiserror"];
+/// What the rules may be made with. None brings a clock, chance or hash order: `indexmap` iterates in insertion order,
+/// and `rustc-hash` has no random seed.
+const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror"];
 
 fn packages() -> Vec<Value> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
