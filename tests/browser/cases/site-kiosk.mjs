@@ -38,7 +38,10 @@ async function found(stage) {
   const { name, station } = stage.places;
   const reader = await opened(stage);
   const { page } = reader;
+  // The tiles for the first letters are in other places than those for the whole name.
+  const whole = page.waitForResponse((response) => new URL(response.url()).searchParams.get("q") === name.toLowerCase());
   await typed(page, name);
+  await (await whole).finished();
   await page.locator(`.tile[data-code="${station.slice(0, 10)}"]`).waitFor();
   const colours = await page.locator(".tile-name").first().evaluate((one) => [one, document.body].map((element) => getComputedStyle(element).color));
   equal(colours[0], colours[1], "the colour of a place's name");
