@@ -186,6 +186,12 @@ impl Fleet {
         process.ok_or("no such process")?.signal(signal).map_err(|error| error.to_string())
     }
 
+    /// Whether no thread of a node runs: it is stopped, has ended or was never started.
+    pub(super) fn is_halted(&mut self, node: usize) -> bool {
+        let process = self.nodes.get_mut(node).and_then(|node| node.process.as_mut());
+        process.is_none_or(|process| process.is_stopped() || process.ended().is_some())
+    }
+
     /// A node's public client.
     pub(super) fn public(&self, node: usize) -> Result<&Client<HttpTransport>, Trouble> {
         self.node(node).map(|node| &node.public)

@@ -97,7 +97,7 @@ impl Fault {
     ) -> Result<Option<Duration>, Trouble> {
         match self {
             Self::KillOne | Self::KillAll => targets.iter().for_each(|target| fleet.kill(*target)),
-            Self::CutOne | Self::CutAll => power::strike(fleet, targets, disk_first)?,
+            Self::CutOne | Self::CutAll => power::strike(fleet, targets, disk_first).await?,
             Self::HangLeader => return hang::strike(fleet, targets).await.map(Some),
             Self::PauseLeader => pause::strike(fleet, targets, PAUSE).await?,
             Self::FillOne => fill::strike(fleet, targets).await?,

@@ -1,23 +1,64 @@
 //! Power loss: the process dies and unflushed writes are lost.
+//!
+//! Invariant: no node sees the result of a flush that overlaps the cut. ext4 can report success for such a flush and
+//! lose its data, which a disk without power cannot do.
+
+use std::time::Duration;
+
+use rustix::process::Signal;
+use tokio::time::{Instant, sleep};
 
 use crate::live::fleet::Fleet;
 use crate::live::{Trouble, harness};
 
+/// How long a node may take to finish its flushes and stop.
+const STOP_MAX: Duration = Duration::from_secs(10);
+/// How long a node may run without its disk. It usually ends by itself sooner.
+const WITHOUT_DISK_MAX: Duration = Duration::from_millis(50);
+/// Time between two checks of the processes.
+const POLL_PAUSE: Duration = Duration::from_millis(1);
+
 /// Cuts and restores the targets' power. Their processes stay down.
-pub(super) fn strike(fleet: &mut Fleet, targets: &[usize], disk_first: bool) -> Result<(), Trouble> {
+pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize], disk_first: bool) -> Result<(), Trouble> {
     if disk_first {
+        signal(fleet, targets, Signal::STOP)?;
+        if !wait_until_halted(fleet, targets, STOP_MAX).await {
+            return Err(harness("a node did not stop before its power loss"));
+        }
+        cut(fleet, targets)?;
+        signal(fleet, targets, Signal::CONT)?;
+        wait_until_halted(fleet, targets, WITHOUT_DISK_MAX).await;
+    } else {
+        // A flush may still be under way at the cut, but a killed thread never returns from it.
+        signal(fleet, targets, Signal::KILL)?;
         cut(fleet, targets)?;
     }
     for target in targets {
         fleet.kill(*target);
     }
-    if !disk_first {
-        cut(fleet, targets)?;
-    }
+    targets.iter().try_for_each(|target| fleet.disk(*target)?.restore().map_err(harness))
+}
+
+/// Sends a signal to the targets that have not ended.
+fn signal(fleet: &mut Fleet, targets: &[usize], signal: Signal) -> Result<(), Trouble> {
     for target in targets {
-        fleet.disk(*target)?.restore().map_err(harness)?;
+        if !fleet.ended(*target) {
+            fleet.signal(*target, signal).map_err(harness)?;
+        }
     }
     Ok(())
+}
+
+/// Returns whether all targets stopped or ended within `limit`.
+async fn wait_until_halted(fleet: &mut Fleet, targets: &[usize], limit: Duration) -> bool {
+    let began = Instant::now();
+    while !targets.iter().all(|target| fleet.is_halted(*target)) {
+        if began.elapsed() > limit {
+            return false;
+        }
+        sleep(POLL_PAUSE).await;
+    }
+    true
 }
 
 fn cut(fleet: &mut Fleet, targets: &[usize]) -> Result<(), Trouble> {
