@@ -164,12 +164,12 @@ impl<E: Engine> Machine<E> {
     pub fn apply_in_memory(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
         let shared = &self.shared;
         let mut core = locked(&shared.core);
-        if core.stopped {
-            let message = "an earlier round failed".to_owned();
+        if let Some(cause) = &core.failure {
+            let message = format!("an earlier round failed: {cause}");
             return Err(EngineError { operation: "apply", message }.into());
         }
         let count = units::to_u64(entries.len());
-        let finished = core.work(entries).inspect_err(|_| core.stopped = true)?;
+        let finished = core.work(entries).inspect_err(|error| core.failure = Some(error.to_string()))?;
         {
             let mut dirty = locked(&shared.dirty);
             let mut named = locked(&shared.named);

@@ -99,8 +99,8 @@ struct Core<E: Engine> {
     stored_applied: Option<LogId>,
     stored_sums: StateSums,
     stored_points: Points,
-    /// Set by the first error.
-    stopped: bool,
+    /// The first error, after which nothing is applied.
+    failure: Option<String>,
 }
 
 struct Shared<E: Engine> {

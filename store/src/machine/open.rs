@@ -138,7 +138,7 @@ fn core<E: Engine>(
         rows: Rows::new(memory.cached_rows_max),
         contests,
         catalog,
-        stopped: false,
+        failure: None,
     })
 }
 

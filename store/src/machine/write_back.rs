@@ -76,7 +76,7 @@ impl<E: Engine> Machine<E> {
             codec::encode_applied(&AppliedRecord { hash: sums.hash, ..core.applied.clone() }),
         );
         batch.put(keys::SUMS, codec::encode_sums(&sums));
-        core.engine.write(&batch).inspect_err(|_| core.stopped = true)?;
+        core.engine.write(&batch).inspect_err(|error| core.failure = Some(error.message.clone()))?;
 
         core.rows.generation = core.rows.generation.saturating_add(1);
         for (key, slot) in cached {

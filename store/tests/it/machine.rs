@@ -251,7 +251,8 @@ fn an_undecodable_entry_changes_nothing_and_stops_the_machine() {
     assert!(matches!(error, StoreError::Undecodable { index: 6, .. }), "{error}");
     assert_eq!(machine.state_hash(), before);
     assert_eq!(machine.recompute_hash().unwrap(), before);
-    assert!(machine.apply(entries(5, &reports(1))).is_err(), "stopped for good");
+    let later = machine.apply(entries(5, &reports(1))).unwrap_err();
+    assert!(later.to_string().ends_with(&error.to_string()), "stopped for good, with the cause: {later}");
 }
 
 #[test]

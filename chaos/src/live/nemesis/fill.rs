@@ -12,14 +12,28 @@ use crate::live::{Trouble, harness};
 /// Long enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
 
-/// Fills the targets' disks, waits, and frees the space.
+/// What a node logs when a write to a database finds no space.
+const FAILED_WRITE: [&str; 2] = ["the database failed", "No space left on device"];
+
+/// Fills the targets' disks, waits, and frees the space. Kills a node whose database failed meanwhile: it may exit
+/// seconds later, and `docs/operating/full-disk.md` asks for a restart. Every other node must continue by itself.
 pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize]) -> Result<(), Trouble> {
+    let mut failed_before = Vec::new();
     for target in targets {
+        failed_before.push(failed_writes(fleet, *target)?);
         fleet.disk(*target)?.fill().map_err(harness)?;
     }
     sleep(FULL).await;
-    for target in targets {
+    for (target, before) in targets.iter().zip(failed_before) {
         fleet.disk(*target)?.empty().map_err(harness)?;
+        if failed_writes(fleet, *target)? > before {
+            fleet.kill(*target);
+        }
     }
     Ok(())
+}
+
+fn failed_writes(fleet: &Fleet, node: usize) -> Result<usize, Trouble> {
+    let log = fleet.words(node)?;
+    Ok(log.lines().filter(|line| FAILED_WRITE.iter().all(|part| line.contains(part))).count())
 }
