@@ -113,6 +113,29 @@ fn a_broken_transfer_goes_on_where_it_was() {
 }
 
 #[test]
+fn received_bytes_are_flushed_in_steps_and_fetched_again_after_a_failed_flush() {
+    const MIB: u64 = 1024 * 1024;
+    let (_disk, (_log, source)) = memory();
+    apply(&source, 1, &founding());
+    let mut manifest = source.build_snapshot().unwrap().manifest().clone();
+    manifest.files[0].size = 10 * MIB;
+    let (name, chunk) = (manifest.files[0].name.clone(), vec![7; 1024 * 1024]);
+    let path = format!("staging/{}/state/{name}", manifest.id);
+    let target = MemoryDisk::new();
+    let (_target_log, machine) = create_on(&target, &OTHER, Options::default()).unwrap();
+    let mut receiving = machine.receive_snapshot(manifest).unwrap();
+    let durable_mib = (0..10).map(|number| {
+        receiving.write(&name, number * MIB, &chunk).unwrap();
+        target.copy().size(&path).unwrap_or(0) / MIB
+    });
+    assert_eq!(durable_mib.collect::<Vec<_>>(), [0, 0, 0, 4, 4, 4, 4, 8, 8, 10]);
+
+    target.fail_next_file_sync("staging/");
+    assert!(receiving.write(&name, 9 * MIB, &chunk).is_err());
+    assert_eq!(receiving.offset(&name).unwrap(), 0);
+}
+
+#[test]
 fn a_flipped_byte_is_refused_and_fetched_again() {
     let (_place, (_log, source)) = rocks();
     apply(&source, 1, &founding());

@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use tally::units;
+
 use super::{STAGING, describe};
 use crate::directory::SNAPSHOTS;
 use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
@@ -14,6 +16,10 @@ use crate::lock::locked;
 use crate::machine::{Machine, check_level, read_applied, read_sums, recompute};
 use crate::snapshot::{CHUNK_BYTES_MAX, MANIFEST, Manifest, STATE, UNFINISHED, digest, incidental, path};
 use crate::{codec, keys};
+
+/// A received file is flushed in steps of this size. The kernel would write gigabytes at once, and every flush of a
+/// log on that disk would wait for them.
+const FLUSH_STEP_BYTES: u64 = 4 * 1024 * 1024;
 
 /// A snapshot transfer in progress. Dropping it keeps the received bytes, so the next attempt can resume.
 pub struct IncomingSnapshot<E: Engine> {
@@ -102,14 +108,23 @@ impl<E: Engine> IncomingSnapshot<E> {
     /// Writes a chunk of a file: at most [`CHUNK_BYTES_MAX`], without a hole before it.
     pub fn write(&mut self, file: &str, offset: u64, bytes: &[u8]) -> Result<(), StoreError> {
         let (path, size) = self.file_path(file)?;
-        let end = u64::try_from(bytes.len()).ok().and_then(|length| offset.checked_add(length));
-        if bytes.len() > CHUNK_BYTES_MAX || end.is_none_or(|end| end > size) || offset > self.offset(file)? {
+        let end = offset.saturating_add(units::to_u64(bytes.len()));
+        if bytes.len() > CHUNK_BYTES_MAX || end > size || offset > self.offset(file)? {
             return refused(format!("a chunk of {file} at {offset} does not fit"));
         }
         self.machine
             .disk()
             .write_at(&path, offset, bytes)
-            .map_err(StoreError::file(format!("writing {path}")))
+            .map_err(StoreError::file(format!("writing {path}")))?;
+        let due = end == size || end.div_euclid(FLUSH_STEP_BYTES) > offset.div_euclid(FLUSH_STEP_BYTES);
+        if due { self.flush(&path) } else { Ok(()) }
+    }
+
+    /// Removes the file if its flush fails: a later flush could report success for bytes that the disk never got.
+    fn flush(&self, path: &str) -> Result<(), StoreError> {
+        let disk = self.machine.disk();
+        let flushed = disk.sync_file(path).or_else(|error| disk.remove_tree(path).and(Err(error)));
+        flushed.map_err(StoreError::file(format!("flushing {path}")))
     }
 
     /// Verifies files and rows, and writes this node's identity into the database. Slow: call it from a thread that may
@@ -142,7 +157,7 @@ impl<E: Engine> IncomingSnapshot<E> {
             if !disk.exists(&path).map_err(failed())? {
                 return refused(format!("{} did not arrive", file.name));
             }
-            disk.sync_file(&path).map_err(failed())?;
+            self.flush(&path)?;
             if digest(disk, &path, &file.name)? != *file {
                 disk.remove_tree(&path).map_err(failed())?;
                 return refused(format!("{} is not what was sent", file.name));
