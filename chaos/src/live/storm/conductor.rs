@@ -37,7 +37,7 @@ pub(super) struct Conductor<'r> {
 }
 
 impl Conductor<'_> {
-    /// Injects faults until the time is over and, if the scenario requires it, until each fault has occurred.
+    /// Injects faults until the time is over and the scenario has had as many as it wants.
     pub(super) async fn conduct(
         &self,
         fleet: &mut Fleet,
@@ -48,7 +48,7 @@ impl Conductor<'_> {
         let end = Duration::from_secs(self.plan.seconds);
         let began = Instant::now();
         let mut bag: Vec<Kind> = Vec::new();
-        let wanted = if self.plan.scenario.is_whole() { self.kinds.len() } else { 0 };
+        let wanted = self.plan.scenario.strikes_wanted(self.kinds.len(), self.plan.seconds, self.plan.nodes);
         while began.elapsed() < end || run_report.strikes.len() < wanted {
             sleep(Duration::from_millis(chance.between(CALM_MS.0, CALM_MS.1))).await;
             if bag.is_empty() {

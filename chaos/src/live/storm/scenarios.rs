@@ -5,6 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use super::strikes::Kind;
+use super::verdicts;
 
 /// Forms of the busiest hour of an election night: 23 stations a second (docs/operating/capacity.md).
 pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
@@ -209,9 +210,14 @@ impl Scenario {
         if self.goes_round() { u64::try_from(nodes).unwrap_or(u64::MAX) } else { 1 }
     }
 
-    /// Whether a run continues until each of its faults has occurred.
-    pub(super) const fn is_whole(self) -> bool {
-        matches!(self, Self::Upgrades)
+    /// The faults that a run injects even when its time is over, if it has `kinds` kinds of them.
+    ///
+    /// Timers set the length of a rollout, and one with a hung node takes three times as long. A seed that draws such
+    /// faults needs more time to reach a verdict.
+    pub(super) fn strikes_wanted(self, kinds: usize, seconds: u64, nodes: usize) -> usize {
+        let judged = if self.goes_round() { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
+        let each_kind = if self == Self::Upgrades { kinds } else { 0 };
+        usize::try_from(judged).unwrap_or(usize::MAX).max(each_kind)
     }
 
     /// The nodes' initial programs, assigned round-robin, if there is another release.
@@ -240,5 +246,18 @@ impl Scenario {
         let writes_per_second =
             if self == Self::SideBySide { HOUR_FORMS.div_euclid(HOUR_SECONDS) } else { 20 };
         (strikes.max(1), seconds.saturating_mul(writes_per_second))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_runs_of_rollouts_continue_until_they_have_enough_faults() {
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 120, 5), 8);
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 10, 3), 1);
+        assert_eq!(Scenario::Upgrades.strikes_wanted(4, 10, 3), 4);
+        assert_eq!(Scenario::Kills.strikes_wanted(4, 120, 5), 0);
     }
 }

@@ -57,6 +57,13 @@ impl MinimumChecks {
     }
 }
 
+const FAULTS: MinimumChecks = Faults(6);
+
+/// The faults that a run of `seconds` needs for a verdict, if each goes through `in_turn` nodes.
+pub(super) const fn faults_min(seconds: u64, in_turn: u64) -> u64 {
+    FAULTS.of(seconds, in_turn)
+}
+
 /// All judges, in the order of the promises.
 const ROWS: [Row; 28] = [
     Row("acknowledged", "an acknowledged write is never lost (P1)", "nodes asked for everything", Run(1)),
@@ -94,7 +101,7 @@ const ROWS: [Row; 28] = [
     Row("maintenance", "maintenance is invisible (P9)", "planned roll-outs", Run(0)),
     Row("rounds", "a roll-out goes on where it was, or leads back", "checks of its progress", Run(0)),
     Row("waits", "one node less changes little (P10)", "kinds of faults with a limit", Run(0)),
-    Row("liveness", "after a fault all goes on (P10)", "faults", Faults(6)),
+    Row("liveness", "after a fault all goes on (P10)", "faults", FAULTS),
     Row("memory", "memory is bounded", "samples of processes", Minute(100)),
     Row("words", "no panic, no error without a cause", "nodes' logs", Run(1)),
 ];
