@@ -48,8 +48,9 @@ impl Conductor<'_> {
         let end = Duration::from_secs(self.plan.seconds);
         let began = Instant::now();
         let mut bag: Vec<Kind> = Vec::new();
-        let wanted = self.plan.scenario.strikes_wanted(self.kinds.len(), self.plan.seconds, self.plan.nodes);
-        while began.elapsed() < end || run_report.strikes.len() < wanted {
+        let Plan { scenario, nodes, seconds, .. } = *self.plan;
+        let wanted = || scenario.strikes_wanted(self.kinds.len(), nodes, seconds, began.elapsed().as_secs());
+        while began.elapsed() < end || run_report.strikes.len() < wanted() {
             sleep(Duration::from_millis(chance.between(CALM_MS.0, CALM_MS.1))).await;
             if bag.is_empty() {
                 bag = self.kinds.to_vec();

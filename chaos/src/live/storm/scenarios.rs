@@ -210,12 +210,19 @@ impl Scenario {
         if self.goes_round() { u64::try_from(nodes).unwrap_or(u64::MAX) } else { 1 }
     }
 
-    /// The faults that a run injects even when its time is over, if it has `kinds` kinds of them.
+    /// The faults that a run of `seconds` still wants after `elapsed_seconds`, counted from its start.
     ///
     /// Timers set the length of a rollout, and one with a hung node takes three times as long. A seed that draws such
-    /// faults needs more time to reach a verdict.
-    pub(super) fn strikes_wanted(self, kinds: usize, seconds: u64, nodes: usize) -> usize {
-        let judged = if self.goes_round() { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
+    /// faults gets extra time to reach a verdict. That time is limited, so slow rollouts still leave the verdict open.
+    pub(super) fn strikes_wanted(
+        self,
+        kinds: usize,
+        nodes: usize,
+        seconds: u64,
+        elapsed_seconds: u64,
+    ) -> usize {
+        let extended = self.goes_round() && elapsed_seconds < seconds.saturating_add(seconds.div_euclid(2));
+        let judged = if extended { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
         let each_kind = if self == Self::Upgrades { kinds } else { 0 };
         usize::try_from(judged).unwrap_or(usize::MAX).max(each_kind)
     }
@@ -255,9 +262,17 @@ mod tests {
 
     #[test]
     fn only_runs_of_rollouts_continue_until_they_have_enough_faults() {
-        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 120, 5), 8);
-        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 10, 3), 1);
-        assert_eq!(Scenario::Upgrades.strikes_wanted(4, 10, 3), 4);
-        assert_eq!(Scenario::Kills.strikes_wanted(4, 120, 5), 0);
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 120), 8);
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 3, 10, 10), 1);
+        assert_eq!(Scenario::Upgrades.strikes_wanted(4, 3, 10, 10), 4);
+        assert_eq!(Scenario::Kills.strikes_wanted(4, 5, 120, 120), 0);
+    }
+
+    #[test]
+    fn slow_rollouts_get_half_the_time_again_and_no_more() {
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 179), 8);
+        assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 180), 0);
+        // Each kind of upgrade still runs once.
+        assert_eq!(Scenario::Upgrades.strikes_wanted(4, 5, 120, 180), 4);
     }
 }
