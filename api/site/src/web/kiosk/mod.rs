@@ -140,7 +140,9 @@ mod tests {
     #[test]
     fn every_file_of_the_folder_is_shipped_and_every_import_is_there() {
         let names: Vec<&str> = files().into_iter().map(|(name, ..)| name).collect();
-        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/web/kiosk");
+        // Read at run time: clones share the target directory, so another one may have compiled this test.
+        let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
+        let folder = std::path::Path::new(&package).join("src/web/kiosk");
         for entry in std::fs::read_dir(folder).unwrap() {
             let name = entry.unwrap().file_name().into_string().unwrap();
             let apart = ["index.html", "sw.js", "mod.rs", "package.json"].contains(&name.as_str());
