@@ -220,6 +220,14 @@ pub enum StoreError {
         /// Why it failed.
         source: std::io::Error,
     },
+    /// The disk failed to flush a received snapshot. It may later report success for data that it has lost.
+    #[error("flushing {path} failed: {cause}; check the disk before starting this node again")]
+    FlushFailed {
+        /// The file or database.
+        path: String,
+        /// The disk's error.
+        cause: String,
+    },
     /// An attachment on this disk is corrupt.
     #[error("attachment {0} is damaged on this node; it will be fetched again from another node")]
     BlobDamaged(String),
@@ -262,7 +270,8 @@ impl StoreError {
             | Self::LogBroken { .. }
             | Self::Rules { .. }
             | Self::Engine(_)
-            | Self::File { .. } => NextStep::Stop,
+            | Self::File { .. }
+            | Self::FlushFailed { .. } => NextStep::Stop,
             Self::SnapshotGone(_)
             | Self::SnapshotRefused(_)
             | Self::BackupRefused(_)

@@ -22,6 +22,8 @@ pub(super) struct Lifecycle {
     stopping: AtomicBool,
     /// Set when a leader proved that this node lost entries.
     lost_entries: OnceLock<String>,
+    /// Set when the disk failed a flush outside Raft's own writes.
+    failed_flush: OnceLock<String>,
     /// Why Raft has stopped, once it has.
     end: watch::Sender<Option<String>>,
 }
@@ -43,8 +45,8 @@ impl<E: Engine> LocalNode<E> {
 
     /// Returns the reason if this node has failed permanently.
     pub(crate) fn failure(&self) -> Option<String> {
-        if let Some(lost) = self.lifecycle.lost_entries.get() {
-            return Some(lost.clone());
+        if let Some(reason) = self.lifecycle.lost_entries.get().or(self.lifecycle.failed_flush.get()) {
+            return Some(reason.clone());
         }
         if let Some(epoch) = self.overtaken() {
             return Some(format!(
@@ -115,6 +117,11 @@ impl<E: Engine> LocalNode<E> {
     /// Asks all background tasks to stop.
     pub(crate) fn set_stopping(&self) {
         self.lifecycle.stopping.store(true, Ordering::Relaxed);
+    }
+
+    /// Marks this node as failed because its disk failed a flush. The first reason stays.
+    pub(crate) fn set_failed_flush(&self, reason: String) {
+        self.lifecycle.failed_flush.get_or_init(|| reason);
     }
 
     /// Marks this node as failed because it lost acknowledged entries. Returns `false` if it was already marked.

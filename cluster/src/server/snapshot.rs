@@ -1,6 +1,7 @@
 //! Receives a snapshot from the leader.
 //!
-//! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool.
+//! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool. A failed flush
+//! stops the node.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -95,12 +96,13 @@ impl<E: Engine> SnapshotReceiver<E> {
     pub(super) async fn chunk(&self, chunk: Chunk) -> Result<(), String> {
         let mut receiving = self.take(&chunk.snapshot)?;
         let bytes = units::to_u64(chunk.bytes.len());
+        let node = Arc::clone(&self.node);
         let written = TypeConfig::spawn_blocking(move || {
             let place = usize::try_from(chunk.file).map_err(|error| error.to_string())?;
             let file =
                 receiving.manifest().files.get(place).ok_or("there is no such file in the manifest")?;
             let name = file.name.clone();
-            receiving.write(&name, chunk.offset, &chunk.bytes).map_err(|error| error.to_string())?;
+            receiving.write(&name, chunk.offset, &chunk.bytes).map_err(|error| refusal(&node, &error))?;
             Ok::<_, String>(receiving)
         });
         // A failed write ends the transfer. The next offer resumes from what is on disk.
@@ -113,10 +115,10 @@ impl<E: Engine> SnapshotReceiver<E> {
     pub(super) async fn finish(&self, id: String, vote: RaftVote) -> Result<Response, String> {
         self.refuse_while_split()?;
         let receiving = self.take(&id)?;
-        let received: VerifiedSnapshot<E> = TypeConfig::spawn_blocking(move || receiving.finish())
-            .await
-            .map_err(|error| error.to_string())?
-            .map_err(|error| error.to_string())?;
+        let node = Arc::clone(&self.node);
+        let verify = move || receiving.finish().map_err(|error| refusal(&node, &error));
+        let received: VerifiedSnapshot<E> =
+            TypeConfig::spawn_blocking(verify).await.map_err(|error| error.to_string())??;
         let meta = meta(&received.manifest().meta).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Box::new(received)) };
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
@@ -133,4 +135,13 @@ impl<E: Engine> SnapshotReceiver<E> {
         let found = inbox.take_if(|receiving| receiving.manifest().id == id);
         found.ok_or_else(|| format!("snapshot {id} is not being received here; offer it again"))
     }
+}
+
+/// The text for the sender. Stops the node after a failed flush. Call it on the blocking thread, because the sender may
+/// cancel its request.
+fn refusal<E: Engine>(node: &LocalNode<E>, error: &StoreError) -> String {
+    if matches!(error, StoreError::FlushFailed { .. }) {
+        node.set_failed_flush(error.to_string());
+    }
+    error.to_string()
 }

@@ -1,10 +1,12 @@
 //! A node that lags behind the purged log.
 
-use super::harness::{PATIENCE, World, until, write};
+use store::MemoryDisk;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_behind_the_purged_log_gets_a_snapshot() {
-    let world = World::of(3).await;
+use super::harness::{PATIENCE, World, until, write};
+use crate::Settings;
+
+/// Stops a follower and purges the leader's log beyond it. Returns the follower's settings and last index.
+async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     let away = world.follower().await;
     let settings = world.node(away).settings().clone();
     let behind = world.node(away).status().last_index;
@@ -19,6 +21,23 @@ async fn a_node_behind_the_purged_log_gets_a_snapshot() {
     leader.machine().flush().unwrap();
     until("the log is purged beyond the node", || leader.status().purged > behind + 1).await;
     assert!(leader.status().purged <= index);
+    (settings, behind)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_flush_of_a_received_snapshot_stops_the_node() {
+    let world = World::of(3).await;
+    let (settings, _) = leave_behind(&world).await;
+    world.disk(settings.node.0).fail_next_file_sync("staging/");
+    let back = world.start(settings).await;
+    let why = tokio::time::timeout(PATIENCE, back.stopped()).await.unwrap();
+    assert!(why.contains("flushing staging/") && why.contains("check the disk"), "{why}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_behind_the_purged_log_gets_a_snapshot() {
+    let world = World::of(3).await;
+    let (settings, behind) = leave_behind(&world).await;
     let back = world.start(settings).await;
     back.wait_ready(PATIENCE).await.unwrap();
     until("it has the snapshot", || back.status().snapshot.is_some_and(|index| index > behind)).await;

@@ -131,7 +131,8 @@ fn received_bytes_are_flushed_in_steps_and_fetched_again_after_a_failed_flush() 
     assert_eq!(durable_mib.collect::<Vec<_>>(), [0, 0, 0, 4, 4, 4, 4, 8, 8, 10]);
 
     target.fail_next_file_sync("staging/");
-    assert!(receiving.write(&name, 9 * MIB, &chunk).is_err());
+    let written = receiving.write(&name, 9 * MIB, &chunk);
+    assert!(matches!(written, Err(StoreError::FlushFailed { .. })), "{written:?}");
     assert_eq!(receiving.offset(&name).unwrap(), 0);
 }
 

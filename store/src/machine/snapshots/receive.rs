@@ -4,6 +4,7 @@
 //! Until it is installed, only the staging directory and the library change. No other snapshot is received during
 //! verification and installation, because it would delete the staged files.
 
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use tally::units;
@@ -123,8 +124,18 @@ impl<E: Engine> IncomingSnapshot<E> {
     /// Removes the file if its flush fails: a later flush could report success for bytes that the disk never got.
     fn flush(&self, path: &str) -> Result<(), StoreError> {
         let disk = self.machine.disk();
-        let flushed = disk.sync_file(path).or_else(|error| disk.remove_tree(path).and(Err(error)));
-        flushed.map_err(StoreError::file(format!("flushing {path}")))
+        match disk.sync_file(path) {
+            Ok(()) => Ok(()),
+            // The offer of another snapshot has removed the file. The disk is not at fault.
+            Err(error) if error.kind() == ErrorKind::NotFound => refused(format!("{path} was removed")),
+            Err(error) => {
+                let cause = match disk.remove_tree(path) {
+                    Ok(()) => error.to_string(),
+                    Err(removal) => format!("{error}; removing the file failed too: {removal}"),
+                };
+                Err(StoreError::FlushFailed { path: path.to_owned(), cause })
+            }
+        }
     }
 
     /// Verifies files and rows, and writes this node's identity into the database. Slow: call it from a thread that may
@@ -208,7 +219,8 @@ impl<E: Engine> IncomingSnapshot<E> {
         let mut batch = Batch::new();
         batch.put(keys::IDENTITY, codec::encode_identity(&self.machine.identity()));
         engine.write(&batch)?;
-        Ok(engine.flush()?)
+        let path = staged(&self.manifest.id);
+        engine.flush().map_err(|error| StoreError::FlushFailed { path, cause: error.to_string() })
     }
 }
 
