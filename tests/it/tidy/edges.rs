@@ -9,6 +9,7 @@ use super::{no_complaints, root};
 /// Crate, and the crates of the workspace it may name.
 const MAY_NAME: &[(&str, &[&str])] = &[
     ("tally", &[]),
+    ("tlog", &[]),
     ("store", &["tally"]),
     ("cluster", &["store", "tally"]),
     ("table", &[]),

@@ -1,0 +1,143 @@
+//! Ed25519 keys that sign notes: those of a log (C2SP `signed-note`) and those of witnesses (`tlog-cosignature`).
+//!
+//! Invariant: a signature of one role never passes for the other, because key ID and signed message both differ.
+
+use alloc::format;
+use alloc::string::{String, ToString as _};
+use alloc::vec::Vec;
+use core::fmt;
+
+use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest as _, Sha256};
+
+use crate::note::{Note, Signature, is_key_name};
+
+/// The statement that a key makes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum KeyRole {
+    /// Signs the text alone.
+    Log,
+    /// Signs the text and the time at which the witness verified it.
+    Witness,
+}
+
+impl KeyRole {
+    /// The signature type of the specification.
+    const fn byte(self) -> u8 {
+        match self {
+            Self::Log => 1,
+            Self::Witness => 4,
+        }
+    }
+}
+
+/// What a note says about one key.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Verification {
+    /// No line names the key.
+    Absent,
+    /// A line names the key and does not verify. Reject the whole note.
+    Invalid,
+    /// The key signed the text.
+    Valid {
+        /// A witness's latest time, in seconds since 1970.
+        time_s: Option<u64>,
+    },
+}
+
+fn message(text: &str, time_s: Option<u64>) -> String {
+    time_s.map_or_else(|| text.into(), |time_s| format!("cosignature/v1\ntime {time_s}\n{text}"))
+}
+
+/// A named public key.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct VerifierKey {
+    name: String,
+    role: KeyRole,
+    public: [u8; 32],
+}
+
+impl VerifierKey {
+    /// Parses `name+id+key`, as `Display` writes it.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (name, rest) = text.split_once('+')?;
+        let decoded = STANDARD.decode(rest.split_once('+')?.1).ok()?;
+        let (byte, public) = decoded.split_first()?;
+        let role = [KeyRole::Log, KeyRole::Witness].into_iter().find(|role| role.byte() == *byte)?;
+        let key = Self { name: name.into(), role, public: public.try_into().ok()? };
+        (is_key_name(name) && key.to_string() == text).then_some(key)
+    }
+
+    fn encoded(&self) -> Vec<u8> {
+        [[self.role.byte()].as_slice(), &self.public].concat()
+    }
+
+    fn id(&self) -> [u8; 4] {
+        let hash = Sha256::digest([self.name.as_bytes(), b"\n", &self.encoded()].concat());
+        hash.first_chunk().copied().unwrap_or_default()
+    }
+
+    /// Checks every line of the note that names this key. Repeated lines count once.
+    #[must_use]
+    pub fn verify(&self, note: &Note) -> Verification {
+        let (id, mut result) = (self.id(), Verification::Absent);
+        let mut latest_s = None;
+        for line in note.signatures.iter().filter(|line| line.name == self.name && line.key_id == id) {
+            let (time_s, signature) = match (self.role, line.bytes.split_first_chunk()) {
+                (KeyRole::Witness, Some((time, rest))) => (Some(u64::from_be_bytes(*time)), rest),
+                (KeyRole::Witness, None) => return Verification::Invalid,
+                (KeyRole::Log, _) => (None, line.bytes.as_slice()),
+            };
+            let public = UnparsedPublicKey::new(&ED25519, self.public);
+            if time_s.is_some_and(|time_s| i64::try_from(time_s).is_err())
+                || public.verify(message(&note.text, time_s).as_bytes(), signature).is_err()
+            {
+                return Verification::Invalid;
+            }
+            latest_s = latest_s.max(time_s);
+            result = Verification::Valid { time_s: latest_s };
+        }
+        result
+    }
+}
+
+impl fmt::Display for VerifierKey {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (id, encoded) = (u32::from_be_bytes(self.id()), STANDARD.encode(self.encoded()));
+        write!(formatter, "{}+{id:08x}+{encoded}", self.name)
+    }
+}
+
+/// A named private key.
+pub struct SigningKey {
+    pair: Ed25519KeyPair,
+    verifier: VerifierKey,
+}
+
+impl SigningKey {
+    /// The key of a secret seed. `None` if the name is empty, or has a space, a control character or a plus sign.
+    #[must_use]
+    pub fn new(name: &str, role: KeyRole, seed: &[u8; 32]) -> Option<Self> {
+        let pair = Ed25519KeyPair::from_seed_unchecked(seed).ok()?;
+        let public = pair.public_key().as_ref().try_into().ok()?;
+        is_key_name(name).then(|| Self { pair, verifier: VerifierKey { name: name.into(), role, public } })
+    }
+
+    /// Its public half.
+    #[must_use]
+    pub const fn verifier(&self) -> &VerifierKey {
+        &self.verifier
+    }
+
+    /// Signs the text of a note. Only a witness's signature contains `now_s`, in seconds since 1970.
+    #[must_use]
+    pub fn sign(&self, text: &str, now_s: u64) -> Signature {
+        let time_s = (self.verifier.role == KeyRole::Witness).then_some(now_s);
+        let mut bytes: Vec<u8> = time_s.into_iter().flat_map(u64::to_be_bytes).collect();
+        bytes.extend(self.pair.sign(message(text, time_s).as_bytes()).as_ref());
+        Signature { name: self.verifier.name.clone(), key_id: self.verifier.id(), bytes }
+    }
+}

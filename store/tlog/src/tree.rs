@@ -1,0 +1,72 @@
+//! The Merkle tree of RFC 6962, section 2.1: its hashes, and a tree that grows in logarithmic memory.
+
+use alloc::vec::Vec;
+
+use sha2::{Digest as _, Sha256};
+
+/// The SHA-256 of a leaf or a subtree.
+pub type Hash = [u8; 32];
+
+/// The hash of one entry.
+#[must_use]
+pub fn leaf_hash(entry: &[u8]) -> Hash {
+    Sha256::new().chain_update([0]).chain_update(entry).finalize().into()
+}
+
+/// The hash above two subtrees.
+#[must_use]
+pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
+    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
+}
+
+/// The root of a tree without leaves.
+#[must_use]
+pub fn empty_root() -> Hash {
+    Sha256::digest([]).into()
+}
+
+/// The size and root of a tree.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct TreeHead {
+    /// The number of leaves.
+    pub size: u64,
+    /// The root hash.
+    pub root: Hash,
+}
+
+/// The right edge of a tree: enough to append leaves and to compute the root.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Frontier {
+    size: u64,
+    /// One complete subtree for each set bit of `size`, the largest first.
+    subtrees: Vec<Hash>,
+}
+
+impl Frontier {
+    /// Appends a leaf hash, at the cost of one node hash on average.
+    pub fn push(&mut self, leaf: Hash) {
+        let mut hash = leaf;
+        for _ in 0..self.size.trailing_ones() {
+            hash = self.subtrees.pop().map_or(hash, |left| node_hash(&left, &hash));
+        }
+        self.subtrees.push(hash);
+        self.size = self.size.saturating_add(1);
+    }
+
+    /// The current size and root.
+    #[must_use]
+    pub fn head(&self) -> TreeHead {
+        let root = self.subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right));
+        TreeHead { size: self.size, root: root.unwrap_or_else(empty_root) }
+    }
+}
+
+impl FromIterator<Hash> for Frontier {
+    fn from_iter<I: IntoIterator<Item = Hash>>(leaves: I) -> Self {
+        let mut frontier = Self::default();
+        for leaf in leaves {
+            frontier.push(leaf);
+        }
+        frontier
+    }
+}
