@@ -160,7 +160,8 @@ pub fn start(
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
     let scanner = Clamd::new(&settings.scanner);
-    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), &settings.listeners.public.url, scanner);
+    let place = (settings.listeners.public.url.as_str(), settings.node.data.as_path());
+    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), place, scanner);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (hanging_up, hung_up) = watch::channel(false);
@@ -168,6 +169,8 @@ pub fn start(
     runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
     runtimes.officer.spawn(gateway.clone().keep_pace());
     runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
+    runtimes.officer.spawn(gateway.signer().sign_tree());
+    runtimes.publisher.spawn(gateway.signer().sign_totals(stop.clone()));
     if let Some(founding) = founding {
         runtimes.raft.spawn(duties::found(cluster.clone(), founding, settings.node.data.clone()));
     }

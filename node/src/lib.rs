@@ -14,6 +14,7 @@ pub mod process;
 pub mod scanner;
 pub mod scratch;
 mod serve;
+mod signer;
 pub mod supervisor;
 pub mod telemetry;
 pub mod waiting;

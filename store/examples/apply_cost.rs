@@ -1,5 +1,6 @@
 //! Measures the cost of applying a form on both engines (one thread, one report per entry, 16 entries per
-//! round, each for another village), and of a full read by the unthrottled scrubber and by `fsck`.
+//! round, each for another village), and of a full read by the unthrottled scrubber and by `fsck`. Each engine runs without and with
+//! the transparency log.
 //!
 //! `cargo run --release -p store --example apply_cost -- 20000`
 #![allow(
@@ -15,9 +16,10 @@ use std::time::Instant;
 
 use store::engine::{Disk, Engine};
 use store::{Identity, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, RocksDisk, codec, create_on};
-use tally::command::{FormStep, Item, Principal, Proposal, RequestIdentity};
+use tally::command::{Command, FormStep, Item, Principal, Proposal, RequestIdentity};
 use tally::form::{Form, People};
 use tally::ids::{Fingerprint, RequestKey};
+use tally::log::{LOG_LEVEL, LogCommand};
 use tally::query::StateQueries as _;
 use tally::region::{RegionCode, StationCode};
 use tally::rules::RuleSet;
@@ -56,7 +58,7 @@ fn report(number: u64) -> Item {
     Item { request, command: FormStep::Report { submission }.on(ppwp(), station(number)) }
 }
 
-fn measure<E: Engine>(name: &str, machine: &Machine<E>, stations: u64) {
+fn measure<E: Engine>(name: &str, machine: &Machine<E>, stations: u64, level: u32) {
     let mut index = 0;
     let mut entry = |proposal: &Proposal| {
         index += 1;
@@ -69,7 +71,10 @@ fn measure<E: Engine>(name: &str, machine: &Machine<E>, stations: u64) {
     let sign_in = country.sign_in().into_iter().map(item).collect();
     let master_data =
         country.master_data().into_iter().map(|command| (Principal::Operator, vec![item(command)]));
-    for (principal, items) in master_data.chain([(Principal::System, sign_in)]) {
+    let raise = (2..=level).map(|level| Command::RaiseLevel { level });
+    let upgrade = raise.chain((level >= LOG_LEVEL).then_some(Command::Log(LogCommand::Extend))).map(item);
+    let system = [sign_in, upgrade.collect()].map(|items| (Principal::System, items));
+    for (principal, items) in master_data.chain(system) {
         let answers = machine.apply(vec![entry(&proposal(principal, 0, items))]).unwrap();
         assert!(!format!("{answers:?}").contains("Refused"), "{answers:?}");
     }
@@ -80,16 +85,18 @@ fn measure<E: Engine>(name: &str, machine: &Machine<E>, stations: u64) {
     for round in entries.chunks(ENTRIES_A_ROUND) {
         machine.apply(round.to_vec()).unwrap();
     }
-    let micros = started.elapsed().as_micros();
+    let nanos = started.elapsed().as_nanos();
     let reported = machine.view().aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().reported;
     assert_eq!(reported, stations, "all were accepted");
-    println!("{name}: {} us a form ({stations} forms, {} ms)", micros / u128::from(stations), micros / 1000);
+    let logged = machine.view().log().unwrap().map(|log| log.size);
+    assert_eq!(logged, (level >= LOG_LEVEL).then_some(stations));
+    println!("{name}, level {level}: {} ns a form ({stations} forms)", nanos / u128::from(stations));
 }
 
-fn run<D: Disk>(name: &str, disk: &D, stations: u64) {
+fn run<D: Disk>(name: &str, disk: &D, stations: u64, level: u32) {
     let identity = Identity { cluster: CLUSTER, epoch: 1, node: 1, incarnation: [1; 16], edge: false };
     let (log, machine) = create_on(disk, &identity, Options::default()).unwrap();
-    measure(name, &machine, stations);
+    measure(name, &machine, stations, level);
     machine.flush().unwrap();
     let started = Instant::now();
     let scrubbed = machine.scrub(&mut || std::ops::ControlFlow::Continue(()));
@@ -106,7 +113,9 @@ fn run<D: Disk>(name: &str, disk: &D, stations: u64) {
 
 fn main() {
     let stations = std::env::args().nth(1).and_then(|count| count.parse().ok()).unwrap_or(20_000);
-    run("memory", &MemoryDisk::new(), stations);
-    let directory = tempfile::tempdir().unwrap();
-    run("rocks", &RocksDisk::new(directory.path()), stations);
+    for level in [LOG_LEVEL - 1, LOG_LEVEL] {
+        run("memory", &MemoryDisk::new(), stations, level);
+        let directory = tempfile::tempdir().unwrap();
+        run("rocks", &RocksDisk::new(directory.path()), stations, level);
+    }
 }

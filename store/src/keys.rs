@@ -72,14 +72,18 @@ const AMENDMENT: u8 = 0x25;
 const SET_ASIDE: u8 = 0x26;
 /// From level 5 on.
 const EARLIER_RESULT: u8 = 0x27;
+/// From level 7 on.
+const LOG: u8 = 0x28;
+const LOG_NODE: u8 = 0x29;
+const SIGNATURES: u8 = 0x2a;
 
 /// Bytes of a key by family; a user name takes as many as it has.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;
     match family {
-        LEDGER => Some(1),
-        REGION => Some(1 + REGION_CODE),
+        LEDGER | LOG | SIGNATURES => Some(1),
+        REGION | LOG_NODE => Some(1 + REGION_CODE),
         STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE => Some(1 + CODE),
         CONTEST | SEAT_PLAN => Some(1 + CONTEST_ID_BYTES_MAX),
         SESSION => Some(1 + 16),
@@ -210,6 +214,9 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::SetAside(contest, station) => {
             Key::of(SET_ASIDE).with(contest.bytes()).number(station.number())
         }
+        RowKey::Log => Key::of(LOG),
+        RowKey::LogNode(level, position) => Key::of(LOG_NODE).with(&[*level]).number(*position),
+        RowKey::Signatures => Key::of(SIGNATURES),
         RowKey::Node(node) => Key::of(NODE).number(node.0),
         RowKey::Complaint(contest, station, number) => {
             Key::of(COMPLAINT).with(contest.bytes()).number(station.number()).with(&number.to_be_bytes())
@@ -291,6 +298,9 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         SEAT_PLAN => RowKey::SeatPlan(parts.contest()?),
         AMENDMENT => RowKey::Amendment(parts.subject()?, parts.number()?, u16::from_be_bytes(parts.take()?)),
         SET_ASIDE => RowKey::SetAside(parts.contest()?, parts.station()?),
+        LOG => RowKey::Log,
+        LOG_NODE => RowKey::LogNode(u8::from_be_bytes(parts.take()?), parts.number()?),
+        SIGNATURES => RowKey::Signatures,
         NODE => RowKey::Node(NodeId(parts.number()?)),
         COMPLAINT => RowKey::Complaint(parts.contest()?, parts.station()?, u32::from_be_bytes(parts.take()?)),
         COMPLAINTS => RowKey::Complaints(parts.station()?, parts.contest()?),
@@ -351,6 +361,9 @@ mod tests {
             RowKey::Amendment(Subject::Station(station), 70, 2),
             RowKey::SetAside(contest, station),
             RowKey::EarlierResult(contest, region),
+            RowKey::Log,
+            RowKey::LogNode(1, 300),
+            RowKey::Signatures,
         ]
     }
 

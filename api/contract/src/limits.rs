@@ -50,6 +50,12 @@ pub const WALKS_MAX: usize = 64;
 pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running station scans.
 pub const WALKERS_MAX: usize = 2;
+/// Maximum queued and running reads of tiles and proofs. Each reads hundreds of rows.
+pub const PROOFS_MAX: usize = 512;
+/// Maximum of those per address. Phones share the address of their carrier.
+pub const PROOFS_PER_ADDRESS_MAX: u32 = 64;
+/// Maximum running reads of tiles and proofs.
+pub const PROVERS_MAX: usize = 2;
 /// Maximum open event streams (SSE), public and officer together.
 pub const EVENTS_MAX: usize = 2_048;
 /// Maximum event streams per address. Thousands of phones may share one address.

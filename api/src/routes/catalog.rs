@@ -19,7 +19,7 @@ use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 use tokio::sync::Mutex;
 
-use super::compression::JsonBody;
+use super::compression::TaggedBody;
 use super::params::Params;
 use super::reading::{contest_or_election, station_coded};
 use super::{HandlerState, ViewStamp, listed, page};
@@ -27,7 +27,7 @@ use super::{HandlerState, ViewStamp, listed, page};
 /// The cached `/contests` body and its catalog version. It is 40 MB for a general election, so all clients share one
 /// copy.
 #[derive(Default)]
-pub(super) struct FullList(Arc<Mutex<Option<(u64, JsonBody)>>>);
+pub(super) struct FullList(Arc<Mutex<Option<(u64, TaggedBody)>>>);
 
 /// Writes `dto::contests::Contests` without a second copy of every contest.
 #[derive(Serialize)]
@@ -54,7 +54,7 @@ pub(super) async fn all(State(state): State<HandlerState>, params: Params) -> Re
     let body = tokio::task::spawn_blocking(move || {
         *cache = None;
         let bytes = serde_json::to_vec(&list).ok()?.into_boxed_slice();
-        Some(cache.insert((version, JsonBody::new(Bytes::from(bytes)).precompressed())).1.clone())
+        Some(cache.insert((version, TaggedBody::new(Bytes::from(bytes)).precompressed())).1.clone())
     });
     Ok(body.await.ok().flatten().ok_or_else(|| Problem::new(Code::Internal))?.respond(pinned))
 }

@@ -1,4 +1,4 @@
-//! JSON responses to reads, with entity tags, and gzip for clients that accept it.
+//! Responses to reads, with entity tags, and gzip for clients that accept it.
 //!
 //! Invariant: equal bytes have equal tags on every node, and each encoding has its own tag.
 
@@ -21,13 +21,13 @@ const SHARED_EFFORT: u32 = 6;
 
 /// A response body. It is attached to the response until [`negotiate`] chooses the encoding.
 #[derive(Clone)]
-pub(super) struct JsonBody {
+pub(super) struct TaggedBody {
     plain: Bytes,
     gzip: Option<Bytes>,
     digest: String,
 }
 
-impl JsonBody {
+impl TaggedBody {
     pub(super) fn new(plain: Bytes) -> Self {
         let digest = hex(Sha256::digest(&plain).get(..16).unwrap_or_default());
         Self { plain, gzip: None, digest }
@@ -59,7 +59,9 @@ impl JsonBody {
 
 /// Compresses the answer if the client accepts gzip.
 pub(super) fn negotiate(response: &mut Response, accepts_gzip: bool) {
-    let Some(body) = response.extensions_mut().remove::<JsonBody>().filter(|_| accepts_gzip) else { return };
+    let Some(body) = response.extensions_mut().remove::<TaggedBody>().filter(|_| accepts_gzip) else {
+        return;
+    };
     let Some(gzip) =
         body.gzip.clone().or_else(|| packing::gzip(&body.plain, packing::QUICK_EFFORT).map(Bytes::from))
     else {

@@ -24,6 +24,7 @@ mod forms;
 mod health;
 mod joining;
 mod lapor;
+mod log;
 mod master;
 mod members;
 mod meters;
@@ -43,6 +44,7 @@ mod slow;
 mod steps;
 mod tallies;
 mod upkeep;
+mod witnesses;
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -52,8 +54,8 @@ use api_contract::dto::roles::NodeRole;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::{
     AddressLimits, DOWNLOADS_OFFICER_MAX, DOWNLOADS_PER_ADDRESS_MAX, DOWNLOADS_PUBLIC_MAX, EVENTS_MAX,
-    EVENTS_PER_ADDRESS_MAX, FEEDS_MAX, FEEDS_PER_ADDRESS_MAX, TOUCHES_MAX, WAITING_READS_MAX, WALKERS_MAX,
-    WALKS_MAX, WALKS_PER_ADDRESS_MAX,
+    EVENTS_PER_ADDRESS_MAX, FEEDS_MAX, FEEDS_PER_ADDRESS_MAX, PROOFS_MAX, PROOFS_PER_ADDRESS_MAX,
+    PROVERS_MAX, TOUCHES_MAX, WAITING_READS_MAX, WALKERS_MAX, WALKS_MAX, WALKS_PER_ADDRESS_MAX,
 };
 use api_desk::intake::Intake;
 use api_desk::intake::rescan::Rescan;
@@ -145,6 +147,7 @@ struct ApiState {
     publisher: Arc<Publisher>,
     search: Arc<Search>,
     walks: BlockingPool,
+    proofs: BlockingPool,
     events: SlotPool,
     reads_by_address: AddressCounters,
     waits_by_address: AddressCounters,
@@ -196,6 +199,7 @@ impl Api {
             publisher,
             search: Arc::default(),
             walks: BlockingPool::new(SlotPool::new(WALKS_MAX, WALKS_PER_ADDRESS_MAX), WALKERS_MAX),
+            proofs: BlockingPool::new(SlotPool::new(PROOFS_MAX, PROOFS_PER_ADDRESS_MAX), PROVERS_MAX),
             events: SlotPool::new(EVENTS_MAX, EVENTS_PER_ADDRESS_MAX),
             reads_by_address: AddressCounters::default(),
             waits_by_address: AddressCounters::default(),
@@ -372,7 +376,7 @@ fn page<T: Serialize>(pinned: ViewStamp, value: &T) -> Result<axum::response::Re
         tracing::error!(%error, "could not serialize a response");
         Problem::new(Code::Internal)
     })?;
-    Ok(compression::JsonBody::new(body.into()).respond(pinned))
+    Ok(compression::TaggedBody::new(body.into()).respond(pinned))
 }
 
 /// One page of a list. Both the body and a `Link` header point to the next page.

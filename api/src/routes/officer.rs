@@ -18,6 +18,7 @@ use super::envelope::envelope;
 use super::{
     Api, HandlerState, Listener, accounts, amendments, attachments, audit, batches, complaints, forms,
     joining, lapor, master, own, own_credentials, reading, requests, session, steps, tallies, upkeep,
+    witnesses,
 };
 use crate::auth::{self, Caller};
 
@@ -41,6 +42,7 @@ pub(crate) fn router(api: &Api) -> Router {
 /// The calls under `/api/v1`, behind token authentication.
 fn calls(state: &HandlerState) -> Router {
     reading::router()
+        .route("/log/cosignatures", post(witnesses::cosign))
         .route("/api/v1/session", post(session::open).delete(session::close))
         .route(joining::JOIN, post(joining::join))
         .route("/api/v1/me", get(own::account))

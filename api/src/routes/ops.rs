@@ -17,7 +17,7 @@ use http::{HeaderMap, HeaderValue, Uri};
 use super::envelope::envelope;
 use super::{
     Api, HandlerState, Listener, attachments, backup, dashboard, diagnostics, health, joining, master,
-    members,
+    members, witnesses,
 };
 
 /// The router for a loopback listener without TLS. It checks the host name, because any page in the operator's browser
@@ -101,6 +101,8 @@ pub(crate) fn router(api: &Api) -> Router {
         .route("/api/v1/state-hash/points", get(members::hash_points))
         .route("/api/v1/attachments/rescan", get(attachments::progress).post(attachments::rescan))
         .route("/api/v1/log", get(diagnostics::log).put(diagnostics::change_log))
+        .route("/api/v1/log-key", post(witnesses::replace_key))
+        .route("/api/v1/witnesses/{name}", put(witnesses::register).delete(witnesses::remove))
         .route("/api/v1/profile", get(diagnostics::profile))
         .with_state(state.clone())
         .merge(dashboard::pages(&state))

@@ -64,6 +64,11 @@ pub(super) async fn bytes(headers: &HeaderMap, body: Body, bytes_max: usize) -> 
     if !kind.eq_ignore_ascii_case("application/json") {
         return Err(Problem::new(Code::UnsupportedMediaType));
     }
+    any_bytes(headers, body, bytes_max).await
+}
+
+/// Reads a body of any media type.
+pub(super) async fn any_bytes(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     let announced =
         headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
     if announced.is_some_and(|length| length > bytes_max) {

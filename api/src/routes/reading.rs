@@ -19,7 +19,7 @@ use tally::station::Station;
 
 use super::params::Params;
 use super::{
-    HandlerState, ViewStamp, amendments, attachments, catalog, complaints, events, exports, feed, page,
+    HandlerState, ViewStamp, amendments, attachments, catalog, complaints, events, exports, feed, log, page,
     search,
 };
 
@@ -46,6 +46,7 @@ pub(super) fn router() -> Router<HandlerState> {
         .route("/api/v1/status", get(status))
         .route("/openapi.json", get(description))
         .route("/api/v1/attachments/{sha256}", get(attachments::download))
+        .merge(log::router())
 }
 
 fn not_found() -> Problem {

@@ -291,6 +291,10 @@ impl Operations for ModelNode {
 
     fn resume(&self) {}
 
+    fn replace_log_key(&self) -> BoxFuture<'_, Result<(), OperationError>> {
+        async { Ok(()) }.boxed()
+    }
+
     fn raise_level(&self, level: u32) -> BoxFuture<'_, Result<u32, OperationError>> {
         async move { if level == 2 { Ok(2) } else { Err(OperationError::Failed("tidak berhasil".to_owned())) } }.boxed()
     }

@@ -49,6 +49,7 @@ pub(super) fn weight(item: &Item) -> usize {
             names.chain([&result.name]).map(|name| name.len().saturating_add(16))
         })),
         Command::DefineSeats(plan) => plan.constituencies.len().saturating_mul(24),
+        Command::Log(command) => sum(&mut command.lengths().into_iter()).saturating_add(64),
         Command::NoteStart { release, .. } => release.len(),
         Command::DefineRegions(regions) => {
             sum(&mut regions.iter().map(|region| region.name.len().saturating_add(16)))

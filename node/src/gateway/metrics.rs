@@ -1,6 +1,6 @@
 //! The node's metrics.
 //!
-//! Invariant: a scrape waits for no other task and changes nothing. It reads one row of the state; the rest is in
+//! Invariant: a scrape waits for no other task and changes nothing. It reads a few rows of the state; the rest is in
 //! memory or in `/proc`. Each metric name appears once here, and in `docs/reference/metrics.md`.
 
 use api_reads::exposition::{DurationHistogram, Exposition, Figure};
@@ -8,7 +8,10 @@ use api_reads::ports::{HealthCheck, Operations as _};
 use cluster::{MemberStatus, Role, Status};
 use store::FSYNC_BOUNDS_US;
 
+use tally::log::CheckpointKind;
 use tally::query::StateQueries as _;
+use transparency::checkpoint::Statement;
+use transparency::witnesses::agreement;
 
 use super::Gateway;
 
@@ -83,6 +86,7 @@ impl Gateway {
         self.export_equality(figures);
         self.export_attachments(figures);
         self.export_upkeep(figures);
+        self.export_transparency(figures);
         self.process.export(figures);
     }
 
@@ -262,6 +266,30 @@ impl Gateway {
         ] {
             figures.counter(name, help).is(value);
         }
+    }
+
+    fn export_transparency(&self, figures: &mut Exposition) {
+        let view = self.cluster.view();
+        let (log, signatures) = (view.log().ok().flatten(), view.signatures().unwrap_or_default());
+        let signed = |kind| {
+            let signed = log.as_ref().and(signatures.of(kind).signed.as_ref());
+            signed.and_then(|signed| Statement::parse(&signed.text)).map_or(0, |signed| signed.head.size)
+        };
+        let witnessed = agreement(&view).unwrap_or_default();
+        let help = "Entries of the transparency log: all, and those that are signed, totalled and witnessed";
+        figures
+            .gauge("rakit_transparency_entries", help)
+            .of(&[("stage", "logged")], log.as_ref().map_or(0, |log| log.size))
+            .of(&[("stage", "signed")], signed(CheckpointKind::Tree))
+            .of(&[("stage", "totalled")], signed(CheckpointKind::Totals))
+            .of(&[("stage", "witnessed")], witnessed.size);
+        figures
+            .gauge("rakit_transparency_witnesses", "Witnesses that are registered, and those that agree")
+            .of(&[("state", "registered")], witnessed.registered)
+            .of(&[("state", "agreeing")], witnessed.agreeing);
+        figures
+            .counter("rakit_transparency_refusals_total", "Checkpoints that contradicted this node's state")
+            .is(self.signer.refusals());
     }
 
     fn export_upkeep(&self, figures: &mut Exposition) {

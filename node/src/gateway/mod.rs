@@ -10,6 +10,7 @@ mod metrics;
 mod operations;
 mod view;
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -34,6 +35,7 @@ use view::NodeView;
 
 use crate::process::Process;
 use crate::scanner::Clamd;
+use crate::signer::Signer;
 
 /// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
@@ -54,14 +56,21 @@ pub struct Gateway {
     process: Process,
     pace: Arc<FormRate>,
     scanner: Arc<Clamd>,
+    signer: Arc<Signer>,
 }
 
 impl Gateway {
-    /// A gateway to the running cluster, for a node with this public URL.
+    /// A gateway to the running cluster, for a node with this public URL and data directory.
     #[must_use]
-    pub fn new(cluster: Cluster<RocksEngine>, tls: Arc<LiveTls>, public_url: &str, scanner: Clamd) -> Self {
+    pub fn new(
+        cluster: Cluster<RocksEngine>,
+        tls: Arc<LiveTls>,
+        (public_url, data): (&str, &Path),
+        scanner: Clamd,
+    ) -> Self {
         let process = Process::of(cluster.now());
         Self {
+            signer: Arc::new(Signer::new(cluster.clone(), data)),
             cluster,
             stopping: Arc::default(),
             publisher: Arc::default(),
@@ -80,6 +89,11 @@ impl Gateway {
     #[must_use]
     pub fn scanner(&self) -> Arc<Clamd> {
         Arc::clone(&self.scanner)
+    }
+
+    /// The signer of the transparency log, whose totals this gateway proves.
+    pub(crate) fn signer(&self) -> Arc<Signer> {
+        Arc::clone(&self.signer)
     }
 
     /// Creates the publisher. It reads through this gateway, and public readiness depends on it.
@@ -127,7 +141,8 @@ impl Queries for Gateway {
                 cluster::ReadError::Quarantined(_) => ReadError::Quarantined,
             })?;
             // At least as new as the one that was read.
-            let view: Arc<dyn StateView> = Arc::new(NodeView::pin(&self.cluster, &self.public_url));
+            let view: Arc<dyn StateView> =
+                Arc::new(NodeView::pin(&self.cluster, &self.public_url, &self.signer));
             Ok(view)
         })
     }
@@ -136,7 +151,7 @@ impl Queries for Gateway {
         if self.withheld() {
             return Err(ReadError::Quarantined);
         }
-        Ok(Arc::new(NodeView::pin(&self.cluster, &self.public_url)))
+        Ok(Arc::new(NodeView::pin(&self.cluster, &self.public_url, &self.signer)))
     }
 
     fn withheld(&self) -> bool {

@@ -269,6 +269,10 @@ impl Operations for Gateway {
         Box::pin(async move { self.cluster.raise_level(level).await.map_err(operation_error) })
     }
 
+    fn replace_log_key(&self) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(Arc::clone(&self.signer).replace_key())
+    }
+
     fn snapshot(&self) -> BoxFuture<'_, Result<u64, OperationError>> {
         Box::pin(async { self.cluster.snapshot().await.map_err(operation_error) })
     }

@@ -10,6 +10,9 @@ use tally::election::Catalog;
 use tally::ids::ContestId;
 use tally::query::{RowVisitor, StateQueries};
 use tally::row::{Change, Row, RowKey};
+use transparency::totals::SignedTotals;
+
+use crate::signer::Signer;
 
 /// A consistent snapshot of this node's state.
 pub(super) struct NodeView {
@@ -17,13 +20,20 @@ pub(super) struct NodeView {
     confirmed: ConfirmationTime,
     public_url: Arc<str>,
     cluster: Cluster<RocksEngine>,
+    signer: Arc<Signer>,
 }
 
 impl NodeView {
     /// Pins the applied state. The age is read first, so the view is at least as fresh as it says.
-    pub(super) fn pin(cluster: &Cluster<RocksEngine>, public_url: &Arc<str>) -> Self {
+    pub(super) fn pin(cluster: &Cluster<RocksEngine>, public_url: &Arc<str>, signer: &Arc<Signer>) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
-        Self { view: cluster.view(), confirmed, public_url: Arc::clone(public_url), cluster: cluster.clone() }
+        Self {
+            view: cluster.view(),
+            confirmed,
+            public_url: Arc::clone(public_url),
+            cluster: cluster.clone(),
+            signer: Arc::clone(signer),
+        }
     }
 }
 
@@ -40,6 +50,10 @@ impl StateView for NodeView {
 
     fn public_url(&self) -> &str {
         &self.public_url
+    }
+
+    fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
+        self.signer.signed_totals()
     }
 
     fn site_url(&self) -> String {

@@ -90,6 +90,9 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::EarlierResult(row) => seal(Format::RowV1, &v1::EarlierResultV1::of(row)),
         Row::SeatPlan(row) => seal(Format::RowV1, &v1::SeatPlanV1::of(row)),
         Row::Amendment(row) => seal(Format::RowV1, &v1::AmendmentRecordV1::of(row)),
+        Row::Log(row) => seal(Format::RowV1, &v1::LogStateV1::of(row)),
+        Row::LogNode(row) => seal(Format::RowV1, &v1::LogNodeV1::of(row)),
+        Row::Signatures(row) => seal(Format::RowV1, &v1::SignaturesV1::of(&**row)),
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
     }
 }
@@ -147,6 +150,11 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
             Row::Amendment(unseal::<v1::AmendmentRecordV1>(Format::RowV1, bytes)?.restore()?)
         }
         RowKey::SetAside(..) => Row::SetAside(unseal::<v1::TallyV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::Log => Row::Log(unseal::<v1::LogStateV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::LogNode(..) => Row::LogNode(unseal::<v1::LogNodeV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::Signatures => {
+            Row::Signatures(unseal::<v1::SignaturesV1>(Format::RowV1, bytes)?.restore()?.into())
+        }
         RowKey::Node(_) => Row::Node(unseal::<v1::NodeReleaseV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Complaint(..) => Row::Complaint(unseal::<v1::ComplaintV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Complaints(..) => {

@@ -68,6 +68,9 @@ impl Kinds {
             | RowKey::Epoch(_)
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
+            | RowKey::Log
+            | RowKey::LogNode(..)
+            | RowKey::Signatures
             | RowKey::Node(_) => {}
         }
     }
@@ -87,6 +90,7 @@ impl Kinds {
                 | Violation::History(..)
                 | Violation::Digest(..)
                 | Violation::Change(..)
+                | Violation::Log
                 | Violation::Attachment(_)
                 | Violation::Complaints(..)
                 | Violation::Ledger("leaves") => self.history.wrong(text),

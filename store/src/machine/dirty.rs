@@ -61,6 +61,9 @@ impl Dirty {
             | RowKey::Audit(..)
             | RowKey::Epoch(_)
             | RowKey::Node(_)
+            | RowKey::Log
+            | RowKey::LogNode(..)
+            | RowKey::Signatures
             | RowKey::Complaint(..) => {}
         }
         if matches!(self, Self::Regions(regions) if regions.len() > REGIONS_MAX) {

@@ -61,6 +61,9 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Epoch(_)
         | RowKey::SeatPlan(_)
         | RowKey::EarlierResult(..)
+        | RowKey::Log
+        | RowKey::LogNode(..)
+        | RowKey::Signatures
         | RowKey::Node(_) => 0,
         RowKey::Change(..) | RowKey::Attachment(_) | RowKey::Audit(..) | RowKey::Amendment(..) => 1,
         RowKey::Request(..) | RowKey::RequestQueue(_) => 2,

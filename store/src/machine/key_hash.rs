@@ -9,6 +9,7 @@ pub(super) fn key_hash(key: &RowKey) -> Option<u64> {
     let seed = |kind: u64, number: u64| kind.rotate_right(4) ^ number;
     Some(match key {
         RowKey::Ledger => 0,
+        RowKey::Log => xxh3_64_with_seed(&[], 9),
         RowKey::Account(id) => xxh3_64_with_seed(&id.0.to_be_bytes(), 1),
         RowKey::Session(id) => xxh3_64_with_seed(&id.0, 2),
         RowKey::Station(code) => xxh3_64_with_seed(&code.number().to_be_bytes(), 3),
@@ -28,10 +29,12 @@ pub(super) fn key_hash(key: &RowKey) -> Option<u64> {
         | RowKey::Attachment(_)
         | RowKey::Audit(..)
         | RowKey::Epoch(_)
+        | RowKey::Signatures
         | RowKey::Node(_)
         | RowKey::Contest(_)
         | RowKey::SeatPlan(_)
         | RowKey::EarlierResult(..)
+        | RowKey::LogNode(..)
         | RowKey::Complaint(..)
         | RowKey::Complaints(..) => return None,
     })

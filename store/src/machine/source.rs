@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tally::RowSource;
 use tally::contest::Contest;
+use tally::log::FeedPosition;
 use tally::row::{Change, MissingRow, Row, RowKey};
 
 use super::round::Round;
@@ -33,15 +34,9 @@ impl<E: Engine> RowSource for EntryRows<'_, '_, E> {
         self.round.contests().values().cloned().collect()
     }
 
-    fn feed(&self, first_index: u64, limit: usize) -> Result<Vec<(u64, Change)>, StoreError> {
-        let (first, last) = (RowKey::Change(first_index, 0), RowKey::Change(u64::MAX, u16::MAX));
-        let entry = |entry| {
-            if let (RowKey::Change(index, _), Row::Change(change)) = entry {
-                Some((index, change))
-            } else {
-                None
-            }
-        };
-        Ok(self.round.changes().between(&first, &last, limit)?.into_iter().filter_map(entry).collect())
+    fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, StoreError> {
+        let (first, last) = (RowKey::Change(first.index, first.item), RowKey::Change(u64::MAX, u16::MAX));
+        let rows = self.round.changes().between(&first, &last, limit)?;
+        Ok(rows.iter().filter_map(|(key, row)| Change::in_feed(key, row)).collect())
     }
 }

@@ -16,6 +16,7 @@ use crate::form::Form;
 use crate::ids::{
     AccountId, Address, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId,
 };
+use crate::log::LogCommand;
 use crate::region::{Level, RegionCode, StationCode};
 use crate::seats::SeatPlan;
 use crate::station::{StationKind, Submission};
@@ -212,6 +213,8 @@ pub enum Command {
         /// The reason.
         reason: String,
     },
+    /// Acts on the transparency log. From level 7 on.
+    Log(LogCommand),
     /// Acts on the form of one station in one contest.
     OnForm {
         /// The contest.

@@ -12,6 +12,7 @@ use crate::command::{
 use crate::decide::{request, review};
 use crate::earlier::{EarlierResult, REGIONS_MAX};
 use crate::ids::{AttachmentId, ContestId};
+use crate::log::LOG_LEVEL;
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::row::{FORM_ROWS, Ledger, MissingRow, RememberedAnswer, RowKey, WorkingSet};
@@ -28,6 +29,11 @@ pub fn footprint(ledger: &Ledger, header: &Header, item: &Item) -> Vec<RowKey> {
         keys.push(RowKey::Request(header.principal.account(), request.key));
     }
     keys.extend(request::expirable(ledger).map(RowKey::RequestQueue));
+    let writes_events =
+        matches!(item.command, Command::OnForm { .. } | Command::Amend { .. } | Command::DefineStations(_));
+    if writes_events && ledger.level >= LOG_LEVEL {
+        keys.push(RowKey::Log);
+    }
     command_rows(&item.command, &mut keys);
     keys
 }
@@ -48,6 +54,7 @@ fn command_rows(command: &Command, keys: &mut Vec<RowKey>) {
         | Command::SetSecondFactor(_)
         | Command::Amend { .. }
         | Command::Observe(_) => {}
+        Command::Log(_) => keys.extend([RowKey::Log, RowKey::Signatures]),
         Command::NoteStart { node, .. } => {
             keys.push(RowKey::Node(*node));
         }

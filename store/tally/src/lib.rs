@@ -42,6 +42,7 @@ pub mod form;
 pub mod fuzzing;
 pub mod ids;
 mod loading;
+pub mod log;
 #[cfg(any(test, feature = "model"))]
 pub mod model;
 pub mod neighbourhood;
@@ -65,7 +66,7 @@ pub use footprint::{footprint, footprint_more};
 pub use loading::{RowSource, load};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
-pub const LEVEL_NEWEST: u32 = 6;
+pub const LEVEL_NEWEST: u32 = 7;
 
 /// The range of feature levels that a release supports, for its data and for the clusters it joins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

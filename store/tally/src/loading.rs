@@ -14,8 +14,9 @@ use crate::command::{Command, Header, Item, StationDefinition};
 use crate::contest::Contest;
 use crate::footprint::{footprint, footprint_more};
 use crate::ids::ContestId;
+use crate::log::{BACKFILL_EVENTS_MAX, FeedPosition, LOG_LEVEL, LogCommand};
 use crate::region::{RegionCode, StationCode};
-use crate::row::{Change, FORM_ROWS, MissingRow, Row, RowKey, WorkingSet, row_map};
+use crate::row::{Change, FORM_ROWS, Ledger, MissingRow, Row, RowKey, WorkingSet, row_map};
 
 /// Change feed entries that one step of ending a rehearsal processes.
 const CLEARED_CHANGES_MAX: usize = 500;
@@ -30,8 +31,8 @@ pub trait RowSource {
     fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, Self::Error>;
     /// All contests, retired ones too, by identifier.
     fn contests(&self) -> Vec<Arc<Contest>>;
-    /// The first `limit` entries of the change feed from a log index on, each with its index.
-    fn feed(&self, first_index: u64, limit: usize) -> Result<Vec<(u64, Change)>, Self::Error>;
+    /// The first `limit` entries of the change feed from a position on.
+    fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, Self::Error>;
 }
 
 /// The rows for [`crate::decide()`].
@@ -55,6 +56,9 @@ pub fn load<S: RowSource>(source: &mut S, header: &Header, item: &Item) -> Resul
         {
             loader.registers(stations)?;
         }
+    }
+    if ledger.level >= LOG_LEVEL && matches!(item.command, Command::Log(LogCommand::Extend)) {
+        loader.unlogged_events(&ledger)?;
     }
     Ok(loader.rows)
 }
@@ -181,8 +185,20 @@ impl<S: RowSource> Loader<'_, S> {
         Ok(())
     }
 
-    fn oldest_forms(&mut self, first_index: u64) -> Result<(), S::Error> {
-        let feed = self.source.feed(first_index, CLEARED_CHANGES_MAX)?;
+    fn unlogged_events(&mut self, ledger: &Ledger) -> Result<(), S::Error> {
+        let next = self.with_rows(|rows| {
+            Ok(rows.log()?.filter(|log| log.has_feed_of(ledger) && log.size > 0).map(|log| log.last.next()))
+        })?;
+        let feed = self.source.feed(next.unwrap_or_default(), BACKFILL_EVENTS_MAX)?;
+        self.rows(
+            feed.iter().map(|(_, change)| RowKey::Event(change.contest, change.station, change.event)),
+        )?;
+        self.rows.feed = feed;
+        Ok(())
+    }
+
+    fn oldest_forms(&mut self, index: u64) -> Result<(), S::Error> {
+        let feed = self.source.feed(FeedPosition { index, item: 0 }, CLEARED_CHANGES_MAX)?;
         for (_, Change { contest, station, .. }) in &feed {
             self.history(*contest, *station)?;
             self.rows([RowKey::Complaints(*station, *contest)])?;
@@ -211,12 +227,8 @@ impl RowSource for &BTreeMap<RowKey, Row> {
         .collect()
     }
 
-    fn feed(&self, first_index: u64, limit: usize) -> Result<Vec<(u64, Change)>, MissingRow> {
-        let rows = self.range(RowKey::Change(first_index, 0)..=RowKey::Change(u64::MAX, u16::MAX));
-        let entry = |(key, row): (&RowKey, &Row)| match (key, row) {
-            (RowKey::Change(index, _), Row::Change(change)) => Some((*index, *change)),
-            _ => None,
-        };
-        Ok(rows.filter_map(entry).take(limit).collect())
+    fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, MissingRow> {
+        let rows = self.range(RowKey::Change(first.index, first.item)..=RowKey::Change(u64::MAX, u16::MAX));
+        Ok(rows.filter_map(|(key, row)| Change::in_feed(key, row)).take(limit).collect())
     }
 }

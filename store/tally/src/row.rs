@@ -14,6 +14,7 @@ use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::epoch::EpochRecord;
 use crate::ids::{AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
+use crate::log::{FeedPosition, LogNode, LogState, Signatures};
 use crate::neighbourhood::Neighbourhood;
 use crate::outcome::Outcome;
 use crate::region::{Region, RegionCode, StationCode};
@@ -71,6 +72,12 @@ pub enum RowKey {
     SetAside(ContestId, StationCode),
     /// An earlier election's result in a region; from level 5 on.
     EarlierResult(ContestId, RegionCode),
+    /// The transparency log; from level 7 on, like those below.
+    Log,
+    /// A hash of its tree, by tile level and position.
+    LogNode(u8, u64),
+    /// Its checkpoints, keys and witnesses.
+    Signatures,
 }
 
 /// A map for the few rows of one decision or round. It iterates in insertion order, so its hash decides nothing. A form
@@ -78,7 +85,7 @@ pub enum RowKey {
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 
 /// Room for the rows that a form without photos reads or writes.
-pub const FORM_ROWS: usize = 20;
+pub const FORM_ROWS: usize = 21;
 
 /// An empty map with the capacity `rows`.
 #[must_use]
@@ -137,6 +144,12 @@ pub enum Row {
     SetAside(Tally),
     /// See [`EarlierResult`].
     EarlierResult(EarlierResult),
+    /// See [`LogState`].
+    Log(LogState),
+    /// See [`LogNode`].
+    LogNode(LogNode),
+    /// See [`Signatures`].
+    Signatures(Arc<Signatures>),
 }
 
 /// The release that a node runs, recorded when it first started with that release.
@@ -188,6 +201,18 @@ pub struct Change {
     pub event: u32,
 }
 
+impl Change {
+    /// The position and content of a row of the change feed; `None` for any other row.
+    #[must_use]
+    pub const fn in_feed(key: &RowKey, row: &Row) -> Option<(FeedPosition, Self)> {
+        if let (&RowKey::Change(index, item), &Row::Change(change)) = (key, row) {
+            Some((FeedPosition { index, item }, change))
+        } else {
+            None
+        }
+    }
+}
+
 /// The stored answer to a request. Small, because at least a million are kept.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RequestRecord {
@@ -234,8 +259,8 @@ pub struct WorkingSet {
     pub(crate) rows: RowMap<Option<Arc<Row>>>,
     /// The contests of the villages in which master data changes.
     pub(crate) contests_at: BTreeMap<RegionCode, Vec<Arc<Contest>>>,
-    /// The oldest entries of the change feed with their log index, when a rehearsal ends.
-    pub(crate) feed: Vec<(u64, Change)>,
+    /// Entries of the change feed: the oldest when a rehearsal ends, or the oldest that the transparency log lacks.
+    pub(crate) feed: Vec<(FeedPosition, Change)>,
 }
 
 /// A decision read a row that its footprint does not name: a bug of this crate, never of the input.

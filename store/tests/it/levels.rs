@@ -8,6 +8,10 @@ use tally::audit::{Actor, AuditEvent, AuditRecord};
 use tally::command::{Command, Item};
 use tally::earlier::{Contestant, EarlierResult};
 use tally::ids::{ContestId, LogTime, NodeId};
+use tally::log::{
+    CheckpointKind, Checkpoints, Cosigned, FeedPosition, LogCommand, LogName, LogNode, LogState,
+    NodeSignature, PreviousLog, Signatures, SignedText, Signer, Witness,
+};
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{NodeRelease, Row, RowKey};
@@ -155,4 +159,56 @@ fn the_bytes_of_earlier_results_do_not_change() {
     assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
     assert_eq!(decode_row(&RowKey::Audit(90, 1, 0), &frames[1]).unwrap(), audit);
     assert_eq!(decode_row(&RowKey::EarlierResult(contest, region), &frames[2]).unwrap(), row);
+}
+
+#[test]
+fn the_bytes_of_the_transparency_log_do_not_change() {
+    let (name, last) = (LogName { id: [1; 16], rehearsal: Some(2) }, FeedPosition { index: 300, item: 4 });
+    let signatures = vec![NodeSignature { node: NodeId(3), line: "line".to_owned() }];
+    let checkpoint =
+        SignedText { index: 300, text: "text\n".to_owned(), keys: "keys\n".to_owned(), signatures };
+    let cosigned = Cosigned { index: 300, at: LogTime(5), size: 6, note: "note\n".to_owned() };
+    let witness = Witness { name: "A".to_owned(), key: "key".to_owned(), cosigned: Some(cosigned.clone()) };
+    let sign = |kind, opens| LogCommand::Sign { generation: 7, kind, opens, checkpoint: checkpoint.clone() };
+    let commands = [
+        LogCommand::Extend,
+        LogCommand::SetSigners(vec![NodeId(1), NodeId(3)]),
+        LogCommand::SetKey { node: NodeId(3), key: [8; 32] },
+        sign(CheckpointKind::Tree, true),
+        sign(CheckpointKind::Totals, false),
+        LogCommand::SetWitness { name: "A".to_owned(), key: Some("key".to_owned()) },
+        LogCommand::Cosign { log: name.id, key: "key".to_owned(), cosigned },
+    ];
+    let proposed =
+        proposal(1, commands.map(|command| Item { request: None, command: Command::Log(command) }).into());
+    let previous = Some(PreviousLog { name: LogName::default(), size: 1, root: [9; 32] });
+    let log = LogState {
+        name,
+        cluster: [7; 16],
+        epoch: 2,
+        previous,
+        size: 2,
+        subtrees: vec![[10; 32]],
+        last,
+        complete: true,
+    };
+    let signatures = Signatures {
+        generation: 7,
+        signers: vec![Signer { node: NodeId(3), key: Some([8; 32]) }],
+        tree: Checkpoints { signed: Some(checkpoint.clone()), draft: None },
+        totals: Checkpoints { signed: None, draft: Some(checkpoint) },
+        witnesses: vec![witness],
+    };
+    let rows = [
+        (RowKey::Log, Row::Log(log)),
+        (RowKey::LogNode(1, 0), Row::LogNode(LogNode { hash: [11; 32], last })),
+        (RowKey::Signatures, Row::Signatures(signatures.into())),
+    ];
+    let mut frames = vec![encode_proposal(&proposed).to_vec()];
+    frames.extend(rows.iter().map(|(_, row)| encode_row(row)));
+    golden("level-7-v1", &frames);
+    assert_eq!(decode_proposal(&frames[0]).unwrap(), proposed);
+    for ((key, row), frame) in rows.iter().zip(&frames[1..]) {
+        assert_eq!(&decode_row(key, frame).unwrap(), row);
+    }
 }

@@ -73,6 +73,9 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Epoch(_)
             | RowKey::Amendment(..)
             | RowKey::EarlierResult(..)
+            | RowKey::Log
+            | RowKey::LogNode(..)
+            | RowKey::Signatures
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };
         assert_eq!(found.as_ref(), Some(expected), "{key:?}");

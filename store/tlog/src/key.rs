@@ -60,6 +60,36 @@ pub struct VerifierKey {
 }
 
 impl VerifierKey {
+    /// `None` if the name is empty, or has a space, a control character or a plus sign.
+    #[must_use]
+    pub fn new(name: &str, role: KeyRole, public: [u8; 32]) -> Option<Self> {
+        is_key_name(name).then(|| Self { name: name.into(), role, public })
+    }
+
+    /// The key's name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The statement that it makes.
+    #[must_use]
+    pub const fn role(&self) -> KeyRole {
+        self.role
+    }
+
+    /// The Ed25519 public key.
+    #[must_use]
+    pub const fn public(&self) -> [u8; 32] {
+        self.public
+    }
+
+    /// Whether a signature line claims to be of this key.
+    #[must_use]
+    pub fn is_named_by(&self, line: &Signature) -> bool {
+        line.name == self.name && line.key_id == self.id()
+    }
+
     /// Parses `name+id+key`, as `Display` writes it.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
@@ -83,9 +113,8 @@ impl VerifierKey {
     /// Checks every line of the note that names this key. Repeated lines count once.
     #[must_use]
     pub fn verify(&self, note: &Note) -> Verification {
-        let (id, mut result) = (self.id(), Verification::Absent);
-        let mut latest_s = None;
-        for line in note.signatures.iter().filter(|line| line.name == self.name && line.key_id == id) {
+        let (mut result, mut latest_s) = (Verification::Absent, None);
+        for line in note.signatures.iter().filter(|line| self.is_named_by(line)) {
             let (time_s, signature) = match (self.role, line.bytes.split_first_chunk()) {
                 (KeyRole::Witness, Some((time, rest))) => (Some(u64::from_be_bytes(*time)), rest),
                 (KeyRole::Witness, None) => return Verification::Invalid,
@@ -123,7 +152,7 @@ impl SigningKey {
     pub fn new(name: &str, role: KeyRole, seed: &[u8; 32]) -> Option<Self> {
         let pair = Ed25519KeyPair::from_seed_unchecked(seed).ok()?;
         let public = pair.public_key().as_ref().try_into().ok()?;
-        is_key_name(name).then(|| Self { pair, verifier: VerifierKey { name: name.into(), role, public } })
+        Some(Self { pair, verifier: VerifierKey::new(name, role, public)? })
     }
 
     /// Its public half.

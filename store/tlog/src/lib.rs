@@ -10,6 +10,7 @@ extern crate alloc;
 extern crate std;
 
 pub mod checkpoint;
+#[cfg(feature = "keys")]
 pub mod key;
 pub mod note;
 pub mod proof;

@@ -8,7 +8,7 @@ use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use crate::tree::{Frontier, Hash, empty_root, node_hash};
+use crate::tree::{Frontier, Hash, root_of};
 
 /// The hashes or entries of a full tile.
 pub const FULL_WIDTH: u16 = 256;
@@ -127,5 +127,5 @@ pub fn subtree_hash<B: AsRef<[u8]>>(
         parts.push(hashes.iter().copied().collect::<Frontier>().head().root);
         start = start.checked_add(1_u64.checked_shl(height)?)?;
     }
-    Some(parts.into_iter().rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root))
+    Some(root_of(&parts))
 }

@@ -25,6 +25,12 @@ pub fn empty_root() -> Hash {
     Sha256::digest([]).into()
 }
 
+/// The root above complete subtrees of falling size.
+#[must_use]
+pub fn root_of(subtrees: &[Hash]) -> Hash {
+    subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root)
+}
+
 /// The size and root of a tree.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct TreeHead {
@@ -53,11 +59,16 @@ impl Frontier {
         self.size = self.size.saturating_add(1);
     }
 
+    /// The number of leaves.
+    #[must_use]
+    pub const fn size(&self) -> u64 {
+        self.size
+    }
+
     /// The current size and root.
     #[must_use]
     pub fn head(&self) -> TreeHead {
-        let root = self.subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right));
-        TreeHead { size: self.size, root: root.unwrap_or_else(empty_root) }
+        TreeHead { size: self.size, root: root_of(&self.subtrees) }
     }
 }
 

@@ -8,20 +8,24 @@ use super::{no_complaints, root};
 
 /// Crate, and the crates of the workspace it may name.
 const MAY_NAME: &[(&str, &[&str])] = &[
-    ("tally", &[]),
+    ("tally", &["tlog"]),
     ("tlog", &[]),
+    ("transparency", &["tally", "tlog"]),
     ("store", &["tally"]),
     ("cluster", &["store", "tally"]),
     ("table", &[]),
     ("api-contract", &["table", "tally"]),
     ("api-http", &[]),
-    ("api-reads", &["api-contract", "api-http", "tally"]),
-    ("api-site", &["api-contract", "api-http", "api-reads", "table", "tally"]),
+    ("api-reads", &["api-contract", "api-http", "tally", "transparency"]),
+    ("api-site", &["api-contract", "api-http", "api-reads", "table", "tally", "tlog", "transparency"]),
     ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "table", "tally"]),
-    ("api", &["api-contract", "api-desk", "api-http", "api-reads", "api-site", "tally"]),
+    ("api", &["api-contract", "api-desk", "api-http", "api-reads", "api-site", "tally", "tlog", "transparency"]),
     // These two and `chaos` name no crate with pages or routes, so a change there does not rebuild them.
     ("node-setup", &["api-contract", "api-http", "cluster", "store", "tally"]),
-    ("node-tools", &["api-contract", "api-http", "cluster", "node-setup", "store", "table", "tally"]),
+    (
+        "node-tools",
+        &["api-contract", "api-http", "cluster", "node-setup", "store", "table", "tally", "tlog", "transparency"],
+    ),
     (
         "rakit",
         &[
@@ -35,12 +39,14 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "node-tools",
             "store",
             "tally",
+            "tlog",
+            "transparency",
         ],
     ),
     // These two are black boxes: they know the product only by its command line, files and HTTP.
     ("kit", &[]),
     ("tests", &["kit"]),
-    ("chaos", &["api-contract", "cluster", "kit", "store", "tally"]),
+    ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
 ];
 
 /// Library, and the crates that may name it: one folder, unless a comment gives a reason.
@@ -63,7 +69,7 @@ const FENCES: &[(&str, &[&str])] = &[
 
 /// What the rules may be made with. None brings a clock, chance or hash order: `indexmap` iterates in insertion order,
 /// and `rustc-hash` has no random seed.
-const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror"];
+const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror", "tlog"];
 
 fn packages() -> Vec<Value> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());

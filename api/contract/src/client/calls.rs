@@ -23,6 +23,7 @@ use crate::dto::stations::{StationPage, TallyPage};
 use crate::dto::status::Status;
 use crate::dto::steps::{ReviewBody, Reviewed, StepBody};
 use crate::dto::submission::TallyBody;
+use crate::dto::witnesses::WitnessBody;
 use crate::media::MediaType;
 
 /// Timeout of one upload attempt in milliseconds, including transfer and scans.
@@ -31,6 +32,11 @@ const UPLOAD_ATTEMPT_MS: u64 = 60_000;
 type Answer<V> = Result<CallResponse<V>, ClientError>;
 
 /// Calls of the `officer` listener.
+fn witness_path(name: &str) -> String {
+    let name = percent_encoding::utf8_percent_encode(name, percent_encoding::NON_ALPHANUMERIC);
+    format!("/api/v1/witnesses/{name}")
+}
+
 impl<T: Transport> Client<T> {
     /// Signs in and uses the token from now on.
     pub async fn sign_in(&self, username: &str, password: &str) -> Answer<SignedIn> {
@@ -303,6 +309,22 @@ impl<T: Transport> Client<T> {
     /// Undoes [`Self::drain`].
     pub async fn resume(&self) -> Answer<()> {
         self.call_for_nothing(&Call::new(Method::POST, "/api/v1/cluster/resume")).await
+    }
+
+    /// Registers a witness of the transparency log, or replaces its key.
+    pub async fn set_witness(&self, name: &str, key: &str) -> Answer<()> {
+        let call = Call::new(Method::PUT, witness_path(name));
+        self.call_for_nothing(&call.with_json(&WitnessBody { key: key.to_owned() })?).await
+    }
+
+    /// Removes a witness.
+    pub async fn remove_witness(&self, name: &str) -> Answer<()> {
+        self.call_for_nothing(&Call::new(Method::DELETE, witness_path(name))).await
+    }
+
+    /// Replaces the addressed voter's key for the transparency log.
+    pub async fn replace_log_key(&self) -> Answer<()> {
+        self.call_for_nothing(&Call::new(Method::POST, "/api/v1/log-key")).await
     }
 
     /// Transfers leadership to the given voter, or to the best candidate.

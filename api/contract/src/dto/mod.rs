@@ -44,3 +44,4 @@ pub mod steps;
 pub mod submission;
 pub mod text;
 pub mod upkeep;
+pub mod witnesses;

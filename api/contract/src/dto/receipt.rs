@@ -26,7 +26,7 @@ pub struct Receipt {
     pub digest: String,
     /// Position among all accepted revisions, from 0.
     pub leaf_index: u64,
-    /// Signed checkpoint; null until there is a Merkle log.
+    /// Null: a write is answered before it is signed. `/log/receipts/` has the checkpoint and the proof.
     #[schema(required)]
     pub checkpoint: Option<String>,
     /// Node that proposed it.

@@ -335,6 +335,15 @@ pub(super) fn maintenance() -> Vec<Call> {
         post("/api/v1/cluster/transfer", "Serahkan kepemimpinan", None, &[("200", Some("Leader"))]),
         post("/api/v1/cluster/snapshot", "Buat potret data", None, &[("200", Some("Snapshot"))]),
         post("/api/v1/cluster/level", "Naikkan tingkat fitur", Some("Level"), &[("200", Some("Level"))]),
+        post("/api/v1/log-key", "Ganti kunci log transparansi simpul ini", None, nothing),
+        Call {
+            method: HttpMethod::Put,
+            ..post("/api/v1/witnesses/{name}", "Daftarkan saksi log", Some("WitnessBody"), nothing)
+        },
+        Call {
+            method: HttpMethod::Delete,
+            ..post("/api/v1/witnesses/{name}", "Hapus saksi log", None, nothing)
+        },
         Call { listeners: OPS, query: &[], ..read("/api/v1/log", "Pengaturan log simpul ini", log) },
         Call {
             method: HttpMethod::Put,

@@ -86,23 +86,29 @@ fn schemas() -> Vec<(String, RefOr<Schema>)> {
     register::<dto::master::RegionsBody>(&mut schemas);
     register::<dto::master::AccountsBody>(&mut schemas);
     register::<dto::master::Defined>(&mut schemas);
-    register::<dto::cluster::Cluster>(&mut schemas);
-    register::<dto::cluster::MemberBody>(&mut schemas);
-    register::<dto::rollout::Rollout>(&mut schemas);
-    register::<dto::log::LogSettings>(&mut schemas);
-    register::<dto::joining::InvitationBody>(&mut schemas);
-    register::<dto::joining::Invitation>(&mut schemas);
-    register::<dto::joining::JoinBody>(&mut schemas);
-    register::<dto::joining::JoinAnswer>(&mut schemas);
-    register::<dto::cluster::ReplacementBody>(&mut schemas);
-    register::<dto::cluster::NodeNumber>(&mut schemas);
-    register::<dto::cluster::Leader>(&mut schemas);
-    register::<dto::cluster::Snapshot>(&mut schemas);
-    register::<dto::cluster::Level>(&mut schemas);
-    register::<dto::cluster::StateHash>(&mut schemas);
-    register::<dto::cluster::HashPoints>(&mut schemas);
-    register::<dto::epochs::Epochs>(&mut schemas);
+    register_ops(&mut schemas);
     schemas
+}
+
+/// The schemas of the `ops` listener.
+fn register_ops(schemas: &mut Vec<(String, RefOr<Schema>)>) {
+    register::<dto::cluster::Cluster>(schemas);
+    register::<dto::cluster::MemberBody>(schemas);
+    register::<dto::rollout::Rollout>(schemas);
+    register::<dto::log::LogSettings>(schemas);
+    register::<dto::witnesses::WitnessBody>(schemas);
+    register::<dto::joining::InvitationBody>(schemas);
+    register::<dto::joining::Invitation>(schemas);
+    register::<dto::joining::JoinBody>(schemas);
+    register::<dto::joining::JoinAnswer>(schemas);
+    register::<dto::cluster::ReplacementBody>(schemas);
+    register::<dto::cluster::NodeNumber>(schemas);
+    register::<dto::cluster::Leader>(schemas);
+    register::<dto::cluster::Snapshot>(schemas);
+    register::<dto::cluster::Level>(schemas);
+    register::<dto::cluster::StateHash>(schemas);
+    register::<dto::cluster::HashPoints>(schemas);
+    register::<dto::epochs::Epochs>(schemas);
 }
 
 fn content(kind: &str, schema: &str) -> (String, utoipa::openapi::Content) {

@@ -236,6 +236,8 @@ pub trait Operations: Send + Sync + 'static {
     fn move_member(&self, member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Raises the feature level by one.
     fn raise_level(&self, level: u32) -> BoxFuture<'_, Result<u32, OperationError>>;
+    /// Replaces this voter's key for the transparency log.
+    fn replace_log_key(&self) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Builds a snapshot now and returns its index.
     fn snapshot(&self) -> BoxFuture<'_, Result<u64, OperationError>>;
     /// The current state hash, or the one retained for an index.

@@ -1,6 +1,9 @@
 //! The state at one log index, as the HTTP layer reads it.
 
+use std::sync::Arc;
+
 use tally::query::StateQueries;
+use transparency::totals::SignedTotals;
 
 use super::{ConfirmationTime, ReadError};
 
@@ -10,6 +13,10 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;
+    /// The newest signed totals that this node has recomputed and can prove.
+    fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
+        None
+    }
     /// The cluster's public URL. Pages use it so that they are identical on all nodes.
     fn site_url(&self) -> String {
         self.public_url().to_owned()

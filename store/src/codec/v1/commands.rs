@@ -9,6 +9,7 @@ use super::amendments::AmendmentV1;
 use super::audit::ObservationV1;
 use super::complaints::NewComplaintV1;
 use super::form::{FormV1, SubmissionV1};
+use super::log::LogCommandV1;
 use super::rows::{ContestV1, EarlierResultV1, SeatPlanV1, SecondFactorV1};
 use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
@@ -128,6 +129,8 @@ choice! {
         28 => Amend { amendment: AmendmentV1, reason: String },
         // From level 5 on.
         30 => DefineEarlier { contest: String, results: Vec<EarlierResultV1> },
+        // From level 7 on.
+        31 => Log(command: LogCommandV1),
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

@@ -8,6 +8,7 @@ mod audit;
 mod commands;
 mod complaints;
 mod form;
+mod log;
 mod outcomes;
 mod rows;
 
@@ -15,6 +16,7 @@ pub(super) use amendments::{AmendmentRecordV1, ContestStatusV1, MasterDataV1, Wi
 pub(super) use audit::AuditRecordV1;
 pub(super) use commands::ProposalV1;
 pub(super) use complaints::{ComplaintV1, ComplaintsV1};
+pub(super) use log::{LogNodeV1, LogStateV1, SignaturesV1};
 pub(super) use outcomes::AnswersV1;
 pub(super) use rows::{
     AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, LedgerV1,

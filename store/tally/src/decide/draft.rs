@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use crate::audit::{Actor, AuditEvent, AuditRecord};
 use crate::command::Header;
 use crate::ids::LogTime;
+use crate::log::FeedPosition;
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Change, Effect, FORM_ROWS, Ledger, Row, RowKey, RowMap, WorkingSet, row_map};
 
@@ -76,6 +77,11 @@ impl Draft {
         self.rows
             .get(&key)
             .and_then(|row| if let Some(Row::Change(change)) = row.as_deref() { Some(*change) } else { None })
+    }
+
+    /// All drafted entries of the change feed.
+    pub(super) fn changes(&self) -> impl Iterator<Item = (FeedPosition, Change)> {
+        self.rows.iter().filter_map(|(key, row)| Change::in_feed(key, row.as_deref()?))
     }
 
     pub(super) fn into_effects(mut self) -> Vec<Effect> {

@@ -26,6 +26,7 @@ mod end_sessions;
 mod expire_sessions;
 mod form_step;
 mod found_cluster;
+mod log;
 mod mark;
 mod note_start;
 mod observe;
@@ -44,6 +45,7 @@ mod tallying;
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::{Command, Header, Item, log_time};
+use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::{Decision, Effect, MissingRow, RowKey, WorkingSet};
 
@@ -112,6 +114,9 @@ pub enum Contradiction {
     /// The queue of remembered requests has a gap.
     #[error("the queue of remembered requests has a gap")]
     RequestQueueGap,
+    /// The transparency log has fewer subtrees than its size needs.
+    #[error("a subtree of the transparency log is missing")]
+    Subtree,
 }
 
 /// Ends a command early.
@@ -181,6 +186,9 @@ pub fn decide(
     if draft.ledger.level >= AMENDMENTS_LEVEL && changed_master_data(&item.command, &outcome) {
         draft.ledger.master_data.index = place.index;
     }
+    if draft.ledger.level >= LOG_LEVEL {
+        log::append_new_events(&case, &mut draft)?;
+    }
     draft.write_notes(&case);
     request::expire(&case, &before, &mut draft)?;
     if let Some(request) = &item.request {
@@ -221,6 +229,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::DefineSeats(_) => crate::seats::SEATS_LEVEL,
         Command::Amend { .. } => AMENDMENTS_LEVEL,
         Command::DefineEarlier { .. } => crate::earlier::EARLIER_LEVEL,
+        Command::Log(_) => LOG_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -283,6 +292,7 @@ fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandResu
         Command::SetSecondFactor(factor) => set_second_factor::decide(&caller, draft, factor.as_ref()),
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, (*node, release)),
+        Command::Log(command) => log::decide(case, &caller, draft, command),
         Command::OnForm { contest, station, step } => {
             form_step::decide(case, &caller, draft, Target { contest: *contest, station: *station }, step)
         }

@@ -12,6 +12,7 @@ use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, SessionId};
+use crate::log::{FeedPosition, LogState, Signatures};
 use crate::neighbourhood::Neighbourhood;
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{
@@ -58,7 +59,16 @@ impl WorkingSet {
             .ok_or(MissingRow(RowKey::Station(station)))
     }
 
-    pub(crate) fn feed(&self) -> &[(u64, Change)] {
+    pub(crate) fn log(&self) -> Result<Option<&LogState>, MissingRow> {
+        row_of!(self, RowKey::Log, Log)
+    }
+
+    pub(crate) fn signatures(&self) -> Result<Option<&Signatures>, MissingRow> {
+        let row: Option<&Arc<Signatures>> = row_of!(self, RowKey::Signatures, Signatures)?;
+        Ok(row.map(Arc::as_ref))
+    }
+
+    pub(crate) fn feed(&self) -> &[(FeedPosition, Change)] {
         &self.feed
     }
 

@@ -18,6 +18,7 @@ use crate::row::{Change, Ledger, RememberedAnswer, RequestRecord, Row, RowKey};
 use crate::station::{Event, Tally, TallyState};
 
 use super::Rows;
+use super::log::LogCheck;
 use super::recount::{Recount, RegionCounts, add_sums};
 pub use super::violation::Violation;
 use super::{complaints, history};
@@ -55,6 +56,7 @@ pub struct Check<'a, S: Source> {
     /// Stored counts of regions.
     regions: BTreeMap<RegionCode, RegionCounts>,
     leaves: Vec<u64>,
+    log: LogCheck,
     accounts: u64,
     super_admins: u64,
     requests: u64,
@@ -73,8 +75,13 @@ impl<'a, S: Source> Check<'a, S> {
             _ => Ledger::default(),
         };
         let queue_next = Some(ledger.requests_first);
+        let log = match rows.row(&RowKey::Log).as_deref() {
+            Some(Row::Log(log)) => LogCheck::new(Some(log), &ledger),
+            _ => LogCheck::new(None, &ledger),
+        };
         Self {
             rows,
+            log,
             ledger,
             recount: Recount::default(),
             kept: BTreeMap::new(),
@@ -178,6 +185,8 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::SeatPlan(_), Row::SeatPlan(_))
             | (RowKey::EarlierResult(..), Row::EarlierResult(_))
             | (RowKey::Amendment(..), Row::Amendment(_))
+            | (RowKey::LogNode(..), Row::LogNode(_))
+            | (RowKey::Signatures, Row::Signatures(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::SetAside(contest, station), Row::SetAside(tally)) => {
                 self.set_aside(*contest, *station, tally);
@@ -194,10 +203,8 @@ impl<'a, S: Source> Check<'a, S> {
                 let change = Change { contest: *contest, station: *station, event: *sequence };
                 self.event(change, event);
             }
-            (RowKey::Change(..), Row::Change(change)) => {
-                let known = self.has(&RowKey::Event(change.contest, change.station, change.event));
-                self.must(known, Violation::Change(change.contest, change.station));
-            }
+            (RowKey::Change(..), Row::Change(change)) => self.change(*change),
+            (RowKey::Log, Row::Log(_)) => self.must(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),
             (RowKey::Username(name), Row::Username(id)) => {
                 let account = self.rows.row(&RowKey::Account(*id));
@@ -238,6 +245,13 @@ impl<'a, S: Source> Check<'a, S> {
                 self.must(there, Violation::Complaints(*contest, *station));
             }
             _ => self.found.push(Violation::Kind(key.clone())),
+        }
+    }
+
+    fn change(&mut self, change: Change) {
+        match self.rows.row(&RowKey::Event(change.contest, change.station, change.event)).as_deref() {
+            Some(Row::Event(event)) => self.log.event(change, event),
+            _ => self.found.push(Violation::Change(change.contest, change.station)),
         }
     }
 

@@ -6,6 +6,7 @@
 mod complaints;
 mod history;
 pub mod invariants;
+mod log;
 pub mod recount;
 mod violation;
 

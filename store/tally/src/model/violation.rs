@@ -33,6 +33,9 @@ pub enum Violation {
     /// The change feed and the events differ.
     #[error("the change feed differs from the history of {0} at {1}")]
     Change(ContestId, StationCode),
+    /// The transparency log and the events differ.
+    #[error("the transparency log is not that of the change feed")]
+    Log,
     /// A counter of the ledger is wrong.
     #[error("the ledger's {0} are wrong")]
     Ledger(&'static str),

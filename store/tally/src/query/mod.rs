@@ -23,6 +23,7 @@ use crate::contest::Contest;
 use crate::election::Catalog;
 use crate::epoch::EpochRecord;
 use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, SessionId};
+use crate::log::{LogState, Signatures};
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, NodeRelease, RequestRecord, Row, RowKey};
 use crate::seats::SeatPlan;
@@ -114,6 +115,17 @@ pub trait StateQueries {
     /// The ledger, or the default for a new history.
     fn ledger(&self) -> Result<Ledger, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Ledger)?, Ledger).unwrap_or_default())
+    }
+
+    /// The transparency log, if it holds every event of this history; from level 7 on.
+    fn log(&self) -> Result<Option<LogState>, Self::Error> {
+        let ledger = self.ledger()?;
+        Ok(of_kind!(self.row(&RowKey::Log)?, Log).filter(|log| log.is_current(&ledger)))
+    }
+
+    /// Keys, witnesses and checkpoints. While [`Self::log`] is `None`, the checkpoints are those of an old log.
+    fn signatures(&self) -> Result<Arc<Signatures>, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Signatures)?, Signatures).unwrap_or_default())
     }
 
     /// The release that a node runs, if recorded; from level 2 on.

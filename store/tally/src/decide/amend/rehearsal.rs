@@ -47,12 +47,12 @@ pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
         note(edit, draft, false);
     }
     let feed = edit.case.rows.feed();
-    let Some((cleared_index, _)) = feed.last() else {
+    let Some((cleared, _)) = feed.last() else {
         draft.ledger.master_data.rehearsal = None;
         draft.ledger.leaves = 0;
         return Ok(Outcome::Defined { created: 0, changed: 0, unchanged: 0 });
     };
-    draft.ledger.master_data.rehearsal = Some(Rehearsal { cleared_index: Some(*cleared_index), ..rehearsal });
+    draft.ledger.master_data.rehearsal = Some(Rehearsal { cleared_index: Some(cleared.index), ..rehearsal });
     let forms: BTreeSet<_> = feed.iter().map(|(_, change)| (change.contest, change.station)).collect();
     for (contest, station) in &forms {
         remove(edit, draft, Target { contest: *contest, station: *station })?;

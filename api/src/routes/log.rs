@@ -1,0 +1,167 @@
+//! The files of the transparency log below `/log/`, as `docs/reference/log.md` lists them.
+//!
+//! Invariant: every file is read from one view of the state. Tiles and proofs read hundreds of rows, so they run in a
+//! bounded pool.
+
+use api_contract::dto::witnesses::{WitnessEntry, Witnesses};
+use api_contract::error::{Code, Problem};
+use api_http::address::client_address;
+use api_reads::ports::StateView;
+use axum::Router;
+use axum::extract::{Path, Request, State};
+use axum::http::HeaderValue;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::response::Response;
+use axum::routing::get;
+use tally::ids::ContestId;
+use tally::log::{CheckpointKind, SignedText};
+use tally::region::StationCode;
+use tlog::note::Note;
+use tlog::tile::Tile;
+use transparency::forms;
+use transparency::reader::{self, Lookup};
+use transparency::witnesses::with_cosignatures;
+
+use super::compression::TaggedBody;
+use super::reading::contest_named;
+use super::{HandlerState, ViewStamp, page};
+
+const TEXT: &str = "text/plain; charset=utf-8";
+const BINARY: &str = "application/octet-stream";
+/// A tile never changes within a log, but a new log reuses its path.
+const TILE_CACHING: &str = "public, max-age=300, stale-if-error=86400";
+/// When to ask again for a proof that no checkpoint covers yet, in seconds.
+const RECEIPT_RETRY_S: u32 = 2;
+const TOTALS_RETRY_S: u32 = 10;
+
+pub(super) fn router() -> Router<HandlerState> {
+    Router::new()
+        .route("/log/checkpoint", get(checkpoint))
+        .route("/log/keys", get(keys))
+        .route("/log/totals", get(totals))
+        .route("/log/witnesses", get(witnesses))
+        .route("/log/tile/{*path}", get(tile))
+        .route("/log/forms/{*path}", get(tile))
+        .route("/log/contests/{contest}", get(options))
+        .route("/log/receipts/{contest}/{station}/{revision}", get(receipt))
+        .route("/log/totals/{contest}/{station}", get(totals_proof))
+}
+
+fn file(pinned: ViewStamp, media_type: &'static str, bytes: impl Into<bytes::Bytes>) -> Response {
+    let mut response = TaggedBody::new(bytes.into()).respond(pinned);
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    response
+}
+
+fn signed(view: &dyn StateView, kind: CheckpointKind) -> Result<SignedText, Problem> {
+    let signed = view.log()?.and(view.signatures()?.of(kind).signed.clone());
+    let text = "Log ini belum punya checkpoint yang ditandatangani. Log ada mulai tingkat fitur 7.";
+    signed.ok_or_else(|| Problem::with_detail(Code::NotFound, text))
+}
+
+async fn checkpoint(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    let view = state.ports().queries.local()?;
+    Ok(file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.note()))
+}
+
+async fn keys(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    let view = state.ports().queries.local()?;
+    Ok(file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.keys))
+}
+
+async fn totals(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    let view = state.ports().queries.local()?;
+    let note = Note::parse(&signed(&*view, CheckpointKind::Totals)?.note());
+    let note = with_cosignatures(note.map_err(|_| Problem::new(Code::Internal))?, &*view.signatures()?);
+    Ok(file(ViewStamp::of(&*view), TEXT, note.to_string()))
+}
+
+async fn witnesses(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    let view = state.ports().queries.local()?;
+    signed(&*view, CheckpointKind::Tree)?;
+    let witnesses = view.signatures()?.witnesses.iter().map(WitnessEntry::from).collect();
+    page(ViewStamp::of(&*view), &Witnesses { witnesses })
+}
+
+async fn options(
+    State(state): State<HandlerState>,
+    Path(contest): Path<String>,
+) -> Result<Response, Problem> {
+    let view = state.ports().queries.local()?;
+    signed(&*view, CheckpointKind::Tree)?;
+    Ok(file(ViewStamp::of(&*view), TEXT, forms::options_text(&*contest_named(&*view, &contest)?)))
+}
+
+/// Runs a long read on a view that is pinned only when its turn has come.
+pub(super) async fn in_pool<T: Send + 'static>(
+    state: &HandlerState,
+    address: std::net::IpAddr,
+    read: impl FnOnce(&dyn StateView) -> Result<T, Problem> + Send + 'static,
+) -> Result<T, Problem> {
+    let queries = std::sync::Arc::clone(&state.ports().queries);
+    state.api.0.proofs.run(address, move || read(&*queries.local()?)).await?
+}
+
+async fn tile(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
+    let path = request.uri().path().strip_prefix("/log/").unwrap_or_default();
+    let (bundle, missing) = (forms::parse_path(path), || Problem::new(Code::NotFound));
+    let tile = bundle.or_else(|| Tile::parse(path)).ok_or_else(missing)?;
+    let read = move |view: &dyn StateView| {
+        let bytes = if bundle.is_some() { reader::forms(view, tile)? } else { reader::tile(view, tile)? };
+        let mut response = file(ViewStamp::of(view), BINARY, bytes.ok_or_else(missing)?);
+        response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(TILE_CACHING));
+        Ok(response)
+    };
+    in_pool(&state, client_address(request.extensions()), read).await
+}
+
+fn target(contest: &str, station: &str) -> Result<(ContestId, StationCode), Problem> {
+    ContestId::parse(contest).zip(StationCode::parse(station)).ok_or_else(|| Problem::new(Code::NotFound))
+}
+
+fn proof(
+    view: &dyn StateView,
+    found: Lookup<impl ToString>,
+    retry_after_s: u32,
+) -> Result<Response, Problem> {
+    match found {
+        Lookup::Found(proof) => Ok(file(ViewStamp::of(view), TEXT, proof.to_string())),
+        Lookup::Absent => Err(Problem::with_detail(Code::NotFound, "Formulir ini tidak ada di log.")),
+        Lookup::Pending => Err(Problem {
+            retry_after_s: Some(retry_after_s),
+            ..Problem::with_detail(Code::Stale, "Formulir ini menunggu checkpoint berikutnya.")
+        }),
+    }
+}
+
+async fn receipt(
+    State(state): State<HandlerState>,
+    Path((contest, station, revision)): Path<(String, String, String)>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (contest, station) = target(&contest, &station)?;
+    let revision = (revision != "latest").then(|| revision.parse()).transpose();
+    let revision = revision.map_err(|_| Problem::new(Code::NotFound))?;
+    let read = move |view: &dyn StateView| {
+        proof(view, reader::receipt(view, contest, station, revision)?, RECEIPT_RETRY_S)
+    };
+    in_pool(&state, client_address(request.extensions()), read).await
+}
+
+async fn totals_proof(
+    State(state): State<HandlerState>,
+    Path((contest, station)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (contest, station) = target(&contest, &station)?;
+    let read = move |view: &dyn StateView| {
+        let found = view.signed_totals().map(|totals| totals.proof(view, contest, station)).transpose()?;
+        let found = match found.flatten() {
+            Some(proof) => Lookup::Found(proof),
+            None if view.log()?.is_some() && view.tally(&contest, station)?.is_some() => Lookup::Pending,
+            None => Lookup::Absent,
+        };
+        proof(view, found, TOTALS_RETRY_S)
+    };
+    in_pool(&state, client_address(request.extensions()), read).await
+}

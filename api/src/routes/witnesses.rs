@@ -1,0 +1,164 @@
+//! Writes about the transparency log: operators register witnesses and replace keys, witnesses send cosignatures.
+//!
+//! Invariant: a cosignature reaches the Raft log only if a registered witness has signed a newer checkpoint of this
+//! history. So an anonymous client cannot cause a write.
+
+use api_contract::dto::witnesses::WitnessBody;
+use api_contract::error::{Code, Problem};
+use api_contract::limits::JSON_BYTES_MAX;
+use api_http::address::client_address;
+use api_reads::ports::StateView;
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use tally::command::{Command, Item, Principal};
+use tally::log::{Cosigned, LOG_LEVEL, LogCommand, TEXT_BYTES_MAX, WITNESS_NAME_BYTES_MAX, WITNESSES_MAX};
+use tally::outcome::Outcome;
+use tlog::key::{KeyRole, Verification, VerifierKey};
+use tlog::note::{NOTE_BYTES_MAX, Note};
+use transparency::checkpoint::Statement;
+use transparency::keys::KeyList;
+use transparency::reader::has_history;
+
+use super::log::in_pool;
+use super::{HandlerState, precheck};
+
+/// Longest verifier key of a witness, in bytes. Its name is repeated in every cosignature.
+const KEY_BYTES_MAX: usize = 255;
+
+async fn submit(state: &HandlerState, principal: Principal, command: LogCommand) -> Result<(), Problem> {
+    let answer = state.submit_one(principal, Item { request: None, command: Command::Log(command) }).await?;
+    if let Outcome::Refused(refusal) = &answer.outcome { Err(Problem::of_refusal(refusal)) } else { Ok(()) }
+}
+
+/// `PUT /witnesses/{name}`.
+pub(super) async fn register(
+    State(state): State<HandlerState>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Result<StatusCode, Problem> {
+    let (parts, body) = request.into_parts();
+    let body = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
+    let WitnessBody { key } = body.map_err(|_| Problem::wrong("", "Harus objek dengan teks key."))?;
+    let parsed = Some(key.trim()).filter(|key| key.len() <= KEY_BYTES_MAX).and_then(VerifierKey::parse);
+    let wrong =
+        || Problem::wrong("/key", "Harus kunci saksi seperti yang dicetak rakit witness --print-key.");
+    let key = parsed.filter(|key| key.role() == KeyRole::Witness).ok_or_else(wrong)?;
+    if name.trim() != name || name.len() > WITNESS_NAME_BYTES_MAX || name.contains(char::is_control) {
+        return Err(Problem::wrong(
+            "name",
+            format!("Harus satu baris, paling panjang {WITNESS_NAME_BYTES_MAX} byte."),
+        ));
+    }
+    let view = state.linearizable().await?;
+    let (level, signatures) = (view.ledger()?.level, view.signatures()?);
+    drop(view);
+    let mut others = signatures.witnesses.iter().filter(|witness| witness.name != name);
+    let same_key =
+        |other: &str| VerifierKey::parse(other).is_some_and(|other| other.public() == key.public());
+    let obstacle = if level < LOG_LEVEL {
+        Some(format!("Saksi ada mulai tingkat fitur {LOG_LEVEL}; klaster ini di tingkat {level}."))
+    } else if others.clone().count() >= WITNESSES_MAX {
+        Some(format!("Sudah ada {WITNESSES_MAX} saksi. Hapus satu dahulu."))
+    } else {
+        others
+            .find(|other| same_key(&other.key))
+            .map(|other| format!("Kunci ini milik saksi {}.", other.name))
+    };
+    if let Some(obstacle) = obstacle {
+        return Err(Problem::with_detail(Code::InvalidState, obstacle));
+    }
+    submit(&state, Principal::Operator, LogCommand::SetWitness { name, key: Some(key.to_string()) }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// `DELETE /witnesses/{name}`.
+pub(super) async fn remove(
+    State(state): State<HandlerState>,
+    Path(name): Path<String>,
+) -> Result<StatusCode, Problem> {
+    if !state.linearizable().await?.signatures()?.witnesses.iter().any(|witness| witness.name == name) {
+        return Err(Problem::with_detail(Code::NotFound, "Saksi ini tidak terdaftar."));
+    }
+    submit(&state, Principal::Operator, LogCommand::SetWitness { name, key: None }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// `POST /log-key`.
+pub(super) async fn replace_key(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
+    state.ports().operations.replace_log_key().await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// `POST /log/cosignatures`.
+pub(super) async fn cosign(
+    State(state): State<HandlerState>,
+    request: Request,
+) -> Result<StatusCode, Problem> {
+    let (parts, body) = request.into_parts();
+    let bytes = precheck::any_bytes(&parts.headers, body, NOTE_BYTES_MAX).await?;
+    let note = std::str::from_utf8(&bytes).ok().and_then(|text| Note::parse(text).ok());
+    let signed = note
+        .and_then(|note| Some((Statement::parse(&note.text).filter(|text| text.totals.is_some())?, note)));
+    let (statement, note) = signed.ok_or_else(|| Problem::wrong("", "Harus checkpoint dari /log/totals."))?;
+    let check = move |view: &dyn StateView| cosignatures(view, &statement, &note);
+    for command in in_pool(&state, client_address(&parts.extensions), check).await? {
+        submit(&state, Principal::System, command).await?;
+    }
+    Ok(StatusCode::OK)
+}
+
+/// The commands that record a note's new cosignatures.
+fn cosignatures(
+    view: &dyn StateView,
+    statement: &Statement,
+    note: &Note,
+) -> Result<Vec<LogCommand>, Problem> {
+    let signatures = view.signatures()?;
+    let signed = signatures.witnesses.iter().filter_map(|witness| {
+        let key = VerifierKey::parse(&witness.key)?;
+        let line = note.signatures.iter().rfind(|line| key.is_named_by(line))?.clone();
+        let alone = Note { text: note.text.clone(), signatures: vec![line.clone()] };
+        matches!(key.verify(&alone), Verification::Valid { .. }).then_some((witness, line))
+    });
+    let signed: Vec<_> = signed.collect();
+    let log = view.log()?.filter(|log| log.name.origin() == statement.origin);
+    let log = log.ok_or_else(|| Problem::with_detail(Code::NotFound, "Checkpoint ini dari log lain."))?;
+    let Some((first, _)) = signed.first() else {
+        return Err(Problem::with_detail(
+            Code::Forbidden,
+            "Tidak ada tanda tangan sah dari saksi terdaftar.",
+        ));
+    };
+    if statement.index > view.index() {
+        return Err(Problem::with_detail(Code::Stale, "Simpul ini belum sampai ke checkpoint itu."));
+    }
+    let own = view
+        .signed_totals()
+        .filter(|own| (&own.statement.origin, own.statement.head) == (&statement.origin, statement.head));
+    if !has_history(view, statement)? || own.is_some_and(|own| own.statement.totals != statement.totals) {
+        tracing::error!(witness = first.name, checkpoint = note.text, "a witness was shown another history");
+        return Err(Problem::with_detail(Code::InvalidForm, "Checkpoint ini bukan bagian dari log ini."));
+    }
+    let keys = KeyList::of(&statement.origin, &signatures).map(|list| list.keys).unwrap_or_default();
+    let of_node =
+        |(_, key): &(u64, VerifierKey)| note.signatures.iter().find(|line| key.is_named_by(line)).cloned();
+    let of_nodes: Vec<_> = keys
+        .iter()
+        .filter(|(_, key)| key.verify(note) != Verification::Invalid)
+        .filter_map(of_node)
+        .collect();
+    let newer = signed
+        .into_iter()
+        .filter(|(witness, _)| witness.cosigned.as_ref().is_none_or(|known| known.index < statement.index));
+    let commands = newer.filter_map(|(witness, line)| {
+        let signatures = of_nodes.iter().cloned().chain([line]).collect();
+        let note = Note { text: note.text.clone(), signatures }.to_string();
+        let cosigned = Cosigned { index: statement.index, at: statement.at, size: statement.head.size, note };
+        (cosigned.note.len() <= TEXT_BYTES_MAX).then(|| LogCommand::Cosign {
+            log: log.name.id,
+            key: witness.key.clone(),
+            cosigned,
+        })
+    });
+    Ok(commands.collect())
+}

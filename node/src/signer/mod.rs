@@ -1,0 +1,162 @@
+//! Signs the checkpoints of the transparency log, on every voter.
+//!
+//! Invariant: a node signs only a text that it has derived from its own committed state. The state never goes back
+//! within one origin, so a node never signs two histories.
+
+mod key_file;
+mod totals;
+mod tree;
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use arc_swap::ArcSwapOption;
+use cluster::{Cluster, Reminders};
+use store::{RocksEngine, StoreError, View};
+use tally::command::{Command, Item, Principal};
+use tally::ids::{LogTime, NodeId};
+use tally::log::{CheckpointKind, LogCommand, LogState, NodeSignature, Signatures, SignedText};
+use tally::query::StateQueries as _;
+use tlog::key::SigningKey;
+use transparency::checkpoint::Statement;
+use transparency::keys::KeyList;
+use transparency::reader::has_history;
+use transparency::totals::SignedTotals;
+
+use self::key_file::KeyFile;
+
+/// How often a node checks for work.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// A node's part in signing the log.
+pub(crate) struct Signer {
+    cluster: Cluster<RocksEngine>,
+    key: KeyFile,
+    totals: ArcSwapOption<SignedTotals>,
+    refusals: AtomicU64,
+    reminders: Reminders<()>,
+}
+
+/// The log and its keys in one view of the state.
+struct Round {
+    view: View<RocksEngine>,
+    at: LogTime,
+    log: LogState,
+    signatures: Arc<Signatures>,
+    keys: KeyList,
+    /// This node and its key, if the key is listed.
+    own: Option<(NodeId, SigningKey)>,
+}
+
+impl Signer {
+    pub(crate) fn new(cluster: Cluster<RocksEngine>, data: &Path) -> Self {
+        let (totals, refusals, reminders) = Default::default();
+        Self { cluster, key: KeyFile::new(data), totals, refusals, reminders }
+    }
+
+    /// The newest signed totals that this node has recomputed.
+    pub(crate) fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
+        self.totals.load_full()
+    }
+
+    /// The checkpoints that contradicted this node's state since its start.
+    pub(crate) fn refusals(&self) -> u64 {
+        self.refusals.load(Ordering::Relaxed)
+    }
+
+    /// Whether the state may be signed.
+    fn is_sound(&self) -> bool {
+        self.cluster.is_recovered() && self.cluster.quarantine().is_none()
+    }
+
+    /// `None` while there is no complete log or no majority of keys.
+    fn round(&self) -> Result<Option<Round>, StoreError> {
+        let view = self.cluster.view();
+        let Some(log) = view.log()? else { return Ok(None) };
+        let (signatures, origin, node) =
+            (view.signatures()?, log.name.origin(), self.cluster.settings().node);
+        let Some(keys) = KeyList::of(&origin, &signatures) else { return Ok(None) };
+        let own =
+            self.key.loaded(&origin).filter(|key| keys.keys.contains(&(node.0, key.verifier().clone())));
+        let own = own.filter(|_| self.is_sound()).map(|key| (node, key));
+        Ok(Some(Round { at: view.ledger()?.log_time, view, log, signatures, keys, own }))
+    }
+
+    /// Returns whether the command was applied. The next round reads its result from the state.
+    async fn propose(&self, command: LogCommand) -> bool {
+        let item = Item { request: None, command: Command::Log(command) };
+        let answer = self.cluster.propose(Principal::System, vec![item]).await.pop();
+        tracing::trace!(?answer, "proposed a command of the transparency log");
+        answer.is_some_and(|answer| answer.is_ok())
+    }
+
+    /// Reports a checkpoint that contradicts this node's state, once for each text.
+    fn refuse(&self, refused: &mut String, checkpoint: &SignedText) {
+        refused.clone_from(&checkpoint.text);
+        self.refusals.fetch_add(1, Ordering::Relaxed);
+        tracing::error!(
+            checkpoint = checkpoint.text,
+            "a checkpoint contradicts this node's state and is not signed; run rakit state-hash"
+        );
+    }
+
+    fn warn(&self, error: &dyn std::fmt::Display) {
+        if self.reminders.due(()) {
+            tracing::warn!(%error, "this node cannot sign the transparency log");
+        }
+    }
+}
+
+impl Round {
+    /// The statement about the whole log.
+    fn statement(&self) -> Statement {
+        Statement::of(&self.log, &self.keys, self.view.index(), self.at)
+    }
+
+    /// Whether a checkpoint names the current keys.
+    fn has_keys_of(&self, checkpoint: &SignedText) -> bool {
+        checkpoint.keys == self.keys.to_string()
+    }
+
+    /// Whether this node has a key and has not signed a checkpoint yet.
+    fn may_sign(&self, checkpoint: &SignedText) -> bool {
+        self.has_keys_of(checkpoint)
+            && self.own.as_ref().is_some_and(|(node, _)| !checkpoint.is_signed_by(*node))
+    }
+
+    /// The statement of a checkpoint if this node's state confirms all of it but the totals.
+    fn confirm(&self, checkpoint: &SignedText) -> Result<Option<Statement>, StoreError> {
+        let Some(stated) = Statement::parse(&checkpoint.text) else { return Ok(None) };
+        let own = self.statement();
+        let same =
+            (stated.keys, &stated.previous, stated.index) == (own.keys, &own.previous, checkpoint.index);
+        Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
+    }
+
+    /// Whether the leader should open a checkpoint: the log has grown, or the last one cannot stay.
+    fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
+        let checkpoints = self.signatures.of(kind);
+        if let Some(draft) = &checkpoints.draft {
+            return draft.text == refused;
+        }
+        let signed = checkpoints.signed.as_ref().filter(|signed| self.has_keys_of(signed));
+        signed
+            .and_then(|signed| Statement::parse(&signed.text))
+            .is_none_or(|signed| signed.head != self.log.head())
+    }
+
+    /// The command with this node's signature. A leader without a key still opens drafts, for the others to sign.
+    fn sign(&self, statement: &Statement, opens: bool) -> LogCommand {
+        let text = statement.to_string();
+        let signature = |(node, key): &(NodeId, SigningKey)| NodeSignature {
+            node: *node,
+            line: key.sign(&text, 0).to_string(),
+        };
+        let signatures = self.own.iter().map(signature).collect();
+        let checkpoint = SignedText { index: statement.index, text, keys: self.keys.to_string(), signatures };
+        let kind = if statement.totals.is_some() { CheckpointKind::Totals } else { CheckpointKind::Tree };
+        LogCommand::Sign { generation: self.signatures.generation, kind, opens, checkpoint }
+    }
+}

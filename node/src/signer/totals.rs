@@ -1,0 +1,129 @@
+//! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
+//!
+//! Invariant: this runs outside `apply` and at the priority of readers, so it never delays a write.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use store::StoreError;
+use tally::log::{CheckpointKind, LogCommand, LogName, SignedText};
+use tlog::note::Note;
+use tokio::sync::watch;
+use transparency::checkpoint::Statement;
+use transparency::totals::{SignedTotals, TotalsTree, advance};
+
+use super::{POLL_INTERVAL, Round, Signer};
+
+/// The least time between two checkpoints of totals.
+const INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// The pause after a recomputation, as a multiple of its duration. It limits the work to a twentieth of a core.
+const PAUSE_FACTOR: u32 = 19;
+/// The longest pause.
+const INTERVAL_MAX: Duration = Duration::from_mins(5);
+
+/// The tree at one index of one log.
+struct Progress {
+    log: LogName,
+    index: u64,
+    tree: TotalsTree,
+    /// When the leader may open the next checkpoint.
+    due: Instant,
+    refused: String,
+    stop: watch::Receiver<bool>,
+}
+
+impl Progress {
+    /// Returns whether the tree has reached the index. It has not if the node is stopping.
+    fn advance(&mut self, round: &Round, index: u64) -> Result<bool, StoreError> {
+        if self.log != round.log.name {
+            (self.log, self.index, self.tree) = (round.log.name, 0, TotalsTree::default());
+        }
+        if self.index == index {
+            return Ok(true);
+        }
+        let began = Instant::now();
+        let advanced = advance(&round.view, (&self.tree, self.index), index, &mut || !*self.stop.borrow())?;
+        let Some(tree) = advanced else { return Ok(false) };
+        (self.index, self.tree) = (index, tree);
+        let pause = began.elapsed().saturating_mul(PAUSE_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
+        self.due = Instant::now().checked_add(pause).unwrap_or(began);
+        tracing::debug!(index, took_ms = began.elapsed().as_millis(), "recomputed the totals");
+        Ok(true)
+    }
+}
+
+impl Signer {
+    /// Runs until the node fails or stops.
+    pub(crate) async fn sign_totals(self: Arc<Self>, stop: watch::Receiver<bool>) {
+        let (log, tree, refused) = Default::default();
+        let mut progress = Progress { log, index: 0, tree, due: Instant::now(), refused, stop };
+        while self.cluster.failure().is_none() && !*progress.stop.borrow() {
+            if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
+                let signer = Arc::clone(&self);
+                let work = move || (signer.next_totals(&round, &mut progress), progress);
+                let Ok((next, after)) = tokio::task::spawn_blocking(work).await else { return };
+                progress = after;
+                if let Some(command) = next.map_err(|error| self.warn(&error)).ok().flatten() {
+                    self.propose(command).await;
+                }
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn next_totals(&self, round: &Round, progress: &mut Progress) -> Result<Option<LogCommand>, StoreError> {
+        let checkpoints = &round.signatures.totals;
+        let note = checkpoints.signed.as_ref().and_then(|signed| Note::parse(&signed.note()).ok());
+        if note.is_none() {
+            self.totals.store(None);
+        }
+        if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
+            && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
+            && let Some(statement) = self.confirm_totals(round, progress, signed)?
+        {
+            let late = round.may_sign(signed).then(|| round.sign(&statement, false));
+            self.totals.store(Some(Arc::new(SignedTotals { note, statement, tree: progress.tree.clone() })));
+            return Ok(late);
+        }
+        if let Some(draft) = checkpoints.draft.as_ref().filter(|draft| round.may_sign(draft))
+            && let Some(statement) = self.confirm_totals(round, progress, draft)?
+        {
+            return Ok(Some(round.sign(&statement, false)));
+        }
+        let due = checkpoints.signed.is_none() || Instant::now() >= progress.due;
+        if due
+            && self.cluster.is_leader()
+            && self.is_sound()
+            && round.needs_draft(CheckpointKind::Totals, &progress.refused)
+        {
+            let statement = round.statement();
+            if progress.advance(round, statement.index)? {
+                return Ok(Some(
+                    round.sign(&Statement { totals: Some(progress.tree.root()), ..statement }, true),
+                ));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The statement of a checkpoint if this node's forms give the same totals. The tree is then that of the checkpoint.
+    fn confirm_totals(
+        &self,
+        round: &Round,
+        progress: &mut Progress,
+        checkpoint: &SignedText,
+    ) -> Result<Option<Statement>, StoreError> {
+        if checkpoint.text == progress.refused {
+            return Ok(None);
+        }
+        let statement = round.confirm(checkpoint)?;
+        if statement.is_some() && !progress.advance(round, checkpoint.index)? {
+            return Ok(None);
+        }
+        let statement = statement.filter(|statement| statement.totals == Some(progress.tree.root()));
+        if statement.is_none() {
+            self.refuse(&mut progress.refused, checkpoint);
+        }
+        Ok(statement)
+    }
+}

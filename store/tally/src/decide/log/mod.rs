@@ -1,0 +1,51 @@
+//! Decides the commands about the transparency log, and adds new events to it.
+
+mod signing;
+mod tree;
+
+pub(super) use self::tree::append_new_events;
+use super::CommandResult;
+use super::draft::{Case, Draft};
+use super::rights::Caller;
+use crate::log::{LogCommand, TEXT_BYTES_MAX};
+use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::row::{Row, RowKey};
+
+pub(super) fn decide(
+    case: &Case<'_>,
+    caller: &Caller<'_>,
+    draft: &mut Draft,
+    command: &LogCommand,
+) -> CommandResult {
+    caller.housekeeping()?;
+    if command.lengths().into_iter().any(|length| length > TEXT_BYTES_MAX) {
+        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+    }
+    let before = case.rows.signatures()?;
+    let mut signatures = before.cloned().unwrap_or_default();
+    let log = case.rows.log()?.filter(|log| log.is_current(&draft.ledger));
+    match command {
+        LogCommand::Extend => {
+            if tree::extend(case, draft)? {
+                signing::start_log(&mut signatures);
+            }
+        }
+        LogCommand::SetSigners(nodes) => signing::set_signers(&mut signatures, nodes),
+        LogCommand::SetKey { node, key } => signing::set_key(&mut signatures, *node, *key),
+        LogCommand::Sign { generation, kind, opens, checkpoint } => {
+            if log.is_some() && *generation == signatures.generation {
+                signing::sign(&mut signatures, *kind, *opens, checkpoint);
+            }
+        }
+        LogCommand::SetWitness { name, key } => signing::set_witness(&mut signatures, name, key.as_deref())?,
+        LogCommand::Cosign { log: id, key, cosigned } => {
+            if log.is_some_and(|log| log.name.id == *id) {
+                signing::cosign(&mut signatures, key, cosigned);
+            }
+        }
+    }
+    if before != Some(&signatures) {
+        draft.put(RowKey::Signatures, Row::Signatures(signatures.into()));
+    }
+    Ok(Outcome::Done)
+}

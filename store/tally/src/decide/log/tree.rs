@@ -1,0 +1,88 @@
+//! Starts the Merkle tree and appends leaves to it.
+//!
+//! Invariant: a tree grows only while it belongs to the ledger's history. A new epoch or a rehearsal gets a new name,
+//! so no name ever has two histories.
+
+use alloc::vec::Vec;
+
+use sha2::{Digest as _, Sha256};
+use tlog::tree::{leaf_hash, node_hash};
+
+use crate::decide::draft::{Case, Draft};
+use crate::decide::{Contradiction, DecideError};
+use crate::log::{BACKFILL_EVENTS_MAX, Entry, FeedPosition, LogName, LogNode, LogState, PreviousLog};
+use crate::row::{Change, Row, RowKey};
+
+/// The tree levels that one tile spans.
+const TILE_HEIGHT: u32 = 8;
+
+/// Adds the events that a decision has written, unless older ones are still missing.
+pub(in crate::decide) fn append_new_events(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
+    let mut changes: Vec<(FeedPosition, Change)> = draft.changes().collect();
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let Some(log) = case.rows.log()?.filter(|log| log.is_current(&draft.ledger)) else { return Ok(()) };
+    let mut log = log.clone();
+    changes.sort_unstable_by_key(|(position, _)| *position);
+    append(case, draft, &mut log, &changes)?;
+    draft.put(RowKey::Log, Row::Log(log));
+    Ok(())
+}
+
+/// Adds the oldest missing events. Returns whether a new log has started.
+pub(super) fn extend(case: &Case<'_>, draft: &mut Draft) -> Result<bool, DecideError> {
+    let stored = case.rows.log()?;
+    if draft.ledger.master_data.clearing() || stored.is_some_and(|log| log.is_current(&draft.ledger)) {
+        return Ok(false);
+    }
+    let continued = stored.filter(|log| log.belongs_to(&draft.ledger));
+    let mut log = continued.cloned().unwrap_or_else(|| start(case, draft, stored));
+    let feed = case.rows.feed();
+    append(case, draft, &mut log, feed)?;
+    log.complete = feed.len() < BACKFILL_EVENTS_MAX;
+    draft.put(RowKey::Log, Row::Log(log));
+    Ok(continued.is_none())
+}
+
+/// A log with a new name. After a restore or recovery it begins with the entries of the old one.
+fn start(case: &Case<'_>, draft: &Draft, old: Option<&LogState>) -> LogState {
+    let ledger = &draft.ledger;
+    let kept = old.filter(|old| old.has_feed_of(ledger));
+    let previous = kept.map(|old| PreviousLog { name: old.name, size: old.size, root: old.head().root });
+    // Two recoveries of one cluster may share the epoch and the index, but hardly the leader's millisecond.
+    let numbers = [ledger.epoch, case.place.index, case.header.node.0, case.header.proposed_at.0];
+    let hash = numbers.iter().fold(Sha256::new_with_prefix(ledger.cluster), |hash, number| {
+        hash.chain_update(number.to_be_bytes())
+    });
+    let name = LogName {
+        id: hash.finalize().first_chunk().copied().unwrap_or_default(),
+        rehearsal: ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index),
+    };
+    let tree = kept.cloned().unwrap_or_default();
+    LogState { name, cluster: ledger.cluster, epoch: ledger.epoch, previous, complete: false, ..tree }
+}
+
+fn append(
+    case: &Case<'_>,
+    draft: &mut Draft,
+    log: &mut LogState,
+    changes: &[(FeedPosition, Change)],
+) -> Result<(), DecideError> {
+    for &(position, change) in changes {
+        let event = draft.rows(case).event(change.contest, change.station, change.event)?;
+        let mut hash = leaf_hash(&Entry::of(change, event.ok_or(Contradiction::LastEvent)?).encode());
+        for height in 1..=log.size.trailing_ones() {
+            hash = node_hash(&log.subtrees.pop().ok_or(Contradiction::Subtree)?, &hash);
+            if height % TILE_HEIGHT == 0 {
+                let level = u8::try_from(height / TILE_HEIGHT).unwrap_or(u8::MAX);
+                let key = RowKey::LogNode(level, log.size.checked_shr(height).unwrap_or(0));
+                draft.put(key, Row::LogNode(LogNode { hash, last: position }));
+            }
+        }
+        log.subtrees.push(hash);
+        log.size = log.size.checked_add(1).ok_or(Contradiction::Overflow)?;
+        log.last = position;
+    }
+    Ok(())
+}

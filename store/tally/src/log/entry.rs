@@ -1,0 +1,122 @@
+//! An entry of the transparency log: the public facts of one event.
+//!
+//! Invariant: these bytes never change, and an entry has exactly one encoding. A new layout gets a new version.
+
+use alloc::vec::Vec;
+
+use sha2::{Digest as _, Sha256};
+use tlog::tree::Hash;
+
+use crate::ids::{AttachmentId, ContestId, FormDigest, LogTime};
+use crate::region::StationCode;
+use crate::row::Change;
+use crate::station::{Event, EventKind, TallyState};
+
+const VERSION: u8 = 1;
+/// The length of an entry with the longest contest identifier and photos.
+const BYTES_MAX: usize = 132;
+
+/// One leaf of the log.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Entry {
+    /// What happened.
+    pub kind: EventKind,
+    /// The form's state afterwards.
+    pub state: TallyState,
+    /// The contest.
+    pub contest: ContestId,
+    /// The station.
+    pub station: StationCode,
+    /// The event's number in the form's history, from 1.
+    pub event: u32,
+    /// The form's revision.
+    pub revision: u32,
+    /// The revision's position among all accepted revisions.
+    pub leaf_index: u64,
+    /// The log index.
+    pub index: u64,
+    /// The log time.
+    pub at: LogTime,
+    /// The form's digest.
+    pub digest: FormDigest,
+    /// See [`Self::photos_hash`].
+    pub photos: Option<Hash>,
+}
+
+fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
+    let (part, rest) = bytes.split_first_chunk()?;
+    *bytes = rest;
+    Some(*part)
+}
+
+impl Entry {
+    /// The entry of an event.
+    #[must_use]
+    pub fn of(change: Change, event: &Event) -> Self {
+        Self {
+            kind: event.kind,
+            state: event.state,
+            contest: change.contest,
+            station: change.station,
+            event: change.event,
+            revision: event.revision,
+            leaf_index: event.leaf_index,
+            index: event.index,
+            at: event.at,
+            digest: event.digest,
+            photos: Self::photos_hash(&event.attachments),
+        }
+    }
+
+    /// The hash of an event's photos; `None` without any.
+    #[must_use]
+    pub fn photos_hash(photos: &[AttachmentId]) -> Option<Hash> {
+        let hash = || photos.iter().fold(Sha256::new(), |hash, id| hash.chain_update(id.0)).finalize().into();
+        (!photos.is_empty()).then(hash)
+    }
+
+    /// Whether it brings numbers that the station did not have before.
+    #[must_use]
+    pub const fn has_form(&self) -> bool {
+        matches!(self.kind, EventKind::Report | EventKind::Correction | EventKind::Move)
+    }
+
+    /// The bytes that are hashed and published.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        let contest = self.contest.as_str().as_bytes();
+        let mut bytes = Vec::with_capacity(BYTES_MAX);
+        bytes.extend([VERSION, self.kind.number(), self.state.number()]);
+        bytes.extend(self.station.number().to_be_bytes());
+        bytes.extend(self.event.to_be_bytes());
+        bytes.extend(self.revision.to_be_bytes());
+        bytes.extend(self.leaf_index.to_be_bytes());
+        bytes.extend(self.index.to_be_bytes());
+        bytes.extend(self.at.0.to_be_bytes());
+        bytes.extend(self.digest.0);
+        bytes.push(u8::try_from(contest.len()).unwrap_or(u8::MAX));
+        bytes.extend(contest);
+        if let Some(photos) = self.photos {
+            bytes.extend(photos);
+        }
+        bytes
+    }
+
+    /// The inverse of [`Self::encode`]; `None` for any other bytes.
+    #[must_use]
+    pub fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let rest = &mut bytes;
+        let [VERSION, kind, state] = take(rest)? else { return None };
+        let station = StationCode::new(u64::from_be_bytes(take(rest)?))?;
+        let (event, revision) = (u32::from_be_bytes(take(rest)?), u32::from_be_bytes(take(rest)?));
+        let (leaf_index, index) = (u64::from_be_bytes(take(rest)?), u64::from_be_bytes(take(rest)?));
+        let (at, digest) = (LogTime(u64::from_be_bytes(take(rest)?)), FormDigest(take(rest)?));
+        let [length] = take(rest)?;
+        let (name, photos) = rest.split_at_checked(length.into())?;
+        let name = core::str::from_utf8(name).ok()?;
+        let contest = ContestId::parse(name).filter(|contest| contest.as_str() == name)?;
+        let photos = if photos.is_empty() { None } else { Some(photos.try_into().ok()?) };
+        let (kind, state) = (EventKind::from_number(kind)?, TallyState::from_number(state)?);
+        Some(Self { kind, state, contest, station, event, revision, leaf_index, index, at, digest, photos })
+    }
+}

@@ -1,0 +1,137 @@
+//! The transparency log in the state: a Merkle tree over the change feed, and the signatures of its checkpoints.
+//!
+//! Invariant: the tree has one leaf for each event of the feed, in order. Entries are not stored, because the events
+//! are. Only the tree's right edge and one hash for every 256 leaves are rows. `docs/reference/log.md` has the formats.
+
+mod entry;
+mod signatures;
+
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use tlog::tree::{Hash, TreeHead};
+
+pub use self::entry::Entry;
+pub use self::signatures::{
+    CheckpointKind, Checkpoints, Cosigned, LogCommand, NodeSignature, Signatures, SignedText, Signer, Witness,
+};
+use crate::ids::hex;
+use crate::row::Ledger;
+
+/// The feature level from which the log is kept.
+pub const LOG_LEVEL: u32 = 7;
+/// Events from before the log that one command adds. More would delay the writes behind it.
+pub const BACKFILL_EVENTS_MAX: usize = 1_000;
+/// Most registered witnesses.
+pub const WITNESSES_MAX: usize = 32;
+/// Longest name of a witness, in bytes.
+pub const WITNESS_NAME_BYTES_MAX: usize = 100;
+/// Longest checkpoint, key list or key in a command, in bytes.
+pub const TEXT_BYTES_MAX: usize = 4_096;
+
+/// A position in the change feed.
+#[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
+pub struct FeedPosition {
+    /// The log index.
+    pub index: u64,
+    /// The item within it.
+    pub item: u16,
+}
+
+impl FeedPosition {
+    /// The first position after this one.
+    #[must_use]
+    pub const fn next(self) -> Self {
+        match self.item.checked_add(1) {
+            Some(item) => Self { item, ..self },
+            None => Self { index: self.index.saturating_add(1), item: 0 },
+        }
+    }
+}
+
+/// Identifies one history.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct LogName {
+    /// Unique among all logs.
+    pub id: [u8; 16],
+    /// The log index at which its rehearsal began, if it is a rehearsal's.
+    pub rehearsal: Option<u64>,
+}
+
+impl LogName {
+    /// The first line of its checkpoints.
+    #[must_use]
+    pub fn origin(&self) -> String {
+        let kind = if self.rehearsal.is_some() { "rehearsal/" } else { "" };
+        format!("rakit/{kind}{}", hex(&self.id))
+    }
+}
+
+/// The log that a restored or recovered one continues.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct PreviousLog {
+    /// Its name.
+    pub name: LogName,
+    /// The entries that were kept.
+    pub size: u64,
+    /// Their root.
+    pub root: Hash,
+}
+
+/// The current log.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct LogState {
+    /// Its name.
+    pub name: LogName,
+    /// The cluster that it belongs to.
+    pub cluster: [u8; 16],
+    /// The epoch that it belongs to.
+    pub epoch: u64,
+    /// See [`PreviousLog`].
+    pub previous: Option<PreviousLog>,
+    /// The number of leaves.
+    pub size: u64,
+    /// One complete subtree for each set bit of `size`, the largest first.
+    pub subtrees: Vec<Hash>,
+    /// The event of the last leaf.
+    pub last: FeedPosition,
+    /// Whether it has caught up with the feed. From then on an event enters it in the decision that writes the event.
+    pub complete: bool,
+}
+
+impl LogState {
+    /// Whether the feed still holds the events of this log. The end of a rehearsal removes them.
+    #[must_use]
+    pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
+        self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
+            && !ledger.master_data.clearing()
+    }
+
+    /// Whether this is the log of the ledger's history. Any other must not grow or be signed.
+    #[must_use]
+    pub fn belongs_to(&self, ledger: &Ledger) -> bool {
+        self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
+    }
+
+    /// Whether it holds every event of the ledger's history.
+    #[must_use]
+    pub fn is_current(&self, ledger: &Ledger) -> bool {
+        self.complete && self.belongs_to(ledger)
+    }
+
+    /// The size and root.
+    #[must_use]
+    pub fn head(&self) -> TreeHead {
+        TreeHead { size: self.size, root: tlog::tree::root_of(&self.subtrees) }
+    }
+}
+
+/// A complete subtree of 256 leaves, or of a higher power of 256: one hash of a tile above level 0.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct LogNode {
+    /// Its root.
+    pub hash: Hash,
+    /// The event of its last leaf.
+    pub last: FeedPosition,
+}

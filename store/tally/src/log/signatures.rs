@@ -1,0 +1,190 @@
+//! The checkpoints of the log with their signers and witnesses, and the commands that change them.
+//!
+//! Invariant: the state only collects texts and signatures. Nodes verify a text before they sign it, and readers verify
+//! the signatures.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use crate::ids::{LogTime, NodeId};
+
+/// What a checkpoint covers.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum CheckpointKind {
+    /// The tree alone. It is cheap, so receipts get one within seconds.
+    Tree,
+    /// The tree and the totals of its entries. Witnesses cosign these.
+    Totals,
+}
+
+/// A voter and its public key.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Signer {
+    /// The voter.
+    pub node: NodeId,
+    /// Its Ed25519 key, once it has announced one.
+    pub key: Option<[u8; 32]>,
+}
+
+/// A voter's signature.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct NodeSignature {
+    /// The voter.
+    pub node: NodeId,
+    /// Its line of the note, without a line feed.
+    pub line: String,
+}
+
+/// A checkpoint and its signatures so far.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct SignedText {
+    /// The log index that it covers.
+    pub index: u64,
+    /// The text of the note.
+    pub text: String,
+    /// The key list that the text names.
+    pub keys: String,
+    /// At most one for a voter, by node.
+    pub signatures: Vec<NodeSignature>,
+}
+
+impl SignedText {
+    /// The signed note.
+    #[must_use]
+    pub fn note(&self) -> String {
+        let lines = self.signatures.iter().flat_map(|signature| [signature.line.as_str(), "\n"]);
+        [self.text.as_str(), "\n"].into_iter().chain(lines).collect()
+    }
+
+    /// Whether a node has signed it.
+    #[must_use]
+    pub fn is_signed_by(&self, node: NodeId) -> bool {
+        self.signatures.iter().any(|signature| signature.node == node)
+    }
+}
+
+/// The checkpoints of one kind.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Checkpoints {
+    /// The newest that a majority has signed.
+    pub signed: Option<SignedText>,
+    /// A newer one that waits for its majority.
+    pub draft: Option<SignedText>,
+}
+
+/// A checkpoint that a witness has cosigned.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Cosigned {
+    /// The log index that it covers.
+    pub index: u64,
+    /// The log time at that index.
+    pub at: LogTime,
+    /// Its number of entries.
+    pub size: u64,
+    /// The note, with the signatures of the nodes and of the witness.
+    pub note: String,
+}
+
+/// A registered witness.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Witness {
+    /// The name that readers see.
+    pub name: String,
+    /// Its verifier key.
+    pub key: String,
+    /// Its newest cosignature in the current log.
+    pub cosigned: Option<Cosigned>,
+}
+
+/// Who signs the log, and what they have signed.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Signatures {
+    /// Counts the changes of log, voters and keys. A signature that was made before a change is ignored.
+    pub generation: u64,
+    /// The voters, by node.
+    pub signers: Vec<Signer>,
+    /// See [`CheckpointKind::Tree`].
+    pub tree: Checkpoints,
+    /// See [`CheckpointKind::Totals`].
+    pub totals: Checkpoints,
+    /// The witnesses, by name.
+    pub witnesses: Vec<Witness>,
+}
+
+impl Signatures {
+    /// The signatures that make a checkpoint count: a majority of the voters.
+    #[must_use]
+    pub const fn quorum(&self) -> usize {
+        (self.signers.len() / 2).saturating_add(1)
+    }
+
+    /// The checkpoints of a kind.
+    #[must_use]
+    pub const fn of(&self, kind: CheckpointKind) -> &Checkpoints {
+        match kind {
+            CheckpointKind::Tree => &self.tree,
+            CheckpointKind::Totals => &self.totals,
+        }
+    }
+}
+
+/// A command about the log. Only nodes and operators send one. One that comes too late changes nothing.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum LogCommand {
+    /// Starts a log if this history has none, and adds the oldest events that it lacks.
+    Extend,
+    /// Names the voters.
+    SetSigners(Vec<NodeId>),
+    /// Announces or replaces a voter's key.
+    SetKey {
+        /// The voter.
+        node: NodeId,
+        /// Its public key.
+        key: [u8; 32],
+    },
+    /// Adds signatures to a checkpoint.
+    Sign {
+        /// See [`Signatures::generation`].
+        generation: u64,
+        /// The kind of checkpoint.
+        kind: CheckpointKind,
+        /// Whether an unknown checkpoint becomes the draft. Only the leader opens drafts.
+        opens: bool,
+        /// The checkpoint with the new signatures.
+        checkpoint: SignedText,
+    },
+    /// Registers a witness, replaces its key, or removes it.
+    SetWitness {
+        /// Its name.
+        name: String,
+        /// Its verifier key; `None` removes it.
+        key: Option<String>,
+    },
+    /// Records a cosignature that the gateway has verified.
+    Cosign {
+        /// The identifier of the log that it is about.
+        log: [u8; 16],
+        /// The witness's verifier key.
+        key: String,
+        /// What it signed.
+        cosigned: Cosigned,
+    },
+}
+
+impl LogCommand {
+    /// The lengths of its texts and lists, in bytes.
+    #[must_use]
+    pub fn lengths(&self) -> Vec<usize> {
+        match self {
+            Self::Extend | Self::SetKey { .. } => Vec::new(),
+            Self::SetSigners(nodes) => [nodes.len().saturating_mul(9)].into(),
+            Self::Sign { checkpoint, .. } => {
+                let lines =
+                    checkpoint.signatures.iter().map(|signature| signature.line.len().saturating_add(12));
+                [checkpoint.text.len(), checkpoint.keys.len(), lines.fold(0, usize::saturating_add)].into()
+            }
+            Self::SetWitness { name, key } => [name.len(), key.as_ref().map_or(0, String::len)].into(),
+            Self::Cosign { key, cosigned, .. } => [key.len(), cosigned.note.len()].into(),
+        }
+    }
+}

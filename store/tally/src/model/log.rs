@@ -1,0 +1,39 @@
+//! Checks the transparency log against the change feed, with a tree that is built from the start.
+
+use tlog::tree::{Frontier, leaf_hash};
+
+use crate::log::{Entry, LogState};
+use crate::row::{Change, Ledger};
+use crate::station::Event;
+
+pub(super) struct LogCheck {
+    /// The stored log, unless the feed has lost its events.
+    stored: Option<LogState>,
+    current: bool,
+    tree: Frontier,
+    /// Whether the feed has more events than the log.
+    longer: bool,
+}
+
+impl LogCheck {
+    pub(super) fn new(stored: Option<&LogState>, ledger: &Ledger) -> Self {
+        let stored = stored.filter(|log| log.has_feed_of(ledger)).cloned();
+        let current = stored.as_ref().is_some_and(|log| log.is_current(ledger));
+        Self { stored, current, tree: Frontier::default(), longer: false }
+    }
+
+    /// Takes the feed's next event.
+    pub(super) fn event(&mut self, change: Change, event: &Event) {
+        if self.stored.as_ref().is_some_and(|log| self.tree.size() < log.size) {
+            self.tree.push(leaf_hash(&Entry::of(change, event).encode()));
+        } else {
+            self.longer = true;
+        }
+    }
+
+    /// Whether the stored tree is that of the events.
+    pub(super) fn agrees(&self) -> bool {
+        self.stored.as_ref().is_none_or(|log| log.head() == self.tree.head())
+            && !(self.current && self.longer)
+    }
+}

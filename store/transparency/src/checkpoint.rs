@@ -1,0 +1,112 @@
+//! The text of Rakit's checkpoints: a tree head, and the extension lines that tie it to the count.
+//!
+//! Invariant: a statement has exactly one text, and a text with an unknown line is refused.
+
+use std::fmt;
+
+use tally::ids::LogTime;
+use tally::log::LogState;
+use tlog::checkpoint::Checkpoint;
+use tlog::note::Note;
+use tlog::tree::{Hash, TreeHead};
+
+use crate::encoding::{parse_hash, to_base64};
+use crate::error::ProofError;
+use crate::keys::KeyList;
+
+/// The old log that a restored or recovered one continues.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Previous {
+    /// Its origin.
+    pub origin: String,
+    /// The entries that the new log kept.
+    pub head: TreeHead,
+}
+
+/// What the signers of a checkpoint state.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Statement {
+    /// The name of the log.
+    pub origin: String,
+    /// Its size and root.
+    pub head: TreeHead,
+    /// The tree holds exactly the events up to this log index.
+    pub index: u64,
+    /// The log time at that index.
+    pub at: LogTime,
+    /// The hash of the key list.
+    pub keys: Hash,
+    /// The root of the totals, in a checkpoint of totals.
+    pub totals: Option<Hash>,
+    /// See [`Previous`].
+    pub previous: Option<Previous>,
+}
+
+impl Statement {
+    /// The statement about the whole of a log, without totals.
+    #[must_use]
+    pub fn of(log: &LogState, keys: &KeyList, index: u64, at: LogTime) -> Self {
+        let previous = log.previous.map(|previous| Previous {
+            origin: previous.name.origin(),
+            head: TreeHead { size: previous.size, root: previous.root },
+        });
+        Self {
+            origin: log.name.origin(),
+            head: log.head(),
+            index,
+            at,
+            keys: keys.hash(),
+            totals: None,
+            previous,
+        }
+    }
+
+    /// Parses the text of a note.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let Checkpoint { origin, head, extensions } = Checkpoint::parse(text)?;
+        let line = |name: &str| extensions.iter().find_map(|line| line.strip_prefix(name));
+        let previous = line("previous ").and_then(|line| {
+            let (origin, rest) = line.split_once(' ')?;
+            let (size, root) = rest.split_once(' ')?;
+            let head = TreeHead { size: size.parse().ok()?, root: parse_hash(root)? };
+            Some(Previous { origin: origin.to_owned(), head })
+        });
+        let statement = Self {
+            origin,
+            head,
+            index: line("index ")?.parse().ok()?,
+            at: LogTime(line("time ")?.parse().ok()?),
+            keys: parse_hash(line("keys ")?)?,
+            totals: line("totals ").and_then(parse_hash),
+            previous,
+        };
+        (statement.to_string() == text).then_some(statement)
+    }
+
+    /// The statement of a note, without a check of its signatures. [`KeyList::verify`] checks them.
+    pub fn unverified(note: &Note) -> Result<Self, ProofError> {
+        Self::parse(&note.text).ok_or(ProofError::Malformed("checkpoint"))
+    }
+
+    /// Whether the log is that of a rehearsal.
+    #[must_use]
+    pub fn is_rehearsal(&self) -> bool {
+        self.origin.starts_with("rakit/rehearsal/")
+    }
+}
+
+impl fmt::Display for Statement {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut extensions = vec![
+            format!("index {}", self.index),
+            format!("time {}", self.at.0),
+            format!("keys {}", to_base64(&self.keys)),
+        ];
+        extensions.extend(self.totals.map(|root| format!("totals {}", to_base64(&root))));
+        extensions.extend(self.previous.as_ref().map(|Previous { origin, head }| {
+            format!("previous {origin} {} {}", head.size, to_base64(&head.root))
+        }));
+        Checkpoint { origin: self.origin.clone(), head: self.head, extensions }.fmt(formatter)
+    }
+}

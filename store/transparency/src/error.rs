@@ -1,0 +1,46 @@
+//! Why a proof does not hold.
+
+use tally::region::RegionCode;
+use tlog::note::NoteError;
+
+/// Why a checkpoint or a proof is rejected.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum ProofError {
+    /// The signed note is malformed.
+    #[error(transparent)]
+    Note(#[from] NoteError),
+    /// The named part is malformed.
+    #[error("the {0} is malformed")]
+    Malformed(&'static str),
+    /// The checkpoint is of another log than the keys.
+    #[error("the checkpoint is of the log {found}, but the keys are of {expected}")]
+    OtherOrigin {
+        /// The origin of the keys.
+        expected: String,
+        /// The origin of the checkpoint.
+        found: String,
+    },
+    /// A signature names a known key and does not verify.
+    #[error("the signature of node {node} does not match the checkpoint")]
+    InvalidSignature {
+        /// The key's node.
+        node: u64,
+    },
+    /// Too few known keys have signed.
+    #[error("{signers} known keys have signed the checkpoint, and {quorum} must")]
+    NoQuorum {
+        /// The known keys that signed.
+        signers: usize,
+        /// The number that must.
+        quorum: usize,
+    },
+    /// The hashes do not lead to the checkpoint's root.
+    #[error("the proof does not lead to the root of the checkpoint")]
+    NotIncluded,
+    /// A region's table is not the one that its parent commits to.
+    #[error("the table of region {0} does not match its commitment")]
+    Commitment(RegionCode),
+    /// A region's total is not the sum of its table.
+    #[error("the total of region {0} is not the sum of its parts")]
+    Sum(RegionCode),
+}

@@ -1,0 +1,18 @@
+//! Proofs of the count: how a node builds them from its state, and how a reader verifies them without a node.
+//!
+//! Invariant: this crate knows no clock, disk or network, and no input makes it panic. `docs/reference/log.md` has the
+//! formats.
+#![forbid(unsafe_code)]
+
+pub mod checkpoint;
+mod encoding;
+pub mod error;
+pub mod forms;
+pub mod keys;
+pub mod reader;
+pub mod receipt;
+pub mod recount;
+#[cfg(test)]
+mod tests;
+pub mod totals;
+pub mod witnesses;

@@ -1,0 +1,63 @@
+//! The proof that one entry is in the log, as a file of C2SP `tlog-proof`.
+
+use std::fmt;
+
+use tally::log::Entry;
+use tlog::note::Note;
+use tlog::proof::includes;
+use tlog::tree::{Hash, leaf_hash};
+
+use crate::checkpoint::Statement;
+use crate::encoding::{from_base64, parse_hash, to_base64};
+use crate::error::ProofError;
+
+/// The first line of the file.
+pub const HEADER: &str = "c2sp.org/tlog-proof@v1";
+
+/// An entry, its inclusion proof and a checkpoint.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct ReceiptProof {
+    /// The entry.
+    pub entry: Entry,
+    /// Its position in the log, from 0.
+    pub position: u64,
+    /// The hashes from its sibling upwards.
+    pub path: Vec<Hash>,
+    /// The signed checkpoint.
+    pub note: Note,
+}
+
+impl ReceiptProof {
+    /// Parses the file, as `Display` writes it.
+    pub fn parse(text: &str) -> Result<Self, ProofError> {
+        let (proof, note) = text.split_once("\n\n").ok_or(ProofError::Malformed("proof"))?;
+        let mut lines = proof.split('\n');
+        let mut line = |prefix: &str| lines.next()?.strip_prefix(prefix);
+        line(HEADER).filter(|rest| rest.is_empty()).ok_or(ProofError::Malformed("first line"))?;
+        let entry = line("extra ").and_then(from_base64).and_then(|bytes| Entry::decode(&bytes));
+        let position = line("index ").and_then(|position| position.parse().ok());
+        Ok(Self {
+            entry: entry.ok_or(ProofError::Malformed("entry"))?,
+            position: position.ok_or(ProofError::Malformed("index line"))?,
+            path: lines.map(parse_hash).collect::<Option<_>>().ok_or(ProofError::Malformed("path"))?,
+            note: Note::parse(note)?,
+        })
+    }
+
+    /// Checks that the checkpoint's tree has the entry. [`crate::keys::KeyList::verify`] checks the signatures.
+    pub fn verify(&self) -> Result<Statement, ProofError> {
+        let statement = Statement::unverified(&self.note)?;
+        if !includes(&statement.head, self.position, &leaf_hash(&self.entry.encode()), &self.path) {
+            return Err(ProofError::NotIncluded);
+        }
+        Ok(statement)
+    }
+}
+
+impl fmt::Display for ReceiptProof {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(formatter, "{HEADER}\nextra {}\nindex {}", to_base64(&self.entry.encode()), self.position)?;
+        self.path.iter().try_for_each(|hash| writeln!(formatter, "{}", to_base64(hash)))?;
+        write!(formatter, "\n{}", self.note)
+    }
+}

@@ -1,0 +1,177 @@
+//! Counts the election again from the log's entries and their forms.
+//!
+//! Invariant: a form is counted only if its digest is its entry's. The sums are added up from the forms themselves, with
+//! none of the code that maintains a node's sums.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+
+use tally::ids::{ContestId, FormDigest};
+use tally::log::Entry;
+use tally::region::{Level, RegionCode, StationCode};
+use tally::station::{EventKind, TallyState};
+use tlog::tree::{Frontier, Hash, TreeHead, leaf_hash};
+
+use crate::forms::{self, Options};
+use crate::totals::{Sums, TableRow, TotalsTree, district_of};
+
+/// Why an entry cannot be counted.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum RecountError {
+    /// The form's bytes are no form, or are missing or unexpected.
+    #[error("its form is malformed")]
+    MalformedForm,
+    /// The form is not the one that the entry names.
+    #[error("its form does not have the digest that the log names")]
+    Digest,
+    /// The entry does not follow the form's previous one, or the log's.
+    #[error("it does not continue the history")]
+    History,
+}
+
+/// An entry whose form was checked. Checking takes most of a recount's time and can run in parallel.
+#[derive(Clone, Debug)]
+pub struct CheckedEntry {
+    entry: Entry,
+    leaf: Hash,
+    form: Option<Box<[u8]>>,
+}
+
+impl CheckedEntry {
+    /// Checks an entry against its item of the forms bundle, and the options of its contest.
+    pub fn new(entry: Entry, form: &[u8], options: &Options) -> Result<Self, RecountError> {
+        if entry.has_form() {
+            let decoded = forms::decode(form).ok_or(RecountError::MalformedForm)?;
+            if options.digest(&decoded) != Some(entry.digest) {
+                return Err(RecountError::Digest);
+            }
+        } else if !form.is_empty() {
+            return Err(RecountError::MalformedForm);
+        }
+        Ok(Self { entry, leaf: leaf_hash(&entry.encode()), form: entry.has_form().then(|| form.into()) })
+    }
+
+    /// The entry.
+    #[must_use]
+    pub const fn entry(&self) -> &Entry {
+        &self.entry
+    }
+
+    /// Its leaf hash.
+    #[must_use]
+    pub const fn leaf(&self) -> Hash {
+        self.leaf
+    }
+}
+
+/// A station's form after its last entry.
+#[derive(Clone, Debug)]
+struct LastForm {
+    bytes: Box<[u8]>,
+    digest: FormDigest,
+    event: u32,
+    /// `None` after a withdrawal.
+    state: Option<TallyState>,
+}
+
+type Forms = BTreeMap<ContestId, BTreeMap<StationCode, LastForm>>;
+
+/// The rows of the forms below a region.
+fn rows(forms: &Forms, contest: ContestId, region: RegionCode) -> Vec<TableRow> {
+    let Some(((first, last), forms)) = region.station_range().zip(forms.get(&contest)) else {
+        return Vec::new();
+    };
+    let row = |(station, form): (&StationCode, &LastForm)| {
+        Some(TableRow::of_station(*station, form.digest, &forms::decode(&form.bytes)?, form.state?))
+    };
+    forms.range(first..=last).filter_map(row).collect()
+}
+
+/// The count after the entries so far.
+#[derive(Clone, Debug, Default)]
+pub struct Recount {
+    frontier: Frontier,
+    index: u64,
+    forms: Forms,
+    tree: TotalsTree,
+    /// The districts that have changed since the tree was computed.
+    changed: BTreeSet<(ContestId, RegionCode)>,
+}
+
+impl Recount {
+    /// Counts the log's next entry. After an error nothing has changed.
+    pub fn push(&mut self, checked: CheckedEntry) -> Result<(), RecountError> {
+        let CheckedEntry { entry, leaf, form } = checked;
+        let forms = self.forms.entry(entry.contest).or_default();
+        let before = forms.get(&entry.station);
+        // A form that moves brings the events of its former code, so its numbers jump.
+        let follows = before.map_or(0, |before| before.event).checked_add(1) == Some(entry.event);
+        if entry.index < self.index || !(follows || entry.kind == EventKind::Move) {
+            return Err(RecountError::History);
+        }
+        let kept =
+            || before.filter(|before| before.digest == entry.digest).map(|before| before.bytes.clone());
+        let bytes = form.or_else(kept).ok_or(RecountError::Digest)?;
+        let state = (entry.kind != EventKind::Withdrawal).then_some(entry.state);
+        forms.insert(entry.station, LastForm { bytes, digest: entry.digest, event: entry.event, state });
+        self.changed.insert((entry.contest, district_of(entry.station)));
+        self.frontier.push(leaf);
+        self.index = entry.index;
+        Ok(())
+    }
+
+    /// The size and root of the entries so far.
+    #[must_use]
+    pub fn head(&self) -> TreeHead {
+        self.frontier.head()
+    }
+
+    /// The number of entries so far.
+    #[must_use]
+    pub const fn size(&self) -> u64 {
+        self.frontier.size()
+    }
+
+    /// The log index of the last entry.
+    #[must_use]
+    pub const fn index(&self) -> u64 {
+        self.index
+    }
+
+    /// The sum tree. Recomputes the districts that have changed since the last call.
+    pub fn totals(&mut self) -> &TotalsTree {
+        let stations = |contest, district| Ok::<_, Infallible>(rows(&self.forms, contest, district));
+        let Ok(()) = self.tree.update(std::mem::take(&mut self.changed), stations);
+        &self.tree
+    }
+
+    /// The sums of any region; `None` if it has no form.
+    pub fn sums(&mut self, contest: ContestId, region: RegionCode) -> Option<Sums> {
+        if matches!(region.level(), Level::Village | Level::District) {
+            return Some(Sums::of_rows(&rows(&self.forms, contest, region))).filter(|sums| sums.reported > 0);
+        }
+        let own = (contest, RegionCode::NATION)..;
+        let below = self.changed.range(own).take_while(|(id, _)| *id == contest);
+        let below: BTreeSet<_> = below.filter(|(_, district)| region.contains(*district)).copied().collect();
+        for district in &below {
+            self.changed.remove(district);
+        }
+        let stations = |contest, district| Ok::<_, Infallible>(rows(&self.forms, contest, district));
+        let Ok(()) = self.tree.update(below, stations);
+        self.tree.sums(contest, region).cloned()
+    }
+
+    /// The digest and numbers of a station's form; `None` if it has none.
+    #[must_use]
+    pub fn station(&self, contest: ContestId, station: StationCode) -> Option<TableRow> {
+        let form = self.forms.get(&contest)?.get(&station)?;
+        Some(TableRow::of_station(station, form.digest, &forms::decode(&form.bytes)?, form.state?))
+    }
+
+    /// Each contest and station that has a form, in order.
+    pub fn stations(&self) -> impl Iterator<Item = (ContestId, StationCode)> {
+        self.forms.iter().flat_map(|(contest, forms)| {
+            forms.iter().filter(|(_, form)| form.state.is_some()).map(|(station, _)| (*contest, *station))
+        })
+    }
+}

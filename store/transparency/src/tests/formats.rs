@@ -1,0 +1,129 @@
+//! The published bytes, written out by hand from `docs/reference/log.md`, and proofs that were tampered with.
+
+use proptest::collection::vec;
+use proptest::prelude::{any, proptest};
+use sha2::{Digest as _, Sha256};
+use tally::form::{Ballots, Form, People, Turnout};
+use tally::ids::{FormDigest, LogTime, hex};
+use tally::log::Entry;
+use tally::query::StateQueries as _;
+use tally::region::StationCode;
+use tally::sample::ppwp;
+use tally::station::{EventKind, TallyState};
+use tlog::note::Note;
+
+use super::world::{World, station, submission};
+use crate::checkpoint::Statement;
+use crate::error::ProofError;
+use crate::forms::{self, Options};
+use crate::recount::{CheckedEntry, Recount, RecountError};
+use crate::totals::{SignedTotals, TotalsProof, TotalsTree, advance};
+
+fn entry() -> Entry {
+    Entry {
+        kind: EventKind::Correction,
+        state: TallyState::Held,
+        contest: ppwp(),
+        station: StationCode::new(0x0100_7000_0001).unwrap(),
+        event: 3,
+        revision: 2,
+        leaf_index: 258,
+        index: 1_000,
+        at: LogTime(5),
+        digest: FormDigest([0xdd; 32]),
+        photos: Some([0xee; 32]),
+    }
+}
+
+#[test]
+fn the_bytes_of_an_entry_do_not_change() {
+    let numbers =
+        "010204 0000010070000001 00000003 00000002 0000000000000102 00000000000003e8 0000000000000005";
+    let golden = [&numbers.replace(' ', ""), &"dd".repeat(32), "0470707770", &"ee".repeat(32)].concat();
+    let bytes = entry().encode();
+    assert_eq!((hex(&bytes), Entry::decode(&bytes)), (golden, Some(entry())));
+    let whole = |length: &usize| Entry::decode(&bytes[..*length]).is_some();
+    assert_eq!((0..bytes.len()).filter(whole).collect::<Vec<_>>(), [bytes.len() - 32]);
+}
+
+#[test]
+fn the_bytes_of_a_form_do_not_change() {
+    let people = |male| People { male, female: male + 1, total: male + 2 };
+    let whole = Form {
+        registered: Some(people(1)),
+        turnout: Some(Turnout { dpt: people(4), dptb: people(7), dpk: people(10), total: people(13) }),
+        ballots: Some(Ballots { received: 16, used: 17, returned: 18, unused: 19 }),
+        disabled: Some(people(20)),
+        valid: Some(23),
+        invalid: Some(24),
+        total: Some(25),
+        votes: vec![0, 300],
+    };
+    let partial = Form { invalid: Some(4), votes: vec![128], ..Form::default() };
+    for (form, golden) in
+        [(whole, "7f0102030405060708090a0b0c0d0e0f1011121314151617181900ac02"), (partial, "20048001")]
+    {
+        let bytes = forms::encode(&form);
+        assert_eq!((hex(&bytes).as_str(), forms::decode(&bytes)), (golden, Some(form)));
+    }
+    assert_eq!(forms::decode(&[0, 0x80, 0]), None, "a longer spelling of 0");
+}
+
+#[test]
+fn the_totals_root_is_that_of_the_reference() {
+    let (options, form) = (Options::parse(ppwp(), "a\nb\nc\n").unwrap(), submission([1, 2, 3]).form);
+    let digest = options.digest(&form).unwrap();
+    let entry = Entry { event: 1, state: TallyState::Reported, station: station(0), digest, ..entry() };
+    let mut recount = Recount::default();
+    recount.push(CheckedEntry::new(entry, &forms::encode(&form), &options).unwrap()).unwrap();
+    let mut hash = digest.0;
+    for code in [1_101_012_001_001_u64, 1_101_012_001, 110_101, 1_101, 11] {
+        hash = Sha256::digest(
+            [&[2][..], &code.to_be_bytes(), &hash, &[1, 0, 6, 0, 0, 0, 0, 3, 1, 2, 3]].concat(),
+        )
+        .into();
+    }
+    assert_eq!(recount.totals().root()[..], Sha256::digest([&b"\0\x04ppwp"[..], &hash].concat())[..]);
+
+    let again = CheckedEntry::new(entry, &forms::encode(&form), &options).unwrap();
+    assert_eq!(recount.push(again), Err(RecountError::History));
+    let swapped = Options::parse(ppwp(), "b\na\nc\n").unwrap();
+    for (form, options) in [(submission([2, 1, 3]).form, &options), (form, &swapped)] {
+        assert_eq!(
+            CheckedEntry::new(entry, &forms::encode(&form), options).err(),
+            Some(RecountError::Digest)
+        );
+    }
+}
+
+#[test]
+fn no_number_of_a_totals_proof_can_be_changed() {
+    let mut world = World::new(16);
+    world.raise();
+    world.complete();
+    world.report(0..16);
+    let tree = advance(&world, (&TotalsTree::default(), 0), world.index(), &mut || true).unwrap().unwrap();
+    let statement = Statement { totals: Some(tree.root()), ..world.statement() };
+    world.sign(&statement, &[1, 2]);
+    let note = Note::parse(&world.signatures().unwrap().totals.signed.as_ref().unwrap().note()).unwrap();
+    let proof = SignedTotals { note, statement, tree }.proof(&world, ppwp(), station(0)).unwrap().unwrap();
+    assert_eq!(proof.verify().unwrap().regions[0].1.totals.votes, [120, 1_480, 112]);
+    for (level, table) in proof.tables.iter().enumerate() {
+        for row in 0..table.len() {
+            let mut changed = proof.clone();
+            changed.tables[level][row].sums.totals.votes[1] += 50;
+            assert!(changed.verify().is_err(), "row {row} of table {level}");
+        }
+    }
+    let mut inflated = proof.clone();
+    inflated.tables[3][0].sums.totals.votes[0] += 1;
+    assert_eq!(inflated.verify(), Err(ProofError::Sum(station(0).village())));
+    assert!(TotalsProof { tables: proof.tables[1..].to_vec(), ..proof }.verify().is_err());
+}
+
+proptest! {
+    #[test]
+    fn any_bytes_that_are_a_form_have_one_spelling(bytes in vec(any::<u8>(), 0..60)) {
+        assert!(forms::decode(&bytes).is_none_or(|form| forms::encode(&form) == bytes));
+    }
+}

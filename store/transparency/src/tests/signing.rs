@@ -1,0 +1,118 @@
+//! Majorities, key replacement and witnesses.
+
+use tally::command::{Command, Principal};
+use tally::ids::{LogTime, NodeId};
+use tally::log::{Cosigned, LogCommand, WITNESSES_MAX};
+use tally::outcome::{Outcome, Refusal};
+use tally::query::StateQueries as _;
+use tally::sample::ADMIN;
+use tlog::note::Note;
+
+use super::world::{World, key};
+use crate::checkpoint::Statement;
+use crate::error::ProofError;
+use crate::keys::KeyList;
+use crate::reader;
+use crate::witnesses::{Agreement, agreement};
+
+fn started() -> World {
+    let mut world = World::new(4);
+    world.raise();
+    world.complete();
+    world.report(0..1);
+    world
+}
+
+fn published(world: &World) -> Option<(u64, Vec<u64>)> {
+    let note = reader::checkpoint(world).unwrap()?;
+    Some((Statement::unverified(&note).unwrap().head.size, world.keys().verify(&note).unwrap()))
+}
+
+#[test]
+fn a_checkpoint_needs_a_majority_and_never_goes_back() {
+    let mut world = started();
+    let first = world.statement();
+    world.sign(&first, &[1, 1, 4]);
+    assert_eq!(published(&world), None, "one voter twice, and a stranger");
+    world.sign(&first, &[3]);
+    assert_eq!(published(&world), Some((1, vec![1, 3])));
+    world.sign(&first, &[2]);
+    assert_eq!(published(&world), Some((1, vec![1, 2, 3])), "a late signature is kept");
+    world.report(1..2);
+    world.sign(&world.statement(), &[1, 2]);
+    world.sign(&first, &[1, 2, 3]);
+    assert_eq!(published(&world), Some((2, vec![1, 2])));
+}
+
+#[test]
+fn a_replaced_key_stops_counting() {
+    let mut world = started();
+    let (statement, old_keys) = (world.statement(), world.keys());
+    let delayed = [1, 2].map(|node| world.signature(&statement, node));
+    world.set_key(2, 3);
+    assert_eq!(world.keys(), old_keys, "node 3 has that key");
+    world.set_key(2, 9);
+    for command in delayed {
+        world.command(command);
+    }
+    assert_eq!(published(&world), None);
+    let text = statement.to_string();
+    let signed = |seeds: &[u8]| Note {
+        signatures: seeds.iter().map(|seed| key(&statement.origin, *seed).sign(&text, 0)).collect(),
+        text: text.clone(),
+    };
+    let one = Err(ProofError::NoQuorum { signers: 1, quorum: 2 });
+    assert_eq!(
+        (old_keys.verify(&signed(&[2, 2])), world.keys().verify(&signed(&[1, 2]))),
+        (one.clone(), one)
+    );
+    assert_eq!(world.keys().verify(&signed(&[1, 9])), Ok(vec![1, 2]));
+    world.command(LogCommand::SetSigners([1, 2, 3, 4, 5].map(NodeId).into()));
+    assert_eq!((world.keys().quorum, world.keys().keys.len()), (3, 3));
+}
+
+#[test]
+fn a_key_list_without_a_majority_is_refused() {
+    let keys = started().keys();
+    let text = keys.to_string();
+    assert_eq!(KeyList::parse(&text).as_ref(), Some(&keys));
+    let twice = KeyList { keys: vec![keys.keys[0].clone(), (2, keys.keys[0].1.clone())], ..keys };
+    for wrong in
+        [text.replace("quorum 2", "quorum 1"), text.replace("quorum 2", "quorum 4"), twice.to_string()]
+    {
+        assert_eq!(KeyList::parse(&wrong), None, "{wrong}");
+    }
+}
+
+#[test]
+fn only_nodes_and_operators_act_on_the_log() {
+    let mut world = started();
+    for principal in [ADMIN, Principal::Public] {
+        assert_eq!(
+            world.ask(principal, Command::Log(LogCommand::Extend)),
+            Outcome::Refused(Refusal::Forbidden)
+        );
+    }
+    let too_low = Outcome::Refused(Refusal::LevelTooLow { level: 6 });
+    assert_eq!(World::new(1).ask(Principal::System, Command::Log(LogCommand::Extend)), too_low);
+}
+
+#[test]
+fn a_witness_that_is_offline_does_not_hold_the_others_back() {
+    let mut world = started();
+    let register =
+        |number: usize| LogCommand::SetWitness { name: format!("{number}"), key: Some(format!("k{number}")) };
+    (0..WITNESSES_MAX).for_each(|number| world.command(register(number)));
+    assert!(matches!(world.ask(Principal::Operator, Command::Log(register(99))), Outcome::Refused(_)));
+    let log = world.log().unwrap().unwrap().name.id;
+    for (key, minute) in [("k0", 1), ("k1", 1_440), ("k2", 1_442), ("k2", 5), ("k99", 2_000)] {
+        let cosigned =
+            Cosigned { index: minute, at: LogTime(minute * 60_000), size: minute, note: String::new() };
+        world.command(LogCommand::Cosign { log, key: key.into(), cosigned });
+    }
+    let until = Some(LogTime(1_440 * 60_000));
+    assert_eq!(
+        agreement(&world),
+        Ok(Agreement { registered: WITNESSES_MAX, agreeing: 2, until, size: 1_440 })
+    );
+}

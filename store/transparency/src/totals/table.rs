@@ -1,0 +1,120 @@
+//! The table of a region: one row for each child, with the child's sums and commitment.
+
+use sha2::{Digest as _, Sha256};
+use tally::aggregate::{Aggregate, Totals};
+use tally::contest::OPTIONS_MAX;
+use tally::form::Form;
+use tally::ids::FormDigest;
+use tally::region::StationCode;
+use tally::station::TallyState;
+use tally::units::to_u64;
+use tlog::tree::Hash;
+
+use crate::encoding::{put_varint, take, take_varint};
+
+/// Separates a commitment from the leaves (0) and nodes (1) of RFC 6962.
+const COMMITMENT_PREFIX: [u8; 1] = [2];
+
+/// The numbers of a station or region that the log proves.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Sums {
+    /// Stations with a form.
+    pub reported: u64,
+    /// Of these, held.
+    pub held: u64,
+    /// The sums of the others.
+    pub totals: Totals,
+}
+
+impl Sums {
+    /// The sums of one form.
+    #[must_use]
+    pub fn of(form: &Form, state: TallyState) -> Self {
+        let totals = if state.counted() { Totals::of(form) } else { Totals::zero(form.votes.len()) };
+        Self { reported: 1, held: u64::from(!state.counted()), totals }
+    }
+
+    /// The sums of a table. They saturate at a number that no honest row has.
+    #[must_use]
+    pub fn of_rows<'a>(rows: impl IntoIterator<Item = &'a TableRow>) -> Self {
+        let mut sums = Self::default();
+        for TableRow { sums: part, .. } in rows {
+            let Totals { votes, valid, invalid, total, registered, turnout } = &mut sums.totals;
+            let counts = [&mut sums.reported, &mut sums.held, valid, invalid, total, registered, turnout];
+            votes.resize(votes.len().max(part.totals.votes.len()), 0);
+            let amounts = part.counts().into_iter().chain(part.totals.votes.iter().copied());
+            for (sum, amount) in counts.into_iter().chain(votes).zip(amounts) {
+                *sum = sum.saturating_add(amount);
+            }
+        }
+        sums
+    }
+
+    const fn counts(&self) -> [u64; 7] {
+        let Totals { valid, invalid, total, registered, turnout, .. } = self.totals;
+        [self.reported, self.held, valid, invalid, total, registered, turnout]
+    }
+}
+
+impl From<&Aggregate> for Sums {
+    fn from(stored: &Aggregate) -> Self {
+        Self { reported: stored.reported, held: stored.held, totals: stored.totals.clone() }
+    }
+}
+
+/// One child of a region.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct TableRow {
+    /// The child's code.
+    pub code: u64,
+    /// A region's commitment, or the digest of a station's form.
+    pub hash: Hash,
+    /// Its sums.
+    pub sums: Sums,
+}
+
+impl TableRow {
+    pub(crate) fn of_station(
+        station: StationCode,
+        digest: FormDigest,
+        form: &Form,
+        state: TallyState,
+    ) -> Self {
+        Self { code: station.number(), hash: digest.0, sums: Sums::of(form, state) }
+    }
+
+    /// The row of a region in its parent's table.
+    pub(super) fn of_table(code: u64, table: &[Self]) -> Self {
+        let hash = Sha256::new_with_prefix(COMMITMENT_PREFIX).chain_update(encode(table)).finalize().into();
+        Self { code, hash, sums: Sums::of_rows(table) }
+    }
+}
+
+pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for TableRow { code, hash, sums } in table {
+        bytes.extend(code.to_be_bytes());
+        bytes.extend(hash);
+        let votes = &sums.totals.votes;
+        for number in sums.counts().into_iter().chain([to_u64(votes.len())]).chain(votes.iter().copied()) {
+            put_varint(&mut bytes, number);
+        }
+    }
+    bytes
+}
+
+/// Refuses rows that are out of order or repeated, so that a station cannot have two.
+pub(super) fn decode(mut bytes: &[u8]) -> Option<Vec<TableRow>> {
+    let mut table: Vec<TableRow> = Vec::new();
+    while !bytes.is_empty() {
+        let (code, hash) = (u64::from_be_bytes(take(&mut bytes)?), take(&mut bytes)?);
+        let mut next = || take_varint(&mut bytes);
+        let (reported, held, valid, invalid) = (next()?, next()?, next()?, next()?);
+        let (total, registered, turnout) = (next()?, next()?, next()?);
+        let options = next().filter(|options| *options <= to_u64(OPTIONS_MAX))?;
+        let votes = (0..options).map(|_| next()).collect::<Option<_>>()?;
+        let totals = Totals { votes, valid, invalid, total, registered, turnout };
+        table.push(TableRow { code, hash, sums: Sums { reported, held, totals } });
+    }
+    table.is_sorted_by(|left, right| left.code < right.code).then_some(table)
+}

@@ -1,0 +1,49 @@
+//! What the registered witnesses have cosigned.
+
+use tally::ids::LogTime;
+use tally::log::Signatures;
+use tally::query::StateQueries;
+use tlog::note::Note;
+
+/// A witness that is at most this far behind the newest one counts as agreeing: ten minutes.
+const BEHIND_MS_MAX: u64 = 600_000;
+
+/// How many witnesses agree, and up to when.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Agreement {
+    /// The registered witnesses.
+    pub registered: usize,
+    /// Those that have cosigned the log up to `until`.
+    pub agreeing: usize,
+    /// The log time up to which all of these have; `None` without any.
+    pub until: Option<LogTime>,
+    /// The entries that all of these have seen.
+    pub size: u64,
+}
+
+/// The agreement of the witnesses that keep up. One that is offline does not hold the others' time back.
+pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Error> {
+    let (signatures, current) = (state.signatures()?, state.log()?.is_some());
+    let cosigned =
+        signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()).filter(|_| current);
+    let newest = cosigned.clone().map(|cosigned| cosigned.at.0).max().unwrap_or(0);
+    let recent = cosigned.filter(|cosigned| newest.saturating_sub(cosigned.at.0) <= BEHIND_MS_MAX);
+    let oldest = recent.clone().min_by_key(|cosigned| cosigned.index);
+    Ok(Agreement {
+        registered: signatures.witnesses.len(),
+        agreeing: recent.count(),
+        until: oldest.map(|cosigned| cosigned.at),
+        size: oldest.map_or(0, |cosigned| cosigned.size),
+    })
+}
+
+/// A checkpoint with the lines of all witnesses that have cosigned exactly its text.
+#[must_use]
+pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
+    for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
+        // The gateway puts the witness's own line last.
+        let theirs = Note::parse(&cosigned.note).ok().filter(|theirs| theirs.text == note.text);
+        note.signatures.extend(theirs.and_then(|mut theirs| theirs.signatures.pop()));
+    }
+    note
+}
