@@ -40,6 +40,8 @@ pub struct Catalogue {
     pub crash_plants: Vec<Entry>,
     /// Faults that `rakit-chaos live --plant` plants.
     pub live_plants: Vec<Entry>,
+    /// Faults that `rakit-chaos log` plants.
+    pub log_plants: Vec<Entry>,
 }
 
 fn values<V: ValueEnum>() -> Vec<Entry> {
@@ -69,6 +71,7 @@ impl Catalogue {
             sim_plants: values::<sim::Plant>(),
             crash_plants: values::<live::Plant>(),
             live_plants: values::<StormPlant>(),
+            log_plants: values::<live::log::LogPlant>(),
         }
     }
 
@@ -92,6 +95,7 @@ impl Catalogue {
         part("Planted in `sim`:", &self.sim_plants);
         part("Planted in `crash`:", &self.crash_plants);
         part("Planted in `live`:", &self.live_plants);
+        part("Planted in `log`:", &self.log_plants);
         text.trim_end().to_owned()
     }
 }

@@ -43,6 +43,8 @@ enum Verb {
     Snapshot(verbs::snapshot::Arguments),
     /// Back up and restore under load, then destroy a majority; the loss must be as announced.
     Backup(verbs::backup::Arguments),
+    /// Plant faults into the transparency log; witnesses and `rakit verify` must notice each.
+    Log(verbs::log::Arguments),
     /// Simulate a whole cluster in one thread and virtual time, with faults drawn from a seed.
     Sim(chaos::sim::command::Arguments),
     /// Run a fault scenario on real processes under mixed load, and judge all promises.
@@ -65,6 +67,7 @@ fn main() -> ExitCode {
         Verb::Crash(arguments) => verbs::crash::run(&arguments),
         Verb::Snapshot(arguments) => verbs::snapshot::run(&arguments),
         Verb::Backup(arguments) => verbs::backup::run(&arguments),
+        Verb::Log(arguments) => verbs::log::run(&arguments),
         Verb::Members(arguments) => verbs::members::run(&arguments),
         Verb::Sim(arguments) => ExitCode::from(chaos::sim::command::execute(&arguments, &mut print)),
         Verb::Live(arguments) => verbs::live::run(&arguments),

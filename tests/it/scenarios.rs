@@ -36,6 +36,29 @@ async fn a_backup_and_a_recovery_hold_what_they_say() {
 }
 
 #[tokio::test]
+async fn every_fault_planted_into_the_transparency_log_is_noticed() {
+    let ended = chaos(&["log", "--hours-offline", "1"]).await;
+    for verdict in [
+        "other-tree: witness: tile",
+        "other-tree: verify: tile",
+        "replaced-form: witness: form",
+        "replaced-form: verify: form",
+        "wrong-total: witness: total:",
+        "wrong-total: verify: totals-root",
+        "old-checkpoint: witness: went-back",
+        "split-view: witness: split-view",
+        "split-view: with the other witnesses hidden, witness: split-view",
+        "split-view: witness: fork",
+        "stolen-key: verify: signature",
+        "stolen-key: after the replacement, witness: signature",
+        "restored-backup: witness: new-log",
+        "offline-witness: site: redaksi.example was 1 h behind, and caught up",
+    ] {
+        assert!(ended.stdout.contains(&format!("noticed {verdict}")), "{verdict}: {ended:?}");
+    }
+}
+
+#[tokio::test]
 async fn faults_of_every_kind_leave_every_promise_kept() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
@@ -53,6 +76,7 @@ async fn faults_of_every_kind_leave_every_promise_kept() {
         "a file is whole and of one index",
         "a walk meets every flagged form once",
         "Sirekap's files have the numbers of the count",
+        "the signed log is one history, and adds up",
     ] {
         assert!(ended.stdout.contains(&format!("kept   {promise}")), "{promise}: {ended:?}");
     }
@@ -162,5 +186,6 @@ async fn two_releases_side_by_side_have_one_state_and_another_is_noticed() {
     let ended =
         ended(&[&["live"][..], &both, &["--seconds", "10", "--unjudged"]].concat()).await.expect_well();
     assert!(ended.stdout.contains(&format!("kept   {STATE}")), "{ended:?}");
+    assert!(ended.stdout.contains("kept   the signed log is one history"), "{ended:?}");
     notices_with(&both, &[("other-state", STATE, "at index")]).await;
 }

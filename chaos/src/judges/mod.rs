@@ -27,6 +27,7 @@ pub mod files;
 pub mod level;
 pub mod linearizability;
 pub mod liveness;
+pub mod log;
 pub mod maintenance;
 pub mod memory;
 pub mod pages;
@@ -46,7 +47,7 @@ pub mod words;
 pub type Complaint = String;
 
 /// Each judge's module name and the property it checks.
-pub const ALL: [(&str, &str); 27] = [
+pub const ALL: [(&str, &str); 28] = [
     ("linearizability", "P3: writes and linearizable reads of a station are linearizable"),
     ("acknowledged", "P1: every node has every acknowledged write"),
     ("exactly_once", "P2: a request has one effect, however often it is retried"),
@@ -57,6 +58,7 @@ pub const ALL: [(&str, &str); 27] = [
     ("agreement", "one leader per term, matching logs, no committed entry changed or lost"),
     ("level", "the level and log time never go back"),
     ("feed", "the change feed delivers every change once, in log order"),
+    ("log", "signed checkpoints form one history, with every acknowledged revision and the published sums"),
     ("pages", "one version of a region has one set of numbers, on pages and in data"),
     ("events", "events never go back on any node, and each has the numbers of its index"),
     ("search", "a search by name, code or station number returns the match first"),

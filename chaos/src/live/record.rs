@@ -14,6 +14,7 @@ use crate::judges::audit::{Act, LineContent};
 use crate::judges::equality::States;
 use crate::judges::exactly_once::WriteOutcomes;
 use crate::judges::linearizability::{self, Action};
+use crate::judges::log::Checkpoints;
 use crate::judges::memory;
 use crate::live::country;
 use crate::report::{Operation, OperationOutcome, WRITE_ONCE};
@@ -36,6 +37,8 @@ pub(super) enum Fate {
 pub(super) struct Record {
     began: Instant,
     inner: RefCell<Inner>,
+    /// The signed checkpoints that the nodes have served.
+    pub(super) checkpoints: RefCell<Checkpoints>,
 }
 
 #[derive(Default)]
@@ -73,7 +76,7 @@ pub(super) struct Call {
 
 impl Record {
     pub(super) fn new() -> Self {
-        Self { began: Instant::now(), inner: RefCell::default() }
+        Self { began: Instant::now(), inner: RefCell::default(), checkpoints: RefCell::default() }
     }
 
     /// Microseconds since the start of the run.

@@ -10,7 +10,7 @@ use futures_util::future::{Either, select, try_join_all};
 use super::fleet::{Blueprint, Fleet};
 use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
-use super::{Officers, Trouble, checks, harness};
+use super::{Officers, Trouble, checks, harness, log_checks, log_files};
 use crate::chance::Chance;
 
 /// How the officers write during a script.
@@ -79,7 +79,14 @@ impl Stage<'_> {
             let stations = if load == Load::Narrow { 1 } else { OWN };
             officers::write_steadily(client, record, (officer, stations, tries), chance, stop).await
         });
-        match select(pin!(try_join_all(writers)), pin!(script(self))).await {
+        let watching = Box::pin(log_files::watch(self.fleet.visitors(), record));
+        let script = async {
+            match select(pin!(script(self)), watching).await {
+                Either::Left((result, _)) => result,
+                Either::Right((never, _)) => match never {},
+            }
+        };
+        match select(pin!(try_join_all(writers)), Box::pin(script)).await {
             Either::Left((written, _)) => written.and(Err(harness("the officers stopped early"))),
             Either::Right((result, writing)) => {
                 stop.set(true);
@@ -91,10 +98,12 @@ impl Stage<'_> {
         }
     }
 
-    /// Judges the history and the nodes' final state: P1, P2, P3 and P6. Call after writes have stopped.
+    /// Judges the history and the nodes' final state: P1, P2, P3, P6 and the transparency log. Call after writes have
+    /// stopped.
     pub(super) async fn judge(&self) -> Result<(), Trouble> {
         checks::equal_states(&self.fleet).await?;
         checks::all_writes(&self.fleet, self.record).await;
+        log_checks::finish(&self.fleet, self.record).await?;
         checks::order(self.record);
         checks::outcome(self.record)
     }

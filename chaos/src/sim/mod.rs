@@ -9,6 +9,7 @@ mod complaints;
 mod country;
 mod disk;
 mod history;
+mod log;
 mod moment;
 pub mod nemesis;
 mod network;

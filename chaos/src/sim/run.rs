@@ -14,6 +14,7 @@ use tokio::runtime::{Builder, RngSeed};
 use super::complaints::Complaints;
 use super::country;
 use super::history::Counts;
+use super::log;
 use super::moment::{self, now_ms, sleep_ms};
 use super::nemesis::Plan;
 use super::node::{LEVEL_OLD, Node, member};
@@ -80,6 +81,7 @@ async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summa
     }
     drop(tokio::spawn(observe::observe(Arc::clone(&world))));
     drop(tokio::spawn(Arc::clone(&world).look_after()));
+    drop(tokio::spawn(log::backfill(Arc::clone(&world))));
     let clients = workload::start(&world);
     let struck = carry_out(Arc::clone(&world), plan).await;
     let healed_ms = heal(&world).await;
@@ -97,14 +99,15 @@ async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summa
     for id in ids {
         world.let_up(id).await;
     }
-    let caught_up = caught_up(&world, 30_000).await;
-    if caught_up.is_none() {
+    if caught_up(&world, 30_000).await.is_none() {
         world.complain("liveness", "not all nodes came back from the last loss of power");
     }
     // All nodes restarted with the new release.
     if !raise_level(&world, now_ms().saturating_add(liveness::CATCH_UP_MS_MAX)).await {
         world.complain("level", "all run the new release, and its level is not raised");
     }
+    log::completed(&world, now_ms().saturating_add(liveness::CATCH_UP_MS_MAX)).await;
+    caught_up(&world, liveness::CATCH_UP_MS_MAX).await;
     look_around(&world, true);
     let open = judge(&world);
     summary(&world, struck, healed_ms, open)
@@ -216,6 +219,9 @@ fn judge(world: &World) -> usize {
         }
         if let Some(complaint) = readings::judge_node(id, &node.cluster.view(), &history.steps) {
             world.complain("readings", &complaint);
+        }
+        if let Err(complaint) = log::judge(&node.cluster.view()) {
+            world.complain("log", &format!("node {id}: {complaint}"));
         }
         match node.cluster.machine().recompute_hash() {
             Ok(found) if found == node.cluster.machine().state_hash() => {}

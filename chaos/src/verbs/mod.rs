@@ -16,6 +16,7 @@ pub(crate) mod backup;
 pub(crate) mod crash;
 pub(crate) mod gaps;
 pub(crate) mod live;
+pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod snapshot;
 pub(crate) mod soak;

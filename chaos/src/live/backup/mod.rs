@@ -13,7 +13,7 @@ use super::fleet::{Blueprint, Fleet, sign_in};
 use super::record::Record;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Trouble, checks, country, on_one_thread};
+use super::{Trouble, checks, country, log_checks, on_one_thread};
 pub use report::Report;
 
 /// Distance between the first indexes of consecutive epochs.
@@ -45,6 +45,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Troubl
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
     let disasters = stage.under_load((Load::Abandoned, 0), async |stage| {
         progress(stage.record, plan.writes).await?;
+        log_checks::signed(&stage.fleet, stage.record).await?;
         let backup = restored::take(&stage.fleet, report).await?;
         (stage.say)(&format!("a backup was taken at index {} while officers wrote", backup.index));
         progress(stage.record, plan.writes).await?;
@@ -57,7 +58,8 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         report.acknowledged
     ));
     disaster::recover(&mut stage.fleet, survivor, stage.record, report, stage.say).await?;
-    restored::restore(&stage.fleet, &backup, stage.record, report, stage.say).await
+    restored::restore(&stage.fleet, &backup, stage.record, report, stage.say).await?;
+    checks::outcome(stage.record)
 }
 
 /// Checks that a cluster of a later epoch has exactly the writes up to `index`, and gives new writes much higher
@@ -75,6 +77,7 @@ async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, Troubl
     if at < LEAP {
         return Err(Trouble::Violation(format!("a new receipt has index {at}, which an old one may have")));
     }
+    log_checks::succeeds(fleet, record, index).await?;
     checks::equal_states(fleet).await?;
     Ok(kept)
 }

@@ -22,6 +22,11 @@ impl Fleet {
         client.snapshot().await.map(drop).map_err(harness)
     }
 
+    /// A node's addresses, files and environment.
+    pub(in crate::live) fn spec(&self, place: usize) -> Result<&kit::node::Node, Trouble> {
+        self.node(place).map(|node| &node.spec)
+    }
+
     /// The last lines of a node's log.
     pub(in crate::live) fn last_lines(&self, place: usize, count: usize) -> String {
         self.nodes.get(place).map_or_else(String::new, |node| kit::process::last_lines(&node.spec.log, count))

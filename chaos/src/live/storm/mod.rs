@@ -44,7 +44,7 @@ use super::fleet::{Blueprint, Ports};
 use super::hosts::Hosts;
 use super::plant::Plant;
 use super::runner::{self, Load, Stage};
-use super::{Trouble, checks, country, harness, on_one_thread};
+use super::{Trouble, checks, country, harness, log_checks, on_one_thread};
 use crate::report::{Operation, OperationOutcome, RunReport, Stretch};
 
 pub use self::plant::StormPlant;
@@ -273,5 +273,9 @@ async fn judge(
     (stage.say)(&format!("the order of {operations} operations was judged in {took_ms} ms"));
     report.numbers.push(("order judged".to_owned(), format!("{operations} operations in {took_ms} ms")));
     report.numbers.push(("most memory of each node".to_owned(), verdicts::memory(record)));
-    Ok(())
+    if !log_checks::is_kept(fleet).await? {
+        stage.fleet.finish_upgrade().await?;
+        (stage.say)("the level is raised: the forms of both releases enter the transparency log");
+    }
+    log_checks::finish(&stage.fleet, record).await
 }

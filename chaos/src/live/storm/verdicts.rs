@@ -65,7 +65,7 @@ pub(super) const fn faults_min(seconds: u64, in_turn: u64) -> u64 {
 }
 
 /// All judges, in the order of the promises.
-const ROWS: [Row; 28] = [
+const ROWS: [Row; 29] = [
     Row("acknowledged", "an acknowledged write is never lost (P1)", "nodes asked for everything", Run(1)),
     Row("exactly_once", "a request has one effect (P2)", "nodes and answers that came twice", Minute(1)),
     Row("linearizability", "writes and linearizable reads have an order (P3)", "stations", Run(100)),
@@ -79,6 +79,7 @@ const ROWS: [Row; 28] = [
         Minute(60),
     ),
     Row("feed", "the feed tells every change once, in order (P4)", "answers of the feed", Minute(120)),
+    Row("log", "the signed log is one history, and adds up", "checks of checkpoints and entries", Run(6)),
     Row("events", "events never go back, and have their numbers", "events and pages they meet", Minute(60)),
     Row("search", "what exists is found, and found first", "searches", Minute(150)),
     Row("files", "a file is whole and of one index", "checks of files, two each", Minute(60)),

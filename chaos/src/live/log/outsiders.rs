@@ -1,0 +1,108 @@
+//! Runs the programs of outsiders, `rakit witness` and `rakit verify`, and compares their verdicts with the expected.
+//!
+//! Invariant: the exit code and the kind of fault must both be the documented ones.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+use tokio::process::Command;
+
+use crate::live::fleet::Fleet;
+use crate::live::{Trouble, harness, operator, violation};
+
+/// The exit code of both programs after a failed check.
+const FAULT: i32 = 3;
+
+/// A witness that runs one round at a time.
+pub(super) struct Witness {
+    pub(super) name: &'static str,
+    state: PathBuf,
+    /// Variables for its process.
+    pub(super) environment: Vec<(String, String)>,
+}
+
+/// The kinds in one list of a report.
+pub(super) fn kinds<'r>(report: &'r Value, list: &str) -> Vec<&'r str> {
+    let items = report.get(list).and_then(Value::as_array).into_iter().flatten();
+    items.filter_map(|item| item.get("kind")?.as_str()).collect()
+}
+
+/// Runs a command that must report a fault of this kind. Returns the fault's text.
+async fn fault(command: &mut Command, who: &str, kind: &str) -> Result<String, Trouble> {
+    let output = operator::run(command).await?;
+    let report: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
+    let mut faults = report.get("faults").and_then(Value::as_array).into_iter().flatten();
+    let text = faults.find(|fault| fault.get("kind").is_some_and(|found| found == kind));
+    let text = text.and_then(|fault| fault.get("text")?.as_str()).map(str::to_owned);
+    // The verifier lists wrong totals apart from other faults.
+    let difference = report.pointer("/differences/0").filter(|_| kind == "total").map(Value::to_string);
+    let text = text.or(difference).filter(|_| output.code == FAULT);
+    let missed = || violation(format!("{who} must report `{kind}` and exit with {FAULT}: {output:?}"));
+    text.map(|text| format!("{who}: {kind}: {text}")).ok_or_else(missed)
+}
+
+fn verify(fleet: &Fleet, url: &str) -> Command {
+    kit::command::rakit(fleet.rakit(), ["--json", "verify", "results", url])
+}
+
+/// `rakit verify results` must accept the site.
+pub(super) async fn verified(fleet: &Fleet, url: &str) -> Result<(), Trouble> {
+    operator::succeed(&mut verify(fleet, url), "a recount of an honest log").await.map(drop)
+}
+
+/// `rakit verify results` must report a fault of this kind.
+pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<String, Trouble> {
+    fault(&mut verify(fleet, url), "verify", kind).await
+}
+
+impl Witness {
+    /// Creates its key and registers it with the cluster.
+    pub(super) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, Trouble> {
+        let witness =
+            Self { name, state: fleet.folder().join(format!("{name}.json")), environment: Vec::new() };
+        let key =
+            operator::succeed(witness.command(fleet).arg("--print-key"), "a witness's key").await?.stdout;
+        operator::succeed(&mut fleet.order(&["witnesses", "add", key.trim()]), "a registration").await?;
+        Ok(witness)
+    }
+
+    /// The same witness with a copy of its state, so that one fault leaves no trace for the next.
+    pub(super) fn copy(&self, folder: &Path) -> Result<Self, Trouble> {
+        let folder = tempfile::tempdir_in(folder).map_err(harness)?.keep();
+        let state = folder.join("witness.json");
+        std::fs::copy(&self.state, &state).map_err(harness)?;
+        Ok(Self { name: self.name, state, environment: self.environment.clone() })
+    }
+
+    fn command(&self, fleet: &Fleet) -> Command {
+        let mut command = kit::command::rakit(fleet.rakit(), ["witness", "--name", self.name, "--state"]);
+        command.arg(&self.state).envs(self.environment.clone());
+        command
+    }
+
+    /// One round on a site, without a cosignature.
+    pub(super) fn check(&self, fleet: &Fleet, url: &str) -> Command {
+        let mut command = self.command(fleet);
+        command.args(["--json", "--once", "--patience", "3", "--url", url]);
+        command
+    }
+
+    /// One round on a site, with a cosignature for the fleet's first node.
+    pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, Trouble> {
+        let mut command = self.check(fleet, url);
+        command
+            .args(["--officer", &fleet.spec(0)?.officer, "--ca"])
+            .arg(fleet.folder().join("made/ca/ca.pem"));
+        Ok(command)
+    }
+
+    /// It must cosign the log of the fleet's first node. Returns its report.
+    pub(super) async fn cosigns(&self, fleet: &Fleet) -> Result<Value, Trouble> {
+        operator::json(&mut self.round(fleet, &fleet.spec(0)?.public)?, "a witness of an honest log").await
+    }
+
+    /// A copy of it must report a fault of this kind, and so not cosign.
+    pub(super) async fn refuses(&self, fleet: &Fleet, url: &str, kind: &str) -> Result<String, Trouble> {
+        fault(&mut self.copy(fleet.folder())?.round(fleet, url)?, "witness", kind).await
+    }
+}

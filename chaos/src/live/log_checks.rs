@@ -1,0 +1,113 @@
+//! Passes the whole transparency log, with the recorded history, to the judge `log`.
+//!
+//! Invariant: the log is read while no officer writes. A node without a current checkpoint is a violation.
+
+use kit::wait::{PATIENCE, poll_every};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+use tally::log::{Entry, LOG_LEVEL};
+use tlog::tree::Hash;
+
+use super::fleet::Fleet;
+use super::log_files::{CHECKPOINT, JUDGE, PACE, covering, entries, file, observe};
+use super::record::Record;
+use super::visitor::Visitor;
+use super::{Trouble, country, harness, recount, violation};
+use crate::judges::Complaint;
+use crate::judges::log::{self, Revisions, SignedCheckpoint};
+
+/// The digest of the form of a number, as `docs/digest.md` defines it.
+fn digest(number: u64) -> Result<Hash, Trouble> {
+    let mut form: Value = serde_json::to_value(country::body(number)?.form).map_err(harness)?;
+    form.sort_all_objects();
+    Ok(Sha256::digest(form.to_string()).into())
+}
+
+/// The revisions acknowledged up to a log index.
+fn acknowledged(record: &Record, through: u64) -> Result<Revisions, Trouble> {
+    let writes = record.acknowledged().into_iter().filter(|(_, write)| write.index <= through);
+    writes
+        .map(|((station, revision), write)| {
+            let code = country::station(station).parse().map_err(harness)?;
+            Ok(((code, revision), (write.index, digest(write.value)?)))
+        })
+        .collect()
+}
+
+/// Raw clients of the members.
+fn members(fleet: &Fleet) -> Vec<Visitor> {
+    let places = fleet.members();
+    fleet
+        .visitors()
+        .into_iter()
+        .enumerate()
+        .filter(|(place, _)| places.contains(place))
+        .map(|(_, node)| node)
+        .collect()
+}
+
+/// Whether the feature level includes the log.
+pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, Trouble> {
+    let (_, node) = fleet.numbered().pop().ok_or_else(|| harness("no nodes"))?;
+    Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
+}
+
+/// Judges the members' last checkpoints, and the whole log of the newest member. Returns that log.
+async fn whole(
+    fleet: &Fleet,
+    record: &Record,
+    expected: &Revisions,
+) -> Result<(SignedCheckpoint, Vec<Entry>), Complaint> {
+    let (nodes, index) =
+        (members(fleet), expected.values().map(|(index, _)| *index).max().unwrap_or_default());
+    let mut last = None;
+    for node in &nodes {
+        last = Some((node, covering((node, CHECKPOINT), record, index).await?));
+    }
+    let (node, signed) = last.ok_or("no nodes")?;
+    let origin = &signed.statement.origin;
+    let size = record.checkpoints.borrow().size(origin);
+    let caught_up =
+        async || observe(node, CHECKPOINT, record).await.filter(|now| now.statement.head.size >= size);
+    let signed = poll_every(PACE, PATIENCE, caught_up).await;
+    let signed =
+        signed.ok_or_else(|| format!("node {}: a tree of {size} entries was signed and is lost", node.id))?;
+    let entries = entries(node, signed.statement.head.size).await?;
+    record.judged(JUDGE, record.checkpoints.borrow().judge_history(origin, &entries));
+    record.judged(JUDGE, log::judge_entries(&entries, expected));
+    record.judged(JUDGE, recount::judge(node, record).await.err());
+    Ok((signed, entries))
+}
+
+/// Waits until every member serves a checkpoint.
+pub(super) async fn signed(fleet: &Fleet, record: &Record) -> Result<(), Trouble> {
+    for node in members(fleet) {
+        covering((&node, CHECKPOINT), record, 0).await.map_err(violation)?;
+    }
+    Ok(())
+}
+
+/// Judges the final log, if the cluster keeps one. Call after writes have stopped.
+pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), Trouble> {
+    if is_kept(fleet).await? {
+        let judged = whole(fleet, record, &acknowledged(record, u64::MAX)?).await;
+        record.judged(JUDGE, judged.err());
+    }
+    Ok(())
+}
+
+/// Judges the log of a cluster that was restored or recovered with the writes up to `index`.
+pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Result<(), Trouble> {
+    // Until its new log is signed, a node may still serve the old one.
+    for node in members(fleet) {
+        let is_new =
+            async || SignedCheckpoint::parse(&file(&node, CHECKPOINT).await.ok()?).ok()?.statement.previous;
+        let unnamed = || violation(format!("node {}: no checkpoint names a previous log", node.id));
+        poll_every(PACE, PATIENCE, is_new).await.ok_or_else(unnamed)?;
+    }
+    let own = Record::new();
+    let (signed, mut entries) = whole(fleet, &own, &acknowledged(record, index)?).await.map_err(violation)?;
+    entries.retain(|entry| entry.index <= index);
+    let complaint = record.checkpoints.borrow().judge_successor(&signed.statement, &entries);
+    complaint.or_else(|| own.complaints().pop()).map(violation).map_or(Ok(()), Err)
+}

@@ -1,0 +1,71 @@
+//! Starts the transparency log in a simulated cluster, and passes it to the judge `log`.
+//!
+//! Invariant: only the tree is simulated. Signing belongs to the serving process, which a simulation does not run.
+
+use std::sync::Arc;
+
+use store::{MemoryEngine, View};
+use tally::command::{Command, Item, Principal};
+use tally::log::{Entry, LOG_LEVEL, LogCommand};
+use tally::query::StateQueries as _;
+use tally::station::EventKind;
+use tlog::tile::{self, Tile, TileKind};
+use transparency::reader;
+
+use super::country;
+use super::moment::{now_ms, sleep_ms};
+use super::workload::insist;
+use super::world::World;
+use crate::judges::Complaint;
+use crate::judges::log::{Revisions, head_of, judge_entries};
+
+/// How often the leader is checked, and the deadline of one command.
+const POLL_MS: u64 = 200;
+
+/// Whether the leader's level has the log, and whether its log is complete.
+fn progress(world: &World) -> Option<(bool, bool)> {
+    let view = world.node(world.leader()?)?.cluster.view();
+    Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
+}
+
+/// Extends the log until it has all older events, as a leader's signer does.
+pub(super) async fn backfill(world: Arc<World>) {
+    let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
+    loop {
+        if progress(&world) == Some((true, false)) {
+            insist(&world, Principal::System, &item, now_ms().saturating_add(POLL_MS)).await;
+        }
+        sleep_ms(POLL_MS).await;
+    }
+}
+
+/// Waits until the leader's log is complete, or until `give_up_ms`.
+pub(super) async fn completed(world: &World, give_up_ms: u64) {
+    while progress(world) != Some((true, true)) && now_ms() < give_up_ms {
+        sleep_ms(POLL_MS).await;
+    }
+}
+
+/// Checks that a node's tree is that of its entries, and that these have every stored revision once.
+pub(super) fn judge(view: &View<MemoryEngine>) -> Result<(), Complaint> {
+    let log = view.log().map_err(|error| error.to_string())?.ok_or("there is no complete log")?;
+    let mut entries = Vec::new();
+    for tile in (0..log.size).map_while(|index| Tile::in_tree(TileKind::Entries, index, log.size)) {
+        let bundle = reader::tile(view, tile).map_err(|error| error.to_string())?.unwrap_or_default();
+        let items = tile::entries(&bundle, tile.width).ok_or("a bundle is malformed")?;
+        entries.extend(items.into_iter().filter_map(Entry::decode));
+    }
+    if head_of(&entries) != log.head() {
+        return Err(format!("the tree of {} entries is not that of the bundles", log.size));
+    }
+    let (contest, mut stored) = (country::contest().ok_or("no contest")?, Revisions::new());
+    for station in (0..country::STATIONS).filter_map(country::station) {
+        let events = view.events(&contest, station).map_err(|error| error.to_string())?;
+        for event in
+            events.iter().filter(|event| matches!(event.kind, EventKind::Report | EventKind::Correction))
+        {
+            stored.insert((station.number(), event.revision), (event.index, event.digest.0));
+        }
+    }
+    judge_entries(&entries, &stored).map_or(Ok(()), Err)
+}
