@@ -153,6 +153,10 @@ sub vcl_backend_fetch {
 }
 
 sub vcl_backend_response {
+    # A node that is behind lacks the tiles of another node's checkpoint.
+    if (beresp.status == 404 && bereq.url ~ "^/log/" && bereq.retries < 2) {
+        return (retry);
+    }
     if (beresp.status >= 500) {
         # What is kept is better than that.
         if (bereq.is_bgfetch) {

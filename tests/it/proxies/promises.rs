@@ -94,6 +94,43 @@ async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
     }
 }
 
+/// The log's files pass unchanged. Tiles are cached, checkpoints are renewed, and the public side takes no cosignature.
+pub(super) async fn the_log_passes(cluster: &Cluster, proxy: &Proxy) {
+    let http = cluster.http();
+    let entries = async |count: &str| {
+        wait::until(&format!("a checkpoint of {count} entries"), async || {
+            let answer = proxy.get(http, "/log/checkpoint").await;
+            (answer.status == 200 && answer.text.lines().nth(1) == Some(count)).then_some(())
+        })
+        .await;
+    };
+    drop(proxy.get(http, "/log/checkpoint").await.expect_status(404));
+    cluster.raise_level_fully().await;
+    entries("1").await;
+    drop(proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404));
+    let body = form::body(&form::of_votes([10, 20, 30], 1));
+    drop(cluster.admin(0).await.put(&stations()[2], 0, &body).await.expect_status(201));
+    entries("2").await;
+
+    for path in ["/log/keys", "/log/tile/0/000.p/2", "/log/tile/entries/000.p/2", "/log/forms/000.p/2"] {
+        let passed = proxy.get(http, path).await.expect_status(200);
+        wait::until(&format!("the same {path} at a node"), async || {
+            let own = cluster.public(0, path).await;
+            let same = |name| own.header(name) == passed.header(name);
+            (own.text == passed.text && same("content-type") && same("cache-control")).then_some(())
+        })
+        .await;
+    }
+    for path in ["/log/tile/0/000.p/2", "/log/checkpoint"] {
+        wait::until(&format!("{path} from the cache"), async || {
+            proxy.get(http, path).await.header("cache-status").contains("; hit").then_some(())
+        })
+        .await;
+    }
+    let cosignature = send(http.post(proxy.url("/log/cosignatures")).body("note")).await.expect("an answer");
+    cosignature.expect_problem(405, "method-not-allowed");
+}
+
 /// Officers' TLS ends at the node, not at the proxy.
 pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
     let base = proxy.officers();

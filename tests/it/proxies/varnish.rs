@@ -42,11 +42,12 @@ async fn pages_are_kept_and_outlive_the_nodes() {
 }
 
 #[tokio::test]
-async fn events_are_not_held_back() {
+async fn events_and_checkpoints_are_not_held_back() {
     if !installed(&[PROGRAM]) {
         return;
     }
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promised::events_come_at_once(&cluster, &proxy).await;
+    promised::the_log_passes(&cluster, &proxy).await;
 }

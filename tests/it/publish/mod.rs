@@ -4,6 +4,7 @@
 //! Invariant: a version is checked through its manifest and through nginx with the shipped configuration.
 
 mod files;
+mod log;
 
 use std::collections::BTreeSet;
 use std::fs;

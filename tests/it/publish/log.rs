@@ -1,0 +1,54 @@
+//! nginx serves the published transparency log from the disk, with the nodes' media types and lifetimes.
+
+use std::path::PathBuf;
+
+use kit::country::{CONTEST, stations};
+use tests::program::rakit;
+use tests::wait;
+
+use super::{NGINX, publish, report, serve, shown};
+use crate::proxies::{ProxySetup, installed, nodes};
+
+#[tokio::test]
+async fn the_log_comes_from_the_disk_and_proofs_from_the_nodes() {
+    if !installed(&[NGINX]) {
+        return;
+    }
+    let cluster = nodes().await;
+    cluster.raise_level_fully().await;
+    let index = report(&cluster, 0, 90).await;
+    for node in 0..cluster.nodes().len() {
+        shown(&cluster, node, index).await;
+        for path in ["/log/checkpoint", "/log/totals"] {
+            let has_form =
+                async || (cluster.public(node, path).await.text.lines().nth(1)? == "1").then_some(());
+            wait::until(&format!("the form in {path}"), has_form).await;
+        }
+    }
+    let place = ProxySetup::new();
+    let dir = PathBuf::from(place.path("site"));
+    drop(publish(&dir, &cluster, &[]).await.expect_code(0));
+    let (nginx, http) = (serve(&cluster, place, &dir).await, cluster.http());
+
+    let files = ["checkpoint", "keys", "totals", "witnesses", "contests/ppwp"].map(|name| (name, 2));
+    let tiles = ["tile/0/000.p/1", "tile/entries/000.p/1", "forms/000.p/1"].map(|name| (name, 300));
+    for (name, lifetime_s) in files.into_iter().chain(tiles) {
+        let path = format!("/log/{name}");
+        let (file, own) = (nginx.get(http, &path).await.expect_status(200), cluster.public(0, &path).await);
+        assert_eq!(
+            (file.header("rakit-node"), file.header("access-control-allow-origin")),
+            ("", "*"),
+            "{path}"
+        );
+        assert_eq!(file.header("content-type"), own.header("content-type"), "{path}");
+        assert!(file.header("cache-control").contains(&format!("max-age={lifetime_s},")), "{path}: {file:?}");
+    }
+    let station = &stations()[0];
+    for path in [format!("/log/receipts/{CONTEST}/{station}/1"), format!("/log/totals/{CONTEST}/{station}")] {
+        let proof = wait::until(&path, async || {
+            Some(nginx.get(http, &path).await).filter(|proof| proof.status == 200)
+        });
+        assert_ne!(proof.await.header("rakit-node"), "", "{path}");
+    }
+    drop(rakit(["verify", "results", &nginx.url("")]).await.expect_code(0));
+}
