@@ -8,6 +8,8 @@ pub mod checkpoint;
 mod encoding;
 pub mod error;
 pub mod forms;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
 pub mod keys;
 pub mod reader;
 pub mod receipt;

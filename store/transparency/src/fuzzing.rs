@@ -1,0 +1,84 @@
+//! The fuzz target for the formats of the log. `tests/fuzz` drives it, and the test below replays the saved corpus.
+//!
+//! Invariant: a panic here means a broken promise, whatever the input. Compiled only for tests and with `cfg(fuzzing)`.
+#![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
+
+use std::fmt::Display;
+
+use tally::ids::ContestId;
+use tally::log::Entry;
+use tlog::checkpoint::Checkpoint;
+use tlog::key::VerifierKey;
+use tlog::note::Note;
+use tlog::tile::{self, Tile};
+
+use crate::checkpoint::Statement;
+use crate::forms::{self, Options};
+use crate::keys::KeyList;
+use crate::receipt::ReceiptProof;
+use crate::totals::TotalsProof;
+
+fn one_spelling(parsed: Option<impl Display>, text: &str) {
+    if let Some(parsed) = parsed {
+        assert_eq!(parsed.to_string(), text);
+    }
+}
+
+fn item(bytes: &[u8]) {
+    if let Some(entry) = Entry::decode(bytes) {
+        assert_eq!(entry.encode(), bytes);
+    }
+    if let Some(form) = forms::decode(bytes) {
+        assert_eq!(forms::encode(&form), bytes);
+    }
+}
+
+/// Gives the input to every parser. Signed and hashed formats have one spelling, and proofs survive a round trip.
+pub fn formats(data: &[u8]) {
+    item(data);
+    (1..=3).filter_map(|width| tile::entries(data, width)).flatten().for_each(item);
+    let Ok(text) = str::from_utf8(data) else { return };
+    one_spelling(Tile::parse(text).map(|tile| tile.path()), text);
+    one_spelling(forms::parse_path(text).map(forms::path), text);
+    one_spelling(VerifierKey::parse(text), text);
+    one_spelling(KeyList::parse(text), text);
+    let options = Options::parse(ContestId::FIRST, text);
+    one_spelling(options.map(|options| options.ids().flat_map(|id| [id, "\n"]).collect::<String>()), text);
+    if let Ok(note) = Note::parse(text) {
+        assert_eq!(note.to_string(), text);
+        one_spelling(Checkpoint::parse(&note.text), &note.text);
+        one_spelling(Statement::parse(&note.text), &note.text);
+    }
+    if let Ok(proof) = ReceiptProof::parse(text) {
+        let again = ReceiptProof::parse(&proof.to_string());
+        assert_eq!(again.as_ref().ok().map(|again| again.verify().ok()), Some(proof.verify().ok()));
+        assert_eq!(again.ok(), Some(proof));
+    }
+    if let Ok(proof) = TotalsProof::parse(text) {
+        let again = TotalsProof::parse(&proof.to_string());
+        assert_eq!(again.as_ref().ok().map(|again| again.verify().ok()), Some(proof.verify().ok()));
+        assert_eq!(again.ok(), Some(proof));
+    }
+}
+
+#[cfg(test)]
+#[path = "../../../tests/fuzz/replay.rs"]
+mod replay;
+
+#[cfg(test)]
+mod tests {
+    use super::formats;
+    use super::replay::replay;
+
+    #[test]
+    fn kept_files_and_their_variants_break_nothing() {
+        replay("log_formats", |data| {
+            for place in 0..data.len() {
+                formats(&data[..=place]);
+                let mut changed = data.to_vec();
+                changed[place] ^= 1;
+                formats(&changed);
+            }
+        });
+    }
+}
