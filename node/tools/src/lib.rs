@@ -4,6 +4,7 @@
 #![forbid(unsafe_code)]
 
 pub mod amend;
+mod audit;
 pub mod blueprint;
 pub mod cli;
 pub mod client;
@@ -21,3 +22,4 @@ pub mod rollout;
 pub mod table_file;
 mod translations;
 pub mod upgrade;
+mod witness;

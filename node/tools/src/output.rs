@@ -39,6 +39,13 @@ impl Output {
         drop(writeln!(std::io::stdout(), "{shown}"));
     }
 
+    /// Like [`Self::answer`], with the JSON on one line: for a command that prints one result after another.
+    pub fn line<T: Serialize>(&self, value: &T, text: impl FnOnce() -> String) {
+        let json = || serde_json::to_string(value).unwrap_or_else(|error| format!("\"{error}\""));
+        let shown = if self.json { json() } else { text() };
+        drop(writeln!(std::io::stdout(), "{shown}"));
+    }
+
     /// Asks for confirmation on a terminal. Without a terminal `--yes` is required.
     pub fn confirm(&self, given: bool, question: &str) -> Result<(), Failure> {
         if given {

@@ -52,7 +52,7 @@ async fn report(cluster: &Cluster, contest: &str, station: &str, votes: Value) -
 }
 
 /// Parties 1, 2 and 3 have 230, 155 and 15 votes for the DPR: the last is just below 4 %.
-async fn counted() -> Cluster {
+pub(crate) async fn counted() -> Cluster {
     let cluster = Cluster::empty().await;
     load(&cluster, &example("calon.csv"), &example("partai.csv")).await;
     assert_eq!(

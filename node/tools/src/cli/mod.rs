@@ -33,6 +33,9 @@ pub mod rollout;
 pub mod serve;
 pub mod state_hash;
 pub mod status;
+pub mod verify;
+pub mod witness;
+pub mod witnesses;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -106,6 +109,12 @@ enum Verb {
     Accounts(accounts::Arguments),
     /// Write the public site as files, for any web server or CDN
     Publish(publish::Arguments),
+    /// Check a receipt's proof, or recount all results
+    Verify(verify::Arguments),
+    /// Be an outside witness: check the log and the totals, and cosign them
+    Witness(witness::Arguments),
+    /// List, register and remove outside witnesses
+    Witnesses(witnesses::Arguments),
     /// Maintain photos and scans of forms
     Attachments(attachments::Arguments),
     /// Take a backup of a running cluster; list, verify or prune backups
@@ -169,6 +178,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Export(arguments) => export::run(&arguments, &output),
         Verb::Accounts(arguments) => accounts::run(&arguments, &output),
         Verb::Publish(arguments) => publish::run(&arguments, program.site, &output),
+        Verb::Verify(arguments) => verify::run(&arguments, &output),
+        Verb::Witness(arguments) => witness::run(&arguments, &output),
+        Verb::Witnesses(arguments) => witnesses::run(&arguments, &output),
         Verb::Attachments(arguments) => attachments::run(&arguments, &output),
         Verb::Backup(arguments) => backup::run(&arguments, &output),
         Verb::Restore(arguments) => restore::run(&arguments, &output),

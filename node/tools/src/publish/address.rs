@@ -2,12 +2,15 @@
 //!
 //! Invariant: two paths never share a file, and files never collide with folders: file names have a dot, folder names
 //! have none. No path escapes the directory, whatever a server sends. A valid path has only lowercase letters, digits,
-//! `-`, `_`, and single dots inside the last segment.
+//! `-`, `_`, and single dots inside the last segment. The files of the transparency log are the exception: they keep
+//! the paths of their specification, which also keeps files and folders apart.
 
 use std::fmt;
 
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
+use tlog::tile::Tile;
+use transparency::forms;
 
 use super::media::Media;
 
@@ -55,6 +58,18 @@ fn allowed(part: &str, last: bool) -> bool {
         && (last || !dots)
 }
 
+/// The media type of a file of the transparency log; `None` for any other path.
+fn log_media(path: &str) -> Option<Media> {
+    let rest = path.strip_prefix("/log/")?;
+    let is_contest = |id: &str| ContestId::parse(id).is_some_and(|contest| contest.as_str() == id);
+    match rest {
+        "checkpoint" | "keys" | "totals" => Some(Media::Text),
+        "witnesses" => Some(Media::Json),
+        _ if rest.strip_prefix("contests/").is_some_and(is_contest) => Some(Media::Text),
+        _ => Tile::parse(rest).or_else(|| forms::parse_path(rest)).map(|_| Media::Binary),
+    }
+}
+
 impl SitePath {
     /// Parses a path without a query; `None` if it cannot be stored as its own file.
     #[must_use]
@@ -62,6 +77,9 @@ impl SitePath {
         let rest = text.strip_prefix('/')?;
         if text.len() > PATH_BYTES_MAX {
             return None;
+        }
+        if let Some(media) = log_media(text) {
+            return Some(Self::of(text.to_owned(), media));
         }
         if rest.is_empty() {
             return Some(Self { text: text.to_owned(), media: Media::Html });
@@ -228,13 +246,19 @@ impl SitePath {
         self.media
     }
 
+    /// Whether it is a file of the transparency log.
+    #[must_use]
+    pub fn is_of_log(&self) -> bool {
+        log_media(&self.text).is_some()
+    }
+
     /// Its file path relative to a version's directory, with forward slashes.
     #[must_use]
     pub fn file(&self) -> String {
         let rest = self.text.trim_start_matches('/');
         let own = format!("{OWN_NAME}{}", self.media.ending());
         let name = rest.rsplit('/').next().unwrap_or_default();
-        match (rest.is_empty(), name.contains('.')) {
+        match (rest.is_empty(), name.contains('.') || self.is_of_log()) {
             (true, _) => own,
             (false, true) => rest.to_owned(),
             (false, false) => format!("{rest}/{own}"),
@@ -266,6 +290,9 @@ mod tests {
             ("/aset/rakit.css", "aset/rakit.css"),
             ("/openapi.json", "openapi.json"),
             ("/404.html", "404.html"),
+            ("/log/checkpoint", "log/checkpoint"),
+            ("/log/contests/ppwp", "log/contests/ppwp"),
+            ("/log/forms/x001/234.p/17", "log/forms/x001/234.p/17"),
             ("/pemilu/hhcw/ppwp.json", "pemilu/hhcw/ppwp.json"),
             ("/pemilu/hhcw/ppwp/31/3175.json", "pemilu/hhcw/ppwp/31/3175.json"),
             ("/api/v1/exports/ppwp/31.csv", "api/v1/exports/ppwp/31.csv"),
@@ -285,6 +312,8 @@ mod tests {
             "/../etc/passwd",
             "/ppwp/../../x",
             "/ppwp/..",
+            "/log/contests/..",
+            "/log/tile/0/../000",
             "/ppwp/.",
             "/.lock",
             "/a..json",

@@ -204,6 +204,13 @@ impl<'d> Draft<'d> {
         self.entries.remove(path);
     }
 
+    /// Removes the files of the transparency log from the draft. Returns those of the base.
+    pub(super) fn release_log(&mut self) -> Vec<SitePath> {
+        self.entries.retain(|path, _| !path.is_of_log());
+        let paths = self.base.into_iter().flat_map(|base| base.manifest.entries.keys());
+        paths.filter(|path| path.is_of_log()).cloned().collect()
+    }
+
     /// Notes which state of its region a file shows.
     pub fn mark(&mut self, path: &SitePath, shown: Option<ResultsVersion>) {
         if let Some(entry) = self.entries.get_mut(path) {

@@ -27,6 +27,10 @@ pub enum Media {
     Csv,
     /// Results as a workbook.
     Workbook,
+    /// A checkpoint, key list or option list of the transparency log.
+    Text,
+    /// A tile or bundle of the transparency log.
+    Binary,
 }
 
 impl Media {
@@ -48,6 +52,8 @@ impl Media {
             Self::Pdf => "application/pdf",
             Self::Csv => "text/csv; charset=utf-8; header=present",
             Self::Workbook => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+            Self::Text => "text/plain; charset=utf-8",
+            Self::Binary => "application/octet-stream",
         }
     }
 
@@ -65,6 +71,8 @@ impl Media {
             Self::Pdf => "pdf",
             Self::Csv => "csv",
             Self::Workbook => "xlsx",
+            Self::Text => "txt",
+            Self::Binary => "bin",
         }
     }
 

@@ -26,6 +26,7 @@ pub mod depth;
 pub mod directory;
 pub mod draft;
 mod files;
+mod log;
 pub mod manifest;
 pub mod media;
 pub mod packed;

@@ -22,6 +22,7 @@ use super::backlog::Backlog;
 use super::contests::{CONTESTS, ContestList};
 use super::directory::Directory;
 use super::draft::{Base, Draft, ResponseMetadata};
+use super::log::LogCopy;
 use super::manifest::{ContestState, Entry, State};
 use super::packed::Content;
 use super::source::Source;
@@ -33,7 +34,7 @@ const WALKS_MAX: usize = 6;
 /// Pause between walks. Nodes refresh their pages at this interval.
 const WALK_PAUSE: Duration = Duration::from_millis(250);
 /// Pages that every site has.
-const FIXED: [&str; 3] = ["/tentang", "/docs", "/openapi.json"];
+const FIXED: [&str; 4] = ["/tentang", "/periksa", "/docs", "/openapi.json"];
 /// Sirekap's lists that belong to no region.
 const SIREKAP_LISTS: [&str; 2] = ["/pemilu/partai.json", "/wilayah/pemilu/pdpr/dapil_dpr.json"];
 /// The page that file servers show for a 404.
@@ -162,6 +163,10 @@ impl Publication {
             }
         }
         self.backlog.fetch(&self.source, &mut draft, &self.plan, every).await?;
+        let is_same_epoch =
+            self.base.as_ref().is_some_and(|base| base.manifest.state.epoch == begin.status.epoch);
+        let is_last = self.plan.files_max.is_none();
+        LogCopy { site: &self.source.log, is_last, is_same_epoch }.write(&mut draft).await?;
         stand_ins(&mut draft, &begin, self.site)?;
         let state = self.state(&draft, &begin, &unsettled);
         let (base, report) = finish(&self.directory, draft, state, self.base.as_ref())?;

@@ -19,6 +19,7 @@ use tally::units;
 
 use super::draft::ResponseMetadata;
 use super::media::Media;
+use crate::audit::site::Site;
 use crate::client::CallError;
 use crate::client_transport::HttpTransport;
 use crate::download::{Download, DownloadError, DownloadRequest, Downloads};
@@ -62,6 +63,8 @@ pub(super) enum FileResponse {
 pub struct Source {
     client: Client<HttpTransport>,
     downloads: Downloads,
+    /// The same listeners, for the files of the transparency log.
+    pub(super) log: Site,
     nodes: usize,
     turn: AtomicUsize,
 }
@@ -82,10 +85,11 @@ impl Source {
         let nodes = endpoints.len();
         let transport = HttpTransport::new(ca)?.with_body_max(PAGE_BYTES_MAX);
         let downloads = Downloads::new(transport.clone(), endpoints.clone(), patience);
+        let log = Site::web(&transport, &endpoints, patience);
         let settings =
             ClientSettings { deadline_ms, attempt_ms: ATTEMPT_MS, ..ClientSettings::new(endpoints) };
         let client = Client::new(Arc::new(transport), settings);
-        Ok(Self { client, downloads, nodes, turn: AtomicUsize::new(0) })
+        Ok(Self { client, downloads, log, nodes, turn: AtomicUsize::new(0) })
     }
 
     /// Downloads a file into a folder unless its `ETag` is unchanged. The response has at least log index `floor`.

@@ -1,4 +1,4 @@
-//! `rakit node promote`, `remove`, `replace`, `move`, `transfer`, `drain`, `resume`.
+//! `rakit node promote`, `remove`, `replace`, `move`, `transfer`, `drain`, `resume`, `replace-key`.
 
 use std::time::Duration;
 
@@ -113,6 +113,20 @@ pub(super) fn move_to(
     })?;
     output.answer(&json!({"id": id, "moved": true}), || {
         text!("alamat simpul {id} diganti", "the addresses of node {id} are changed")
+    });
+    Ok(())
+}
+
+pub(super) fn replace_key(id: Option<u64>, operator: &Operator, output: &Output) -> Result<(), Failure> {
+    block_on(async {
+        let client = NodePoller::new(operator)?.pick(id).await?;
+        Ok(client.replace_log_key().await.map_err(CallError::from)?)
+    })?;
+    output.answer(&json!({"replaced": true}), || {
+        text!(
+            "simpul memakai kunci log baru; tunggu semua saksi menandatangani lagi sebelum mengganti kunci berikutnya",
+            "the node has a new log key; let every witness cosign again before you replace another key"
+        )
     });
     Ok(())
 }

@@ -60,6 +60,8 @@ enum Verb {
     Resume(OptionalNode),
     /// Transfer leadership to a given node, or to the best one
     Transfer(OptionalNode),
+    /// Replace the key with which a node signs the log
+    ReplaceKey(OptionalNode),
 }
 
 /// A node id and the connection flags.
@@ -98,5 +100,6 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         Verb::Drain(OptionalNode { id, operator }) => members::drain(*id, operator, output),
         Verb::Resume(OptionalNode { id, operator }) => members::resume(*id, operator, output),
         Verb::Transfer(OptionalNode { id, operator }) => members::transfer(*id, operator, output),
+        Verb::ReplaceKey(OptionalNode { id, operator }) => members::replace_key(*id, operator, output),
     }
 }

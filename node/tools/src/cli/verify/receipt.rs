@@ -1,0 +1,232 @@
+//! `rakit verify receipt`: checks a saved proof without a connection.
+//!
+//! Invariant: without `--keys` no signature is checked, and the output does not call anything proven.
+
+use std::path::PathBuf;
+
+use api_contract::dto::text::time;
+use clap::Args;
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde_json::{Value, json};
+use tally::ids::hex;
+use tally::log::Entry;
+use tally::station::{EventKind, TallyState};
+use tlog::note::Note;
+use transparency::checkpoint::Statement;
+use transparency::error::ProofError;
+use transparency::keys::KeyList;
+use transparency::receipt::{self, ReceiptProof};
+use transparency::totals::{self, ProvenTotals, Sums, TotalsProof};
+
+use crate::audit::saved;
+use crate::audit::signed::read_keys;
+use crate::output::Output;
+
+/// Arguments of `rakit verify receipt`.
+#[derive(Debug, Args)]
+pub(super) struct Arguments {
+    /// The saved proof
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// Trusted key list; without it the signatures are not checked
+    #[arg(long, value_name = "FILE")]
+    keys: Option<PathBuf>,
+}
+
+/// A proof whose hashes lead to its checkpoint.
+struct CheckedProof {
+    note: Note,
+    statement: Statement,
+    /// The fields of its kind in the JSON output.
+    details: Value,
+    lines: Vec<String>,
+}
+
+fn event_words(kind: EventKind) -> String {
+    match kind {
+        EventKind::Report => text!("laporan", "report"),
+        EventKind::Correction => text!("koreksi", "correction"),
+        EventKind::Review => text!("pemeriksaan", "review"),
+        EventKind::Hold => text!("penahanan", "hold"),
+        EventKind::Release => text!("pelepasan", "release"),
+        EventKind::Certification => text!("penetapan", "certification"),
+        EventKind::Approval => text!("persetujuan", "approval"),
+        EventKind::Withdrawal => text!("penarikan", "withdrawal"),
+        EventKind::Restoration => text!("pemulihan", "restoration"),
+        EventKind::Move => text!("pemindahan", "move"),
+        EventKind::Reevaluation => text!("penilaian ulang", "reevaluation"),
+        EventKind::Photos => text!("penambahan foto", "photos"),
+    }
+}
+
+fn check_receipt(text: &str) -> Result<CheckedProof, ProofError> {
+    let proof = ReceiptProof::parse(text)?;
+    let statement = proof.verify()?;
+    let Entry { kind, state, contest, station, revision, leaf_index, index, .. } = proof.entry;
+    let (at, digest, event) = (time(proof.entry.at), hex(&proof.entry.digest.0), event_words(kind));
+    let (position, photos) = (proof.position, proof.entry.photos.map(|hash| hex(&hash)));
+    let mut lines = vec![
+        text!(
+            "entri {position}: {event}, formulir {contest} TPS {station}, revisi {revision}, {at}",
+            "entry {position}: {event}, form {contest} of station {station}, revision {revision}, {at}"
+        ),
+        text!("sidik data formulir: {digest}", "digest of the form: {digest}"),
+    ];
+    lines.extend(
+        photos.iter().map(|photos| text!("hash foto-fotonya: {photos}", "hash of its photos: {photos}")),
+    );
+    if state == TallyState::Held || kind == EventKind::Withdrawal {
+        lines.push(text!(
+            "setelah entri ini formulirnya tidak ikut dijumlahkan",
+            "after this entry the form is not part of the totals"
+        ));
+    }
+    lines.push(text!(
+        "berkas ini tidak menunjukkan apakah ada revisi berikutnya, atau apakah angkanya benar",
+        "this file does not show whether a later revision exists, or whether the numbers are true"
+    ));
+    let entry = json!({
+        "position": position, "kind": kind.name(), "state": state.name(), "contest": contest.as_str(),
+        "station": station.to_string(), "revision": revision, "leaf_index": leaf_index, "index": index, "at": at,
+        "digest": digest, "photos": photos,
+    });
+    Ok(CheckedProof {
+        note: proof.note,
+        statement,
+        details: json!({"proof": "receipt", "entry": entry}),
+        lines,
+    })
+}
+
+fn sums_json(code: &str, Sums { reported, held, totals }: &Sums) -> Value {
+    json!({
+        "code": code, "reported": reported, "held": held, "valid": totals.valid, "invalid": totals.invalid,
+        "total": totals.total, "registered": totals.registered, "turnout": totals.turnout, "votes": totals.votes,
+    })
+}
+
+fn sums_line(place: &str, Sums { reported, held, totals }: &Sums) -> String {
+    let votes = totals.votes.iter().map(u64::to_string).collect::<Vec<_>>().join(" ");
+    let (valid, invalid) = (totals.valid, totals.invalid);
+    text!(
+        "{place}: {reported} formulir, {held} ditahan, {valid} sah, {invalid} tidak sah; suara menurut urutan surat suara: {votes}",
+        "{place}: {reported} forms, {held} held, {valid} valid, {invalid} invalid; votes in ballot order: {votes}"
+    )
+}
+
+fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
+    let proof = TotalsProof::parse(text)?;
+    let ProvenTotals { statement, regions, station: row } = proof.verify()?;
+    let (contest, station, digest) = (proof.contest, proof.station, hex(&row.hash));
+    let mut lines = vec![text!(
+        "total {contest} dari nasional (0) sampai TPS {station}; setiap total adalah jumlah baris di bawahnya",
+        "the totals of {contest} from the nation (0) down to station {station}; each is the sum of the rows below it"
+    )];
+    lines.extend(
+        regions.iter().map(|(code, sums)| sums_line(&text!("wilayah {code}", "region {code}"), sums)),
+    );
+    lines.push(sums_line(&text!("TPS {station}", "station {station}"), &row.sums));
+    lines.push(text!("sidik data formulir: {digest}", "digest of the form: {digest}"));
+    lines.push(text!(
+        "berkas ini tidak memeriksa TPS lain; untuk itu jalankan rakit verify results",
+        "this file does not check the other stations; rakit verify results does"
+    ));
+    let regions: Vec<_> = regions.iter().map(|(code, sums)| sums_json(&code.to_string(), sums)).collect();
+    let details = json!({
+        "proof": "totals", "contest": contest.as_str(), "digest": digest, "regions": regions,
+        "station": sums_json(&station.to_string(), &row.sums),
+    });
+    Ok(CheckedProof { note: proof.note, statement, details, lines })
+}
+
+fn explained(error: &ProofError) -> String {
+    match error {
+        ProofError::Note(_) | ProofError::Malformed(_) => text!(
+            "berkasnya terpotong atau sudah diubah; unduh lagi",
+            "the file is cut short or was edited ({error}); download it again"
+        ),
+        ProofError::OtherOrigin { expected, found } => text!(
+            "buktinya dari log {found}, tetapi daftar kuncinya dari {expected}",
+            "the proof is of the log {found}, but the key list is of {expected}"
+        ),
+        ProofError::InvalidSignature { node } => text!(
+            "tanda tangan simpul {node} tidak cocok dengan checkpoint",
+            "the signature of node {node} does not match the checkpoint"
+        ),
+        ProofError::NoQuorum { signers, quorum } => text!(
+            "{signers} kunci dari daftar menandatanganinya, padahal perlu {quorum}; bila kunci sudah diganti, pakai daftar dari waktu itu",
+            "{signers} keys of the list have signed it, and {quorum} must; if keys were replaced, use the list of that time"
+        ),
+        ProofError::NotIncluded => {
+            text!(
+                "buktinya tidak sampai ke akar checkpoint",
+                "the proof does not lead to the checkpoint's root"
+            )
+        }
+        ProofError::Commitment(region) => text!(
+            "tabel wilayah {region} tidak cocok dengan komitmennya",
+            "the table of region {region} does not match its commitment"
+        ),
+        ProofError::Sum(region) => text!(
+            "total wilayah {region} bukan jumlah bagian-bagiannya",
+            "the total of region {region} is not the sum of its parts"
+        ),
+    }
+}
+
+fn verdict(statement: &Statement, signers: Option<&[u64]>) -> Vec<String> {
+    let (origin, size, at) = (&statement.origin, statement.head.size, time(statement.at));
+    let mut lines = vec![match signers {
+        Some(signers) => {
+            let nodes = signers.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+            text!(
+                "TERBUKTI: simpul {nodes} menandatangani bahwa log {origin} ({size} entri, {at}) memuat:",
+                "PROVEN: nodes {nodes} have signed that the log {origin} ({size} entries, {at}) holds:"
+            )
+        }
+        None => text!(
+            "TANDA TANGAN BELUM DIPERIKSA: hash dalam berkas ini saling cocok, tetapi siapa pun dapat membuat berkas seperti itu. Simpan /log/keys dari sumber tepercaya dan berikan dengan --keys.\nberkas ini menyatakan bahwa log {origin} ({size} entri, {at}) memuat:",
+            "SIGNATURES NOT CHECKED: the hashes in this file fit together, but anyone can make such a file. Save /log/keys from a trusted source and pass it with --keys.\nthe file claims that the log {origin} ({size} entries, {at}) holds:"
+        ),
+    }];
+    if statement.is_rehearsal() {
+        lines
+            .insert(0, text!("GLADI: ini bukan penghitungan resmi", "REHEARSAL: this is not the real count"));
+    }
+    lines
+}
+
+pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    let (text, shown) = (saved::read(&arguments.file)?, arguments.file.display());
+    let keys = arguments.keys.as_deref().map(read_keys).transpose()?;
+    let checked = match text.lines().next() {
+        Some(receipt::HEADER) => check_receipt(&text),
+        Some(totals::HEADER) => check_totals(&text),
+        Some(_) | None => {
+            let (receipt, totals) = (receipt::HEADER, totals::HEADER);
+            return Err(Failure::usage(text!(
+                "{shown}: bukan berkas bukti: baris pertamanya harus {receipt} atau {totals}; simpan /log/receipts/PEMILIHAN/TPS/REVISI dari situs hasil",
+                "{shown}: not a proof: its first line must be {receipt} or {totals}; save /log/receipts/CONTEST/STATION/REVISION of the result site"
+            )));
+        }
+    };
+    let signed = |proof: CheckedProof| {
+        let signers = keys.as_ref().map(|keys: &KeyList| keys.verify(&proof.note)).transpose()?;
+        Ok((proof, signers))
+    };
+    let (CheckedProof { statement, details, lines, .. }, signers) =
+        checked.and_then(signed).map_err(|error| {
+            let cause = explained(&error).replace(char::is_control, " ");
+            Failure::unhealthy(text!("{shown}: TIDAK terbukti: {cause}", "{shown}: NOT proven: {cause}"))
+        })?;
+    let mut answer = json!({
+        "proven": signers.is_some(), "signers": signers, "origin": statement.origin, "size": statement.head.size,
+        "index": statement.index, "time": time(statement.at), "rehearsal": statement.is_rehearsal(),
+    });
+    if let (Value::Object(answer), Value::Object(details)) = (&mut answer, details) {
+        answer.extend(details);
+    }
+    output.answer(&answer, || [verdict(&statement, signers.as_deref()), lines].concat().join("\n"));
+    Ok(())
+}

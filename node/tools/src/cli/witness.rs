@@ -1,0 +1,111 @@
+//! `rakit witness`: checks the log and the totals from outside, and cosigns them.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use node_setup::failure::Failure;
+use node_setup::messages::complain;
+use node_setup::shutdown;
+use serde_json::json;
+
+use crate::audit::signed::read_keys;
+use crate::audit::site::{self, Site};
+use crate::operator::block_on;
+use crate::output::Output;
+use crate::witness::round::{Witness, WitnessSettings};
+use crate::witness::state::State;
+
+/// Arguments of `rakit witness`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// URL of the result site; repeat it to compare several nodes, edges or copies
+    #[arg(long = "url", value_name = "URL", required_unless_present = "print_key")]
+    urls: Vec<String>,
+    /// File with the witness's key and its last checkpoint; created if missing
+    #[arg(long, value_name = "FILE")]
+    state: PathBuf,
+    /// Name of the witness, such as its domain
+    #[arg(long, value_name = "NAME")]
+    name: String,
+    /// Officer URL that receives the cosignatures; without it the witness only checks
+    #[arg(long, value_name = "URL")]
+    officer: Option<String>,
+    /// Certificates of the authorities to trust (PEM); default: those of the system
+    #[arg(long, value_name = "FILE")]
+    ca: Option<PathBuf>,
+    /// Key list to pin; default: the one that the site serves first
+    #[arg(long, value_name = "FILE")]
+    keys: Option<PathBuf>,
+    /// Run one round and exit
+    #[arg(long)]
+    once: bool,
+    /// Seconds between rounds
+    #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=86_400))]
+    interval: u32,
+    /// Seconds to wait for an answer, or for a checkpoint that covers the published totals
+    #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_600))]
+    patience: u32,
+    /// Follow a new log after a restore, a recovery or a rehearsal
+    #[arg(long)]
+    accept_new_log: bool,
+    /// Print the witness's public key and exit
+    #[arg(long)]
+    print_key: bool,
+}
+
+impl Arguments {
+    fn settings(&self) -> Result<WitnessSettings, Failure> {
+        let (ca, patience) = (self.ca.as_deref(), Duration::from_secs(self.patience.into()));
+        let officer = |url: &String| {
+            let client = site::client(site::transport(url, ca)?, std::slice::from_ref(url), patience);
+            Ok::<_, Failure>((url.clone(), client))
+        };
+        Ok(WitnessSettings {
+            sites: self.urls.iter().map(|url| Site::at(url, ca, patience)).collect::<Result<_, _>>()?,
+            officer: self.officer.as_ref().map(officer).transpose()?,
+            patience,
+            accept_new_log: self.accept_new_log,
+        })
+    }
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    if arguments.print_key {
+        let key = State::verifier(&arguments.state, &arguments.name)?.to_string();
+        output.answer(&json!({"name": arguments.name, "key": key}), || key.clone());
+        return Ok(());
+    }
+    let (settings, keys) = (arguments.settings()?, arguments.keys.as_deref().map(read_keys).transpose()?);
+    let mut state = State::open(&arguments.state, &arguments.name)?;
+    if let Some(keys) = keys {
+        state.pin(keys);
+    }
+    let mut witness = Witness::new(settings, state);
+    block_on(async {
+        if arguments.once {
+            let report = witness.round().await?;
+            output.line(&report, || report.text());
+            return report.result();
+        }
+        let interval = Duration::from_secs(arguments.interval.into());
+        tokio::select! {
+            biased;
+            signal = shutdown::asked() => signal.map(drop),
+            result = Box::pin(repeat(&mut witness, interval, output)) => result,
+        }
+    })
+}
+
+/// Runs rounds until the state file cannot be written.
+async fn repeat(witness: &mut Witness, interval: Duration, output: &Output) -> Result<(), Failure> {
+    loop {
+        let report = witness.round().await?;
+        output.line(&report, || report.text());
+        if let Err(failure) = report.result() {
+            complain(&failure.to_string());
+        }
+        tokio::time::sleep(interval).await;
+    }
+}

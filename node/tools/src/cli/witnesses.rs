@@ -1,0 +1,117 @@
+//! `rakit witnesses`: the outside witnesses whose cosignatures the cluster accepts.
+
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde_json::json;
+use tlog::key::{KeyRole, VerifierKey};
+
+use super::public::Public;
+use crate::audit::signed::{ListedWitness, SignedCheckpoint, WITNESSES, witnesses};
+use crate::audit::site::Site;
+use crate::client::CallError;
+use crate::client_transport::HttpTransport;
+use crate::operator::{Operator, block_on};
+use crate::output::Output;
+
+/// A change waits for a majority.
+const CALL_MAX: Duration = Duration::from_secs(15);
+
+/// Arguments of `rakit witnesses`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List the witnesses and what each has cosigned
+    List(Public),
+    /// Register a witness, or replace its key
+    Add {
+        /// The line that rakit witness --print-key prints
+        #[arg(value_name = "KEY")]
+        key: String,
+        #[command(flatten)]
+        operator: Operator,
+    },
+    /// Remove a witness and its cosignature
+    Remove {
+        /// Name of the witness, such as its domain
+        #[arg(value_name = "NAME")]
+        name: String,
+        #[command(flatten)]
+        operator: Operator,
+    },
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    match &arguments.verb {
+        Verb::List(public) => list(public, output),
+        Verb::Add { key, operator } => add(key.trim(), operator, output),
+        Verb::Remove { name, operator } => {
+            let client = operator.any(CALL_MAX)?;
+            block_on(async { Ok(client.remove_witness(name).await.map_err(CallError::from)?) })?;
+            output.answer(&json!({"name": name, "removed": true}), || {
+                text!("saksi {name} tidak terdaftar lagi", "the witness {name} is not registered any more")
+            });
+            Ok(())
+        }
+    }
+}
+
+fn add(key: &str, operator: &Operator, output: &Output) -> Result<(), Failure> {
+    let parsed =
+        VerifierKey::parse(key).filter(|parsed| parsed.role() == KeyRole::Witness).ok_or_else(|| {
+            Failure::usage(text!(
+                "bukan kunci saksi; minta seluruh baris NAMA+ID+KUNCI dari rakit witness --print-key",
+                "not a witness's key; ask for the whole line NAME+ID+KEY of rakit witness --print-key"
+            ))
+        })?;
+    let (name, client) = (parsed.name(), operator.any(CALL_MAX)?);
+    block_on(async { Ok(client.set_witness(name, key).await.map_err(CallError::from)?) })?;
+    output.answer(&json!({"name": name, "key": key}), || {
+        text!("saksi {name} terdaftar", "the witness {name} is registered")
+    });
+    Ok(())
+}
+
+fn list(public: &Public, output: &Output) -> Result<(), Failure> {
+    let (urls, ca) = public.endpoints()?;
+    let site = Site::web(&HttpTransport::new(ca.as_deref())?, &urls, CALL_MAX);
+    let listed = block_on(witnesses(&site))?.ok_or_else(|| {
+        Failure::precondition(text!(
+            "{WITNESSES} tidak ada; log baru ada mulai tingkat fitur 7 (rakit level raise)",
+            "there is no {WITNESSES}; the log exists from feature level 7 on (rakit level raise)"
+        ))
+    })?;
+    let item = |witness: &ListedWitness| {
+        let cosigned = witness.cosigned();
+        let statement = cosigned.as_ref().map(|cosigned| &cosigned.statement);
+        json!({
+            "name": witness.name, "key": witness.key, "origin": statement.map(|of| &of.origin),
+            "size": statement.map(|of| of.head.size), "time": cosigned.as_ref().map(SignedCheckpoint::time),
+        })
+    };
+    let line = |witness: &ListedWitness| {
+        let key = &witness.key;
+        match witness.cosigned() {
+            Some(cosigned) => {
+                let (entries, time) = (cosigned.statement.head.size, cosigned.time());
+                text!("{key}: {entries} entri sampai {time}", "{key}: {entries} entries up to {time}")
+            }
+            None => text!("{key}: belum menandatangani", "{key}: has not cosigned yet"),
+        }
+    };
+    output.answer(&json!({"witnesses": listed.iter().map(item).collect::<Vec<_>>()}), || {
+        if listed.is_empty() {
+            return text!("belum ada saksi yang terdaftar", "no witness is registered");
+        }
+        listed.iter().map(line).collect::<Vec<_>>().join("\n")
+    });
+    Ok(())
+}

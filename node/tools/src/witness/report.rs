@@ -1,0 +1,99 @@
+//! The result of one round, as text and as JSON.
+
+use std::path::PathBuf;
+
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Serialize;
+
+use crate::audit::finding::Finding;
+use crate::audit::signed::SignedCheckpoint;
+
+/// Faults that the text lists. The evidence has all.
+const LINES_MAX: usize = 20;
+
+/// How a round ended.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Outcome {
+    Cosigned,
+    Verified,
+    Fault,
+    #[default]
+    Unreachable,
+    Refused,
+}
+
+/// One round.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct RoundReport {
+    pub(crate) outcome: Outcome,
+    /// These four describe the checkpoint that the round examined.
+    origin: Option<String>,
+    size: Option<u64>,
+    index: Option<u64>,
+    time: Option<String>,
+    /// Pages of results that were compared.
+    pub(super) compared: usize,
+    pub(super) faults: Vec<Finding>,
+    pub(super) notices: Vec<Finding>,
+    pub(super) evidence: Option<PathBuf>,
+    /// Witnessed entries that a new log lacks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) missing: Option<u64>,
+    /// Why the round was unreachable or refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) error: Option<String>,
+}
+
+impl RoundReport {
+    pub(super) fn describe(&mut self, checkpoint: &SignedCheckpoint) {
+        let statement = &checkpoint.statement;
+        (self.origin, self.time) = (Some(statement.origin.clone()), Some(checkpoint.time()));
+        (self.size, self.index) = (Some(statement.head.size), Some(statement.index));
+    }
+
+    /// The notices and faults, and what the witness did.
+    pub(crate) fn text(&self) -> String {
+        let (size, time, compared) =
+            (self.size.unwrap_or(0), self.time.as_deref().unwrap_or("?"), self.compared);
+        let mut lines: Vec<String> =
+            self.notices.iter().chain(self.faults.iter().take(LINES_MAX)).map(Finding::line).collect();
+        lines.push(match self.outcome {
+            Outcome::Cosigned => text!(
+                "ikut ditandatangani: {size} entri sampai {time}; {compared} halaman hasil cocok",
+                "cosigned: {size} entries up to {time}; {compared} pages of results match"
+            ),
+            Outcome::Verified => text!(
+                "terperiksa, tidak ditandatangani karena tanpa --officer: {size} entri sampai {time}; {compared} halaman hasil cocok",
+                "verified, and not cosigned without --officer: {size} entries up to {time}; {compared} pages of results match"
+            ),
+            Outcome::Fault | Outcome::Unreachable | Outcome::Refused => {
+                text!("tidak ditandatangani", "not cosigned")
+            }
+        });
+        lines.join("\n")
+    }
+
+    /// The failure of a round that did not pass.
+    pub(crate) fn result(&self) -> Result<(), Failure> {
+        let error = self.error.clone().unwrap_or_default();
+        match self.outcome {
+            Outcome::Cosigned | Outcome::Verified => Ok(()),
+            Outcome::Unreachable => Err(Failure::unavailable(error)),
+            Outcome::Refused => Err(Failure::precondition(error)),
+            Outcome::Fault => {
+                let first = self.faults.first().map(Finding::line).unwrap_or_default();
+                let saved = self.evidence.as_ref().map(|path| {
+                    let shown = path.display();
+                    text!("; buktinya ada di {shown}", "; the evidence is in {shown}")
+                });
+                let saved = saved.unwrap_or_default();
+                Err(Failure::unhealthy(text!(
+                    "pemeriksaan gagal: {first}{saved}",
+                    "a check failed: {first}{saved}"
+                )))
+            }
+        }
+    }
+}

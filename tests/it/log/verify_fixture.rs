@@ -1,0 +1,123 @@
+//! A small count with a log, its published copy, and a file server for that copy.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use kit::command::CommandOutput;
+use kit::country::VILLAGES;
+use serde_json::Value;
+use tests::cluster::Cluster;
+use tests::program::rakit;
+use tests::{register, wait};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinHandle;
+
+pub(super) fn text(path: &Path) -> &str {
+    path.to_str().unwrap()
+}
+
+/// One node at the newest level, with the sample country.
+pub(super) async fn single_node() -> Cluster {
+    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.raise_level_fully().await;
+    cluster
+}
+
+/// Runs a verb against the cluster, with `--json`.
+pub(super) async fn command(cluster: &Cluster, words: &[&str]) -> CommandOutput {
+    rakit(words.iter().copied().chain(["--json", "--cluster", text(&cluster.file_path())])).await
+}
+
+/// Waits until every node serves a checkpoint and signed totals of `entries`, and returns the note.
+pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
+    let mut note = String::new();
+    for node in 0..cluster.nodes().len() {
+        note = wait::until(&format!("totals of {entries} entries"), async || {
+            (cluster.public(node, "/log/checkpoint").await.status == 200).then_some(())?;
+            let answer = cluster.public(node, "/log/totals").await;
+            (answer.status == 200 && answer.text.lines().nth(1)? == entries.to_string())
+                .then_some(answer.text)
+        })
+        .await;
+    }
+    note
+}
+
+/// Publishes down to the villages. Returns the current version.
+pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
+    drop(command(cluster, &["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0));
+    fs::canonicalize(dir.join("current")).unwrap()
+}
+
+/// A changed file, restored when this is dropped.
+pub(super) struct Tampered(PathBuf, Vec<u8>);
+
+fn replace(file: &Path, bytes: &[u8]) {
+    // A new file, because versions share theirs by hard links.
+    let mut new = tempfile::NamedTempFile::new_in(file.parent().unwrap()).unwrap();
+    std::io::Write::write_all(&mut new, bytes).unwrap();
+    new.persist(file).unwrap();
+}
+
+impl Tampered {
+    pub(super) fn bytes(file: PathBuf, change: impl FnOnce(&mut Vec<u8>)) -> Self {
+        let original = fs::read(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+        let mut changed = original.clone();
+        change(&mut changed);
+        assert_ne!(changed, original);
+        replace(&file, &changed);
+        Self(file, original)
+    }
+
+    pub(super) fn json(file: PathBuf, change: impl FnOnce(&mut Value)) -> Self {
+        Self::bytes(file, |bytes| {
+            let mut value = serde_json::from_slice(bytes).unwrap();
+            change(&mut value);
+            *bytes = value.to_string().into_bytes();
+        })
+    }
+}
+
+impl Drop for Tampered {
+    fn drop(&mut self) {
+        replace(&self.0, &self.1);
+    }
+}
+
+/// Serves a published version on loopback until it is dropped.
+pub(super) struct FileServer {
+    pub(super) url: String,
+    task: JoinHandle<()>,
+}
+
+async fn answer(stream: TcpStream, root: PathBuf) -> Option<()> {
+    let mut lines = BufReader::new(stream).lines();
+    let first = lines.next_line().await.ok()??;
+    while !lines.next_line().await.ok()??.is_empty() {}
+    let file = root.join(first.split(' ').nth(1)?.trim_start_matches('/'));
+    let body = fs::read(&file).or_else(|_| fs::read(file.join("index.json")));
+    let (status, body) = body.map_or(("404 Not Found", Vec::new()), |body| ("200 OK", body));
+    let head = format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
+    lines.into_inner().write_all(&[head.into_bytes(), body].concat()).await.ok()
+}
+
+impl FileServer {
+    pub(super) async fn start(root: &Path) -> Self {
+        let (listener, root) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), root.to_owned());
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let task = tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                drop(tokio::spawn(answer(stream, root.clone())));
+            }
+        });
+        Self { url, task }
+    }
+}
+
+impl Drop for FileServer {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}

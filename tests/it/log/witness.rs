@@ -1,0 +1,232 @@
+//! `rakit witness` against real clusters. The forks are real too: a node is started twice from one copy of its data.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use kit::command::CommandOutput;
+use kit::country::{CONTEST, stations};
+use serde_json::{Value, json};
+use tests::cluster::{Cluster, serve};
+use tests::program::{self, path_of, rakit, run, write_file};
+use tests::{client, wait};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::Command;
+
+use super::go_client::write;
+use super::verify_fixture::{FileServer, Tampered, command, publish, single_node, text, totals_of};
+
+const NAME: &str = "kampus.example/saksi";
+
+struct Witness(PathBuf);
+
+impl Witness {
+    fn new(cluster: &Cluster, file: &str) -> Self {
+        Self(cluster.folder().join(file))
+    }
+
+    fn command(&self, words: &[&str]) -> Command {
+        let mut command = program::command();
+        command.args(["witness", "--json", "--name", NAME, "--state"]).arg(&self.0).args(words);
+        command
+    }
+
+    async fn once(&self, words: &[&str]) -> CommandOutput {
+        run(self.command(words).arg("--once")).await
+    }
+
+    async fn passes(&self, words: &[&str]) -> Value {
+        self.once(words).await.expect_code(0).json()
+    }
+
+    /// Expects a fault that leaves the state unchanged and saves signed notes.
+    async fn finds(&self, kind: &str, words: &[&str]) -> Value {
+        let before = fs::read(&self.0).unwrap();
+        let report = self.once(words).await.expect_code(3).json();
+        assert_eq!(
+            (&report["outcome"], &report["faults"][0]["kind"]),
+            (&json!("fault"), &json!(kind)),
+            "{report}"
+        );
+        assert_eq!(fs::read(&self.0).unwrap(), before);
+        let evidence: Value =
+            serde_json::from_slice(&fs::read(report["evidence"].as_str().unwrap()).unwrap()).unwrap();
+        assert!(evidence["faults"][0]["notes"][0].as_str().unwrap().starts_with("rakit/"), "{evidence}");
+        report
+    }
+
+    async fn key(&self) -> String {
+        let printed = run(&mut self.command(&["--print-key"])).await.expect_code(0).json();
+        printed["key"].as_str().unwrap().to_owned()
+    }
+}
+
+fn has_notice(report: &Value, kind: &str) -> bool {
+    report["notices"].as_array().unwrap().iter().any(|notice| notice["kind"] == kind)
+}
+
+async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) {
+    wait::until(what, async || {
+        wanted(&command(cluster, &["witnesses", "list"]).await.json()["witnesses"]).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
+    let cluster = Cluster::with_register().await;
+    cluster.raise_level_fully().await;
+    let (officer, stations, nodes) = (cluster.admin(0).await, stations(), cluster.nodes());
+    let witness = Witness::new(&cluster, "saksi.json");
+    let ca = text(cluster.authority_path());
+    let words =
+        ["--url", &nodes[0].public, "--url", &nodes[1].public, "--officer", &nodes[2].officer, "--ca", ca];
+    write(&officer, &stations[..200], 0).await;
+    totals_of(&cluster, 200).await;
+    let (key, refused) = (witness.key().await, witness.once(&words).await.expect_code(5));
+    assert!(refused.stderr.contains(&format!("rakit witnesses add {key}")), "{refused:?}");
+    drop(command(&cluster, &["witnesses", "add", &key[..key.len() - 4]]).await.expect_code(2));
+    drop(command(&cluster, &["witnesses", "add", &key]).await.expect_code(0));
+    cluster.equal_state().await;
+
+    let mut running = witness.command(&words);
+    running.args(["--interval", "1"]).stdout(Stdio::piped()).kill_on_drop(true);
+    let mut running = running.spawn().unwrap();
+    let mut rounds = BufReader::new(running.stdout.take().unwrap()).lines();
+    let mut cosigned = async |what: &str, wanted: &dyn Fn(&Value) -> bool| {
+        wait::until(what, async || {
+            let report: Value = serde_json::from_str(&rounds.next_line().await.unwrap().unwrap()).unwrap();
+            assert_eq!(report["faults"], json!([]), "{report}");
+            (report["outcome"] == "cosigned" && wanted(&report)).then_some(())
+        })
+        .await;
+    };
+    cosigned("the first round", &|report| report["size"] == 200 && report["compared"].as_u64() > Some(20))
+        .await;
+    assert!(witness.once(&words).await.expect_code(5).stderr.contains("another `rakit witness`"));
+    assert_eq!(witness.key().await, key);
+    drop(command(&cluster, &["node", "replace-key", "2"]).await.expect_code(0));
+    write(&officer, &stations[..100], 1).await;
+    cosigned("the new key list", &|report| has_notice(report, "keys-changed")).await;
+    cosigned("all entries", &|report| report["size"] == 300).await;
+    running.kill().await.unwrap();
+    listed(&cluster, "the cosignature", |list| list[0]["name"] == NAME && list[0]["size"] == 300).await;
+
+    assert_eq!(witness.passes(&words).await["outcome"], "cosigned", "after a restart");
+    drop(command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0));
+    listed(&cluster, "no witness", |list| *list == json!([])).await;
+}
+
+/// The site serves older totals with a wrong page. Then it serves newer totals with the right page.
+async fn a_page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
+    let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
+    let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);
+    let nation = version.join(format!("api/v1/results/{CONTEST}/0/index.json"));
+    let page = Tampered::json(nation, |page| page["totals"]["valid"] = json!(1));
+    let site = FileServer::start(version).await;
+    let words = ["--url", &site.url, "--patience", "2", "--interval", "1"];
+    let mut running = Witness::new(cluster, "sabar.json").command(&words);
+    let mut running = running.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+    let mut rounds = BufReader::new(running.stdout.take().unwrap()).lines();
+    let mut round_with = async |text: &str| {
+        wait::until(text, async || rounds.next_line().await.unwrap().unwrap().contains(text).then_some(()))
+            .await;
+    };
+    round_with("no signed totals cover").await;
+    drop((page, totals));
+    round_with("valid: published 1,").await;
+    round_with(r#""outcome":"verified""#).await;
+}
+
+async fn copy(from: &Path, to: &Path) {
+    drop(run(Command::new("cp").arg("-a").arg(from).arg(to)).await.expect_code(0));
+}
+
+#[tokio::test]
+async fn a_witness_refuses_changed_files_a_log_that_went_back_and_a_fork() {
+    let mut cluster = single_node().await;
+    let (stations, live) = (stations(), cluster.nodes()[0].public.clone());
+    let (data, kept) = (cluster.nodes()[0].dir.join("data"), cluster.folder().join("kept"));
+    let (witness, other) = (Witness::new(&cluster, "saksi.json"), Witness::new(&cluster, "lain.json"));
+    write(&cluster.admin(0).await, &stations[..5], 0).await;
+    totals_of(&cluster, 5).await;
+    let old = FileServer::start(&publish(&cluster, &cluster.folder().join("old")).await).await;
+    assert_eq!(other.passes(&["--url", &old.url]).await["outcome"], "verified");
+    cluster.terminate(0).await;
+    drop(witness.once(&["--url", &live, "--patience", "1"]).await.expect_code(4));
+    copy(&data, &kept).await;
+
+    cluster.start(0);
+    cluster.ready(0).await;
+    write(&cluster.admin(0).await, &stations[5..8], 0).await;
+    totals_of(&cluster, 8).await;
+    let version = publish(&cluster, &cluster.folder().join("first")).await;
+    let first = FileServer::start(&version).await;
+    let at_first = ["--url", first.url.as_str()];
+    let changed = Tampered::bytes(version.join("log/forms/000.p/8"), |bytes| *bytes.last_mut().unwrap() ^= 1);
+    witness.finds("form", &at_first).await;
+    drop(changed);
+    let nation = version.join(format!("api/v1/results/{CONTEST}/0/index.json"));
+    let changed = Tampered::json(nation, |page| page["totals"]["valid"] = json!(1));
+    witness.finds("total", &["--url", &live, "--url", &first.url]).await;
+    drop(changed);
+    a_page_ahead_of_the_totals_is_kept_for_the_next_round(&cluster, &version).await;
+    assert_eq!(witness.passes(&at_first).await["size"], 8);
+    witness.finds("went-back", &["--url", &old.url]).await;
+    assert!(has_notice(&witness.passes(&["--url", &old.url, "--url", &live]).await, "stale"));
+
+    cluster.terminate(0).await;
+    fs::remove_dir_all(&data).unwrap();
+    fs::rename(&kept, &data).unwrap();
+    cluster.start(0);
+    cluster.ready(0).await;
+    write(&cluster.admin(0).await, &stations[20..22], 0).await;
+    let second_history = totals_of(&cluster, 7).await;
+    let listing = json!([{"name": "lain", "key": "", "checkpoint": second_history}]);
+    let changed = Tampered::json(version.join("log/witnesses"), |list| list["witnesses"] = listing);
+    witness.finds("split-view", &at_first).await;
+    drop(changed);
+    other.finds("split-view", &["--url", &live, "--url", &first.url]).await;
+    write(&cluster.admin(0).await, &stations[22..25], 0).await;
+    totals_of(&cluster, 10).await;
+    witness.finds("fork", &["--url", &live]).await;
+
+    write_file(&witness.0, "{");
+    drop(witness.once(&at_first).await.expect_code(5));
+    assert_eq!(fs::read(&witness.0).unwrap(), b"{");
+}
+
+#[tokio::test]
+async fn a_restored_log_stops_the_witness_and_names_the_missing_entries() {
+    let cluster = single_node().await;
+    let (officer, stations, old) = (cluster.admin(0).await, stations(), &cluster.nodes()[0].public);
+    let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));
+    let witness = Witness::new(&cluster, "saksi.json");
+    write(&officer, &stations[..4], 0).await;
+    drop(command(&cluster, &["backup", text(&backups)]).await.expect_code(0));
+    write(&officer, &stations[4..7], 0).await;
+    totals_of(&cluster, 7).await;
+    write_file(&keys, &cluster.public(0, "/log/keys").await.text);
+    witness.passes(&["--url", old, "--keys", text(&keys)]).await;
+
+    let port = kit::ports::free(3).unwrap().to_string();
+    let made =
+        rakit(["restore", text(&backups), "--cluster-dir", text(&target), "--base-port", &port, "--json"])
+            .await;
+    let nodes = kit::node::parse(&path_of("rakit"), &made.expect_code(0).stdout).unwrap();
+    let (_processes, new) = (serve(&nodes).await, &nodes[0].public);
+    wait::until("the new log", async || {
+        let answer = client::send(cluster.http().get(format!("{new}/log/totals"))).await.ok()?;
+        (answer.status == 200).then_some(())
+    })
+    .await;
+    assert_eq!(witness.finds("new-log", &["--url", new]).await["missing"], 3);
+    let stranger = Witness::new(&cluster, "lain.json");
+    stranger.key().await;
+    stranger.finds("signature", &["--url", new, "--keys", text(&keys)]).await;
+    let accepted = witness.passes(&["--url", new, "--keys", text(&keys), "--accept-new-log"]).await;
+    assert!(accepted["size"] == 4 && has_notice(&accepted, "new-log"), "{accepted}");
+    witness.passes(&["--url", new]).await;
+    let back = witness.once(&["--url", old, "--accept-new-log"]).await.expect_code(3).json();
+    assert_eq!(back["faults"][0]["kind"], "went-back");
+}
