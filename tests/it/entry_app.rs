@@ -10,7 +10,7 @@ use kit::country::{contests_json, regions_csv};
 use serde_json::{Value, json};
 use tests::browser;
 use tests::cluster::Cluster;
-use tests::program::{rakit, write_file};
+use tests::program::{path_of, rakit, write_file};
 use tests::register::load_tables;
 use tokio::process::Command;
 
@@ -111,6 +111,21 @@ async fn a_phone_shows_a_rehearsal_and_forgets_it() {
     let cluster = cluster(Vec::new()).await;
     cluster.raise_level(4).await;
     play_on(cluster, "rehearsal").await;
+}
+
+#[tokio::test]
+async fn receipts_and_pages_are_verified_in_the_browser() {
+    let scanner = Clamd::start().await.unwrap();
+    let cluster = cluster(vec![scanner.setting()]).await;
+    cluster.raise_level(7).await;
+    let mut settings = settings(&cluster);
+    settings["public"] = cluster.nodes().iter().map(|node| node.public.as_str()).collect();
+    settings["ops"] = cluster.nodes().iter().map(|node| node.ops.as_str()).collect();
+    settings["program"] = json!(path_of("rakit"));
+    settings["cluster"] = json!(cluster.file_path());
+    settings["folder"] = json!(cluster.folder());
+    settings["certificates"] = json!(cluster.authority_path());
+    browser::play(cluster, "proofs", &settings).await;
 }
 
 #[tokio::test]

@@ -1,4 +1,5 @@
-// Compares a receipt with the stored form. The receipt's QR code names contest, revision and digest behind the #.
+// Compares a receipt with the stored form. Behind the #, the receipt's QR code has either contest, revision and digest, or
+// a proof of the transparency log. Only a proof loads the verifier.
 "use strict";
 (() => {
   const line = document.getElementById("bukti");
@@ -25,10 +26,29 @@
     }
   }
 
+  let verifier = null;
+
+  /** Starts to verify a proof, and returns its contest, revision and digest. They are empty if it is malformed. */
+  function proven(digits) {
+    try {
+      const { contest, revision, digest } = verifier.scanned(digits);
+      return [contest, revision, digest];
+    } catch {
+      return ["", "", ""];
+    }
+  }
+
   async function compare() {
     const receipt = new URLSearchParams(location.hash.slice(1));
-    if (!receipt.has("sidik")) return;
-    const [contest, revision, digest] = ["pemilihan", "revisi", "sidik"].map((name) => receipt.get(name)?.toLowerCase() ?? "");
+    if (!receipt.has("sidik") && !receipt.has("bukti")) return;
+    if (receipt.has("bukti")) verifier ??= await import(line.dataset.script).catch(() => null);
+    verifier?.clear();
+    if (receipt.has("bukti") && !verifier) {
+      say(false, "Tanda terima belum diperiksa.", "Pemeriksanya gagal dimuat. Muat ulang halaman ini, atau pindai kode ringkas di HP petugas.");
+      return;
+    }
+    const named = ["pemilihan", "revisi", "sidik"].map((name) => receipt.get(name)?.toLowerCase() ?? "");
+    const [contest, revision, digest] = receipt.has("bukti") ? proven(receipt.get("bukti")) : named;
     if (!/^[a-z0-9_-]+$/.test(contest) || !/^[1-9]\d{0,8}$/.test(revision) || !/^[0-9a-f]{64}$/.test(digest)) {
       say(false, "Tanda terima tidak terbaca.", "Alamatnya tidak lengkap. Pindai kodenya sekali lagi.");
       return;

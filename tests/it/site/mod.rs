@@ -8,6 +8,7 @@ mod downloads;
 mod election_report;
 mod names;
 mod pages;
+mod proof;
 mod scraper;
 mod sheet;
 mod webkit;

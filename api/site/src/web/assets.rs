@@ -57,7 +57,7 @@ impl PublicFile {
 }
 
 /// The prepared responses of all assets.
-pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 7]> = LazyLock::new(|| all().map(PublicFile::new));
+pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 9]> = LazyLock::new(|| all().map(PublicFile::new));
 
 /// The style sheet.
 pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
@@ -89,6 +89,20 @@ pub(super) static RECEIPT_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/bukti.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/bukti.js"))
 });
 
+/// The script that verifies a page's proofs and shows the result.
+pub(super) static PROOF_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new(
+        "/aset/periksa.js",
+        "text/javascript; charset=utf-8",
+        include_bytes!("../../assets/periksa.js"),
+    )
+});
+
+/// The verifier of the transparency log, which the entry app has too.
+pub(super) static VERIFIER: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/verifier.js", "text/javascript; charset=utf-8", include_bytes!("entry/verifier.js"))
+});
+
 /// The icon.
 pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.svg", "image/svg+xml", include_bytes!("../../assets/rakit.svg"))
@@ -96,8 +110,18 @@ pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
 
 /// All files.
 #[must_use]
-pub(super) fn all() -> [&'static Asset; 7] {
-    [&STYLE, &DESK_STYLE, &DETAIL_STYLE, &SCRIPT, &DESK_SCRIPT, &RECEIPT_SCRIPT, &ICON]
+pub(super) fn all() -> [&'static Asset; 9] {
+    [
+        &STYLE,
+        &DESK_STYLE,
+        &DETAIL_STYLE,
+        &SCRIPT,
+        &DESK_SCRIPT,
+        &RECEIPT_SCRIPT,
+        &PROOF_SCRIPT,
+        &VERIFIER,
+        &ICON,
+    ]
 }
 
 #[cfg(test)]

@@ -180,12 +180,9 @@ fn preview(tally: Option<&Tally>, contest: &Contest, state_meaning: &str) -> Pre
     Preview { description: format!("{}{state_meaning}", votes.unwrap_or_default()), picture: None }
 }
 
-/// URLs of the form's photos.
-fn photos(events: &[Event]) -> Vec<String> {
-    api_reads::stations::photos(events)
-        .iter()
-        .map(|photo| format!("/api/v1/attachments/{}", hex(&photo.0)))
-        .collect()
+/// The hashes of the form's photos.
+pub(super) fn photos(events: &[Event]) -> Vec<String> {
+    api_reads::stations::photos(events).iter().map(|photo| hex(&photo.0)).collect()
 }
 
 fn flag_lines(tally: Option<&Tally>, contest: &Contest, station: &Station) -> Vec<FlagLine> {

@@ -25,7 +25,9 @@ mod options;
 mod pages;
 pub mod paper;
 mod picture;
+mod proof;
 mod region;
+mod seal;
 mod search;
 mod seats;
 mod sharing;
@@ -35,6 +37,7 @@ mod target;
 mod tiles;
 mod trail;
 mod trend;
+mod verify;
 mod words;
 
 #[cfg(test)]

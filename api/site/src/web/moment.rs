@@ -25,6 +25,16 @@ const MONTHS: [&str; 12] = [
 /// Formats a log time, or a dash if it is unset.
 #[must_use]
 pub(super) fn written(time: LogTime, zone: Zone) -> String {
+    formatted(time, zone, "%H.%M.%S")
+}
+
+/// The same without seconds.
+#[must_use]
+pub(super) fn minute(time: LogTime, zone: Zone) -> String {
+    formatted(time, zone, "%H.%M")
+}
+
+fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
     if time == LogTime::default() {
         return "\u{2013}".to_owned();
     }
@@ -36,13 +46,11 @@ pub(super) fn written(time: LogTime, zone: Zone) -> String {
     let local = timestamp.to_zoned(TimeZone::fixed(offset));
     let month = usize::try_from(local.month().saturating_sub(1)).ok().and_then(|place| MONTHS.get(place));
     format!(
-        "{} {} {} {:02}.{:02}.{:02} {}",
+        "{} {} {} {} {}",
         local.day(),
         month.copied().unwrap_or_default(),
         local.year(),
-        local.hour(),
-        local.minute(),
-        local.second(),
+        local.strftime(clock),
         zone.name()
     )
 }

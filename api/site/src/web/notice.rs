@@ -29,7 +29,8 @@ fn notice(heading: &'static str, text: &'static str) -> Bytes {
 pub static NOT_FOUND: LazyLock<Bytes> = LazyLock::new(|| {
     notice(
         "Halaman tidak ditemukan",
-        "Wilayah, TPS, atau pemilihan dengan kode itu tidak terdaftar. Periksa kembali alamatnya.",
+        "Wilayah, TPS, atau pemilihan dengan kode itu tidak terdaftar. Periksa kembali alamatnya. Kalau alamatnya \
+         benar, halaman itu mungkin tidak ada di salinan situs ini.",
     )
 });
 

@@ -23,7 +23,9 @@ use http::{HeaderValue, StatusCode, header};
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 
-use super::{AFTER, Conditions, PageOutput, Target, assets, docs, kiosk, notice, search, status, trend};
+use super::{
+    AFTER, Conditions, PageOutput, Target, assets, docs, kiosk, notice, proof, search, status, trend, verify,
+};
 use crate::page::{Kind, Page};
 use crate::search::{Outcome, Search};
 use crate::trend::Trends;
@@ -55,6 +57,8 @@ pub fn public_pages(
         .route("/{contest}/{region}", get(state_page))
         .route("/tps/{station}", get(state_page))
         .route("/tps/{station}/{contest}", get(state_page))
+        .route("/tps/{station}/{contest}/periksa", get(proof_page))
+        .route("/periksa", get(verify_page))
         .route("/janggal/{contest}/{region}", get(state_page))
         .route("/kursi/{contest}/{region}", get(state_page))
         .route("/sisip/{contest}/{region}", get(state_page))
@@ -113,6 +117,39 @@ fn rendered(
             None => Ok(None),
         },
         (target, _) => super::render(view, target, conditions),
+    }
+}
+
+async fn proof_page(
+    State(pages): State<Pages>,
+    Path(path): Path<(String, String)>,
+    request: Request,
+) -> Response {
+    let Some(form) = StationCode::parse(&path.0).zip(ContestId::parse(&path.1)) else { return not_found() };
+    on_request(pages, request, move |view, conditions| proof::render(view, form, conditions)).await
+}
+
+async fn verify_page(State(pages): State<Pages>, request: Request) -> Response {
+    on_request(pages, request, |view, conditions| verify::page(view, conditions).map(Some)).await
+}
+
+/// Renders and compresses a page that the publisher does not cache, on a blocking thread.
+async fn on_request<T: Template>(
+    pages: Pages,
+    request: Request,
+    render: impl FnOnce(&dyn StateView, Conditions) -> Result<Option<T>, ReadError> + Send + 'static,
+) -> Response {
+    let (queries, conditions) = (Arc::clone(&pages.queries), (pages.conditions)());
+    let page = pages.walks.run(client_address(request.extensions()), move || {
+        let page = render(&*queries.local()?, conditions)?;
+        let page = page.map(|page| super::rendered(super::Subject::Nothing, &page)).transpose()?;
+        Ok::<_, ReadError>(page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress))
+    });
+    match page.await {
+        Ok(Ok(Some(page))) => answer(&page, &request),
+        Ok(Ok(None)) => not_found(),
+        Ok(Err(error)) => refused(&error.into()),
+        Err(problem) => refused(&problem),
     }
 }
 

@@ -130,6 +130,8 @@ fn every_link_within_the_state_leads_to_a_page() {
         let links = links.filter(|link| !elsewhere.contains(link));
         let links =
             links.filter(|link| !["/api/", "/tren/", "/gambar/"].iter().any(|start| link.starts_with(start)));
+        // The proof page is not cached, so it has its own test.
+        let links = links.filter(|link| !link.ends_with("/periksa"));
         let links: Vec<&str> = links.collect();
         assert!(!links.is_empty(), "{path}");
         for link in links {
@@ -264,6 +266,29 @@ async fn every_file_a_page_names_is_served() {
         assert!(status == StatusCode::OK && !text.is_empty(), "{file}");
         assert!(!text.replace("http://www.w3.org/2000/svg", "").contains("://"), "{file} names another host");
     }
+}
+
+#[tokio::test]
+async fn without_a_log_the_proof_pages_say_so() {
+    let (country, proof) = (counted(), "/tps/1101011001001/ppwp/periksa");
+    assert!(page(&country, "/tps/1101011001001").contains(&format!("href=\"{proof}\"")));
+    assert!(page(&country, "/tentang").contains("href=\"/periksa\""));
+    for path in [proof, "/periksa"] {
+        let (status, _, shown) = ask(&country, path, "").await;
+        assert!(status == StatusCode::OK && shown.contains("belum menerbitkan catatan publik"), "{shown}");
+        assert!(!shown.contains("<script") && !shown.contains("/log/"), "{shown}");
+    }
+    for path in ["/tps/1101011001999/ppwp/periksa", "/tps/1101011001001/lain/periksa", "/tps/1/ppwp/periksa"]
+    {
+        assert_eq!(ask(&country, path, "").await.0, StatusCode::NOT_FOUND, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn ten_sentences_say_what_is_proved() {
+    let (_, _, shown) = ask(&counted(), "/periksa", "").await;
+    let section = shown.split_once("id=\"sepuluh\"").unwrap().1.split_once("</section>").unwrap().0;
+    assert_eq!((section.matches("<li>").count(), section.matches('.').count()), (10, 10));
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed, onChange } from "./bus.js";
 import { hurryPhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
 import { named, uploaded } from "./photos.js";
+import { fetchProof, waitingProofs } from "./proofs.js";
 import { accept, queueOf, sealed, update } from "./queue.js";
 import { askRehearsal, rehearsal } from "./rehearsal.js";
 import { get, send } from "./server.js";
@@ -135,8 +136,19 @@ async function drainPhotos(forced) {
   }
 }
 
+async function drainProofs(forced) {
+  const now = await session();
+  if (!now?.token || !(forced || navigator.onLine)) return;
+  for (const record of await waitingProofs(now.username)) {
+    const leftMs = (record.proof?.not_before ?? 0) - Date.now();
+    // A wait longer than any backoff was stored while the clock was wrong.
+    if ((forced || leftMs <= 0 || leftMs > 2 * LONGEST_MS) && !(await fetchProof(record))) return;
+  }
+}
+
 const formLane = lane("rakit-entri-drain", drainAll);
 const photoLane = lane("rakit-entri-foto", drainPhotos);
+const proofLane = lane("rakit-entri-bukti", drainProofs);
 
 /** Sets the timer for the next write that waits. Without a database there is none: the next event tries again. */
 async function plan() {
@@ -154,6 +166,7 @@ async function setTimer() {
   if (!now?.token || !navigator.onLine) return;
   const waiting = (await queueOf(now.username)).filter((item) => item.state !== "refused");
   waiting.push(...(await waitingPhotos(now.username)).map((record) => record.photos));
+  waiting.push(...(await waitingProofs(now.username)).map((record) => record.proof ?? { not_before: 0 }));
   if (waiting.length === 0) return;
   const next = Math.min(...waiting.map((item) => item.not_before)) - Date.now();
   timer = setTimeout(() => drain(), Math.min(Math.max(next, 1000), 5 * 60 * 1000));
@@ -162,7 +175,7 @@ async function setTimer() {
 /** Sends whatever may be sent now; `forced` by somebody who does not believe that there is no network. */
 export async function drain(forced = false) {
   await formLane(forced);
-  await photoLane(forced);
+  await Promise.all([photoLane(forced), proofLane(forced)]);
 }
 
 /** Something says that waiting may be over: only what a server asked for is still waited for. */

@@ -49,6 +49,7 @@ const SOURCES: &[Source] = &sources! {
     "lean-qr.mjs": SCRIPT,
     "photo-queue.js": SCRIPT,
     "photos.js": SCRIPT,
+    "proofs.js": SCRIPT,
     "qr.js": SCRIPT,
     "receipt.js": SCRIPT,
     "rehearsal.js": SCRIPT,
@@ -65,6 +66,7 @@ const SOURCES: &[Source] = &sources! {
     "store.js": SCRIPT,
     "texts.js": SCRIPT,
     "verdict.js": SCRIPT,
+    "verifier.js": SCRIPT,
     "words.js": SCRIPT,
     "manifest.webmanifest": "application/manifest+json",
     "icon.svg": "image/svg+xml",
@@ -108,14 +110,19 @@ fn without_comment_lines(script: &str) -> String {
     script.lines().flat_map(|line| [if is_comment(line.trim()) { "" } else { line }, "\n"]).collect()
 }
 
+/// Whether a first visit loads a file. Home screen icons are fetched on installation, and the verifier with the first
+/// proof, which needs the network anyway.
+fn loads_first(source: &Source) -> bool {
+    source.media_type != "image/png" && source.name != "verifier.js"
+}
+
 fn ship() -> EntryBundle {
     let version = version();
     let address = |source: &Source| format!("/entri/{version}/{}", source.name);
-    let scripts = SOURCES.iter().filter(|source| source.media_type == SCRIPT);
+    let scripts = SOURCES.iter().filter(|source| source.media_type == SCRIPT && loads_first(source));
     let preloads: Vec<String> =
         scripts.map(|source| format!("<link rel=\"modulepreload\" href=\"{}\">", address(source))).collect();
-    // Home screen icons are fetched only on installation.
-    let kept = SOURCES.iter().filter(|source| source.media_type != "image/png");
+    let kept = SOURCES.iter().filter(|source| loads_first(source));
     let listed: Vec<String> = kept.map(|source| format!("\"{}\"", address(source))).collect();
     let filled = |template: &str| {
         let text = template.replace("{{version}}", &version).replace("{{preloads}}", &preloads.join("\n"));

@@ -13,6 +13,11 @@ export function receiptAddress({ site, contest, station, receipt }) {
   return `${site}/tps/${station}#pemilihan=${contest}&revisi=${receipt.revision}&sidik=${receipt.digest}`;
 }
 
+/** The same page, with the receipt's proof behind the #. */
+export function proofAddress({ site, receipt, digits }) {
+  return `${site}/tps/${receipt.station}/${receipt.contest}#bukti=${digits}`;
+}
+
 /** An SVG of that text, named for those who cannot see it. */
 export function picture(text, name) {
   const code = generate(text);

@@ -1,7 +1,7 @@
 // The receipt of an accepted form.
 
 import { h, notice } from "./dom.js";
-import { picture, receiptAddress } from "./qr.js";
+import { picture, proofAddress, receiptAddress } from "./qr.js";
 import { PHOTOS_FOLLOW } from "./queue.js";
 import { boxesOf, numberAt, valuesOf } from "./shape.js";
 import { stateKind, stateWords } from "./texts.js";
@@ -34,10 +34,33 @@ function numbers(record, contest) {
   return [contest.options.length <= VOTES_SHOWN_MAX && facts(boxes.filter((box) => box.pointer.startsWith("/votes/"))), all];
 }
 
-export function receiptCard(record, contest) {
+/** A link that saves a text as a file. */
+function download(label, name, text) {
+  return h("a", { class: "button", download: name, href: `data:application/octet-stream,${encodeURIComponent(text)}` }, label);
+}
+
+/** The QR code: with the proof once the log has one, and always the short one, which any camera reads. */
+function codes(record, provable) {
+  const { receipt, proof, contest, station } = record;
+  const site = record.site ?? `https://${record.host}`;
+  const short = picture(receiptAddress({ site, contest, station, receipt }), "Kode QR tanda terima: alamat halaman TPS, revisi, dan sidik data");
+  if (!proof?.text) {
+    const wrong = notice("bad", "Bukti dari server tidak cocok", h("p", {}, "Simpan tanda terima ini dan laporkan kepada PPK dan pengawas."));
+    return [short, h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini. Halaman TPS lalu mencocokkan sidik datanya."),
+      proof?.invalid ? wrong : provable && h("p", { class: "hint" }, "Bukti dari catatan publik menyusul saat ada sinyal.")];
+  }
+  const full = picture(proofAddress({ site, receipt, digits: proof.digits }), "Kode QR tanda terima dengan bukti");
+  full.classList.add("dense");
+  return [h("p", {}, h("span", { class: "chip good" }, "Bukti tersimpan di HP")), full,
+    h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini. HP mereka lalu memeriksa sendiri bahwa formulir ini ada dalam catatan publik."),
+    h("details", {}, h("summary", {}, "Sulit dipindai? Pakai kode ringkas"), short),
+    h("div", { class: "actions" }, download("Simpan bukti", `bukti-${receipt.contest}-${station}-${receipt.revision}.tlog-proof`, proof.text), download("Simpan daftar kunci", "kunci.txt", proof.keys))];
+}
+
+/** `provable` says whether a proof will follow. */
+export function receiptCard(record, contest, provable) {
   const { receipt } = record;
   const flags = (record.flags ?? []).filter((flag) => flag.rule !== PHOTOS_FOLLOW).map((flag) => h("li", {}, flag.message));
-  const address = receiptAddress({ site: record.site ?? `https://${record.host}`, contest: record.contest, station: record.station, receipt });
   return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },
     h("h2", { id: "tanda-terima" }, `Diterima #${grouped(receipt.index)}`),
     h("p", {}, h("span", { class: `chip ${stateKind(record.state)}` }, stateWords(record.state))), differences(record, contest),
@@ -45,6 +68,5 @@ export function receiptCard(record, contest) {
     flags.length > 0 && notice("warn", "Dicatat bersama tanda", h("ul", {}, flags)),
     h("dl", { class: "facts" }, fact("Revisi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total)),
       fact("Sidik data", h("code", {}, receipt.digest))),
-    numbers(record, contest), picture(address, "Kode QR tanda terima: alamat halaman TPS, revisi, dan sidik data"),
-    h("p", { class: "hint" }, "Saksi dan pengawas boleh memindai kode ini. Halaman TPS lalu mencocokkan sidik datanya."));
+    numbers(record, contest), codes(record, provable));
 }

@@ -5,6 +5,7 @@ import { button, h, notice, show } from "./dom.js";
 import { blank, discard, draft as draftOf, save } from "./drafts.js";
 import { hope } from "./drain.js";
 import { contest as contestOf, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
+import { provable } from "./proofs.js";
 import { PHOTOS_FOLLOW, queued, receiptsOf, takeBack } from "./queue.js";
 import { receiptCard } from "./receipt.js";
 import { FORM_ANSWERS, nameOf, placeOf } from "./screen-form.js";
@@ -104,6 +105,7 @@ export async function outcomeScreen(context) {
 
   async function draw() {
     const [item, receipts, draft, account] = await Promise.all([queued(work), receiptsOf(work), draftOf(work), session()]);
+    const follows = await provable(work);
     if (!context.alive()) return;
     if (item?.state === "refused" && FORM_ANSWERS.includes(item.problem.code) && !item.problem.photo) {
       location.replace(`#/isi/${work.contest}/${work.station}`);
@@ -112,15 +114,15 @@ export async function outcomeScreen(context) {
     const receipt = receipts.at(-1);
     const photographed = receipts.filter((one) => one.photos).at(-1);
     const photos = photographed && photoWords(photographed.photos, Boolean(account?.token));
-    const text = JSON.stringify([item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, Boolean(draft), Boolean(account?.token)]);
+    const text = JSON.stringify([item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, follows, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
     if (text === seen) return;
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
     const state = accepted && (there?.revision ?? 0) < accepted.revision ? accepted : (there ?? accepted);
     const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Keadaan sekarang: ${stateWords(state.state)}.`));
     const nodes = item
-      ? [await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest)]
-      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+      ? [await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest, follows)]
+      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
     if (context.alive()) place.replaceChildren(...nodes.filter(Boolean));
     if (receipt && !item) void stationsLatest(work.contest);
   }

@@ -14,11 +14,12 @@ export function reached() {
   return answered;
 }
 
-async function bodyOf(response) {
+async function bodyOf(response, wantsText) {
   const type = response.headers.get("Content-Type") ?? "";
-  if (!type.includes("json")) return null;
+  const plain = response.ok && type.startsWith("text/plain");
+  if (!type.includes("json") && !(plain && wantsText)) return null;
   try {
-    return await response.json();
+    return await (plain ? response.text() : response.json());
   } catch {
     return undefined;
   }
@@ -31,7 +32,7 @@ async function ask(path, options, deadlineMs) {
   try {
     const response = await fetch(path, { cache: "no-store", ...options, signal: abort.signal, credentials: "omit", redirect: "error" });
     noteServerTime(response.headers.get("Date"));
-    const body = await bodyOf(response);
+    const body = await bodyOf(response, path.startsWith("/log/"));
     // Half an answer is none.
     answered = body !== undefined;
     if (!answered) return null;
@@ -52,6 +53,11 @@ function bearer(token) {
 export function get(path, token) {
   // Asked anew each time, but what did not change does not come again over a thin line.
   return ask(`/api/v1${path}`, { headers: bearer(token), cache: "no-cache" }, READ_MS_MAX);
+}
+
+/** A text file of the transparency log. */
+export function getLog(path) {
+  return ask(`/log${path}`, {}, READ_MS_MAX);
 }
 
 /** A call that may change something; `text` is the body, byte by byte. */

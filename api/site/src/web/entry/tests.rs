@@ -5,7 +5,7 @@ use http::{HeaderMap, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use tower::ServiceExt as _;
 
-use super::{SHIPPED, SOURCES, routes, without_comment_lines};
+use super::{SHIPPED, SOURCES, loads_first, routes, without_comment_lines};
 
 /// Size budget for a first visit, in compressed bytes.
 const FIRST_VISIT_BYTES_MAX: usize = 60 * 1024;
@@ -41,7 +41,7 @@ async fn the_worker_keeps_what_runs_and_is_asked_for_anew() {
     assert!(!worker.contains("{{"), "{worker}");
     for source in SOURCES {
         let address = format!("\"/entri/{}/{}\"", SHIPPED.version, source.name);
-        assert_eq!(worker.contains(&address), source.media_type != "image/png", "{address}");
+        assert_eq!(worker.contains(&address), loads_first(source), "{address}");
     }
 }
 
@@ -66,8 +66,7 @@ async fn files_of_another_release_and_other_paths_are_not_found() {
 #[tokio::test]
 async fn a_first_visit_is_small() {
     let mut paths = vec!["/entri/".to_owned(), "/entri/sw.js".to_owned()];
-    // Home screen icons are fetched only on installation.
-    let first = SOURCES.iter().filter(|source| source.media_type != "image/png");
+    let first = SOURCES.iter().filter(|source| loads_first(source));
     paths.extend(first.map(|source| format!("/entri/{}/{}", SHIPPED.version, source.name)));
     let mut bytes = 0;
     for path in &paths {

@@ -1,0 +1,190 @@
+//! "Periksa sendiri": the proof that a station's form is in the transparency log and in the totals.
+//!
+//! Checkpoints change every second, so this page is rendered on request, apart from the station's cached page. It
+//! embeds the proof files, and `periksa.js` compares them with the numbers that the page shows.
+
+use api_contract::ballot::ballot;
+use api_contract::dto::text::{grouped, station_name};
+use api_reads::elections;
+use api_reads::ports::{ReadError, StateView};
+use askama::Template;
+use tally::contest::Contest;
+use tally::ids::{ContestId, hex};
+use tally::log::Entry;
+use tally::region::StationCode;
+use tally::station::{Event, EventKind};
+use transparency::reader::{self, Lookup};
+use transparency::totals::Sums;
+
+use super::form::{self, Paper};
+use super::frame::{Conditions, Frame};
+use super::moment::{self, Zone};
+use super::region::COLUMNS_MAX;
+use super::seal::{self, Seal};
+use super::trail::{self, Step};
+use super::{amendments, words};
+
+const NO_FORM: &str = "Formulir TPS ini belum diterima, jadi belum ada yang bisa dibuktikan.";
+const UNSEALED: &str = "Perubahan terakhir formulir ini belum disegel. Muat ulang beberapa detik lagi.";
+const NO_TOTALS: &str = "Bukti penjumlahan yang memuat perubahan terakhir formulir ini belum terbit. Muat ulang \
+    sebentar lagi.";
+const WITHDRAWN: &str = "Formulir ini disisihkan, jadi tidak ikut dijumlahkan.";
+
+#[derive(Template)]
+#[template(path = "proof.html")]
+pub(super) struct ProofPage {
+    frame: Frame,
+    contest: ContestId,
+    contest_name: String,
+    above: Vec<Step>,
+    name: String,
+    code: StationCode,
+    /// The proof, or why there is none.
+    proof: Result<Proof, &'static str>,
+}
+
+struct Proof {
+    form: Paper,
+    /// The options' identifiers in ballot order, separated by spaces.
+    options: String,
+    /// Their positions among a form's votes.
+    positions: String,
+    revision: u32,
+    digest: String,
+    photos: Vec<String>,
+    /// The entry's position, from 1.
+    line: String,
+    event: &'static str,
+    state: &'static str,
+    time: String,
+    seal: Seal,
+    totals: Result<TotalsChain, &'static str>,
+    file: String,
+    /// The proof of the entry that names the photos.
+    photos_file: Option<String>,
+}
+
+/// The sums from the nation down to the station.
+struct TotalsChain {
+    time: String,
+    steps: Vec<TotalsStep>,
+    file: String,
+}
+
+struct TotalsStep {
+    level: &'static str,
+    name: String,
+    /// Forms, valid votes, then the votes of a short ballot. `periksa.js` relies on this order.
+    numbers: Vec<(String, String)>,
+}
+
+/// `None` when there is no such station or it does not hold the contest.
+pub(super) fn render(
+    view: &dyn StateView,
+    (code, id): (StationCode, ContestId),
+    conditions: Conditions,
+) -> Result<Option<ProofPage>, ReadError> {
+    let Some((contest, station)) = elections::find(view, &id)?.zip(view.station(code)?) else {
+        return Ok(None);
+    };
+    let contest = elections::narrowed(view, &contest, code.village());
+    if !elections::held_in(view, contest, code.village()) {
+        return Ok(None);
+    }
+    let (name, above) = (station_name(&station), trail::steps(view, contest, code.village())?);
+    let mut frame = Frame::new(format!("Periksa sendiri: {name} \u{2013} {}", contest.name), conditions);
+    frame.notices = amendments::notices(view, contest, code.village())?;
+    frame.notices.extend(amendments::withdrawal(&station));
+    let places = above.iter().map(|step| (step.level, step.name.clone()));
+    let proof = proof(view, contest, code, places.chain([("TPS", name.clone())]).collect())?;
+    let contest_name = contest.name.clone();
+    Ok(Some(ProofPage { frame, contest: contest.id, contest_name, above, name, code, proof }))
+}
+
+fn proof(
+    view: &dyn StateView,
+    contest: &Contest,
+    code: StationCode,
+    places: Vec<(&'static str, String)>,
+) -> Result<Result<Proof, &'static str>, ReadError> {
+    if reader::checkpoint(view)?.is_none() {
+        return Ok(Err(seal::NO_LOG));
+    }
+    let receipt = match reader::receipt(view, contest.id, code, None)? {
+        Lookup::Found(receipt) => receipt,
+        Lookup::Pending => return Ok(Err(UNSEALED)),
+        Lookup::Absent => return Ok(Err(NO_FORM)),
+    };
+    let (entry, zone) = (receipt.entry, Zone::of(code.village()));
+    let Some((tally, seal)) = view.tally(&contest.id, code)?.zip(seal::of(view, &receipt.note, zone)?) else {
+        return Ok(Err(NO_FORM));
+    };
+    let (events, choices) = (view.events(&contest.id, code)?, ballot(&contest.options));
+    Ok(Ok(Proof {
+        form: form::paper(&tally.form, contest),
+        options: choices.iter().map(|choice| choice.option.id.as_str()).collect::<Vec<_>>().join(" "),
+        positions: choices.iter().map(|choice| choice.position.to_string()).collect::<Vec<_>>().join(" "),
+        revision: entry.revision,
+        digest: hex(&entry.digest.0),
+        photos: form::photos(&events),
+        line: grouped(receipt.position.saturating_add(1)),
+        event: words::event(entry.kind),
+        state: words::state(Some(entry.state)),
+        time: moment::written(entry.at, zone),
+        seal,
+        totals: totals(view, contest, &entry, places)?,
+        file: receipt.to_string(),
+        photos_file: photos_file(view, &entry, &events)?,
+    }))
+}
+
+/// The proof of an entry that names the form's photos, if the log serves one: it proves a form's last event, and the
+/// first of each revision.
+fn photos_file(view: &dyn StateView, last: &Entry, events: &[Event]) -> Result<Option<String>, ReadError> {
+    let photos = api_reads::stations::photos(events);
+    let Some(event) = events.iter().rfind(|event| !photos.is_empty() && event.attachments == photos) else {
+        return Ok(None);
+    };
+    let revision = last.photos.is_none().then_some(event.revision);
+    Ok(match reader::receipt(view, last.contest, last.station, revision)? {
+        Lookup::Found(proof) if proof.entry.photos == Entry::photos_hash(photos) => Some(proof.to_string()),
+        Lookup::Found(_) | Lookup::Pending | Lookup::Absent => None,
+    })
+}
+
+/// The signed totals above a station, if they include its last entry.
+fn totals(
+    view: &dyn StateView,
+    contest: &Contest,
+    entry: &Entry,
+    places: Vec<(&'static str, String)>,
+) -> Result<Result<TotalsChain, &'static str>, ReadError> {
+    if entry.kind == EventKind::Withdrawal {
+        return Ok(Err(WITHDRAWN));
+    }
+    let Some(signed) = view.signed_totals().filter(|signed| signed.statement.index >= entry.index) else {
+        return Ok(Err(NO_TOTALS));
+    };
+    let Some(proof) = signed.proof(view, contest.id, entry.station)? else { return Ok(Err(NO_TOTALS)) };
+    let proven =
+        proof.verify().map_err(|error| ReadError::Store(format!("totals proof is invalid: {error}")))?;
+    let sums = proven.regions.iter().map(|(_, sums)| sums).chain([&proven.station.sums]);
+    let step = |((level, name), sums)| TotalsStep { level, name, numbers: numbers(sums, contest) };
+    Ok(Ok(TotalsChain {
+        time: moment::written(proven.statement.at, Zone::of(entry.station.village())),
+        steps: places.into_iter().zip(sums).map(step).collect(),
+        file: proof.to_string(),
+    }))
+}
+
+fn numbers(sums: &Sums, contest: &Contest) -> Vec<(String, String)> {
+    let mut numbers =
+        vec![("TPS masuk".to_owned(), sums.reported), ("Suara sah".to_owned(), sums.totals.valid)];
+    if contest.options.len() <= COLUMNS_MAX {
+        numbers.extend(ballot(&contest.options).iter().map(|choice| {
+            let votes = sums.totals.votes.get(choice.position).copied().unwrap_or_default();
+            (format!("Nomor {}", choice.number()), votes)
+        }));
+    }
+    numbers.into_iter().map(|(label, count)| (label, grouped(count))).collect()
+}

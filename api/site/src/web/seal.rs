@@ -1,0 +1,58 @@
+//! The signers and witnesses of a checkpoint, and the origin of its log, for `seal.html`.
+
+use api_contract::dto::text::grouped;
+use api_reads::ports::{ReadError, StateView};
+use tally::log::Witness;
+use tlog::note::Note;
+use transparency::checkpoint::Statement;
+use transparency::{reader, witnesses};
+
+use super::moment::{self, Zone};
+
+/// Why there is no proof below the log's feature level, or before its first checkpoint.
+pub(super) const NO_LOG: &str = "Penyelenggara belum menerbitkan catatan publik di situs ini. Angka, foto, dan riwayat \
+    tiap formulir tetap dapat dibaca di halaman TPS.";
+
+/// A checkpoint in words.
+pub(super) struct Seal {
+    pub(super) origin: String,
+    pub(super) rehearsal: bool,
+    pub(super) size: String,
+    pub(super) time: String,
+    pub(super) signers: usize,
+    pub(super) nodes: usize,
+    pub(super) quorum: usize,
+    /// Each registered witness, and the minute up to which it has cosigned.
+    pub(super) witnesses: Vec<(String, Option<String>)>,
+    pub(super) agreeing: usize,
+    pub(super) agreed_until: Option<String>,
+    /// After a restore or recovery: the old log's origin, and the number of entries kept.
+    pub(super) previous: Option<(String, String)>,
+}
+
+/// The newest checkpoint; `None` if there is none.
+pub(super) fn newest(view: &dyn StateView, zone: Zone) -> Result<Option<Seal>, ReadError> {
+    reader::checkpoint(view)?.map_or(Ok(None), |note| of(view, &note, zone))
+}
+
+/// A checkpoint of this view; `None` if the note is not one.
+pub(super) fn of(view: &dyn StateView, note: &Note, zone: Zone) -> Result<Option<Seal>, ReadError> {
+    let Some(statement) = Statement::parse(&note.text) else { return Ok(None) };
+    let (signatures, agreement) = (view.signatures()?, witnesses::agreement(view)?);
+    let line = |witness: &Witness| {
+        (witness.name.clone(), witness.cosigned.as_ref().map(|cosigned| moment::minute(cosigned.at, zone)))
+    };
+    Ok(Some(Seal {
+        rehearsal: statement.is_rehearsal(),
+        size: grouped(statement.head.size),
+        time: moment::written(statement.at, zone),
+        signers: note.signatures.len(),
+        nodes: signatures.signers.len(),
+        quorum: signatures.quorum(),
+        witnesses: signatures.witnesses.iter().map(line).collect(),
+        agreeing: agreement.agreeing,
+        agreed_until: agreement.until.map(|until| moment::minute(until, zone)),
+        previous: statement.previous.map(|previous| (previous.origin, grouped(previous.head.size))),
+        origin: statement.origin,
+    }))
+}
