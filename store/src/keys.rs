@@ -308,10 +308,11 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
     })
 }
 
-/// Whether a row is content that restore and recovery leave unchanged: all but the ledger, sessions, epoch records and
-/// node releases.
+/// Whether a row is content that restore and recovery leave unchanged: all but the ledger, sessions, epoch records,
+/// node releases and the transparency log.
 pub(crate) fn is_content(key: &[u8]) -> bool {
-    key.first().is_some_and(|family| ![LEDGER, SESSION, EPOCH, NODE].contains(family))
+    key.first()
+        .is_some_and(|family| ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES].contains(family))
 }
 
 /// Whether the row is the current form of a station.

@@ -358,13 +358,16 @@ impl RequestId {
 #[derive(Clone, Copy)]
 struct PlainTextError;
 
-/// A JSON response.
-fn json<T: Serialize>(status: StatusCode, value: &T) -> Result<axum::response::Response, Problem> {
-    let body = serde_json::to_vec(value).map_err(|error| {
+fn serialized<T: Serialize>(value: &T) -> Result<Vec<u8>, Problem> {
+    serde_json::to_vec(value).map_err(|error| {
         tracing::error!(%error, "could not serialize a response");
         Problem::new(Code::Internal)
-    })?;
-    let mut response = Response::new(body.into());
+    })
+}
+
+/// A JSON response.
+fn json<T: Serialize>(status: StatusCode, value: &T) -> Result<axum::response::Response, Problem> {
+    let mut response = Response::new(serialized(value)?.into());
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     Ok(response)
@@ -372,11 +375,7 @@ fn json<T: Serialize>(status: StatusCode, value: &T) -> Result<axum::response::R
 
 /// A JSON response to a read, with an entity tag. Equal bytes have equal tags on every node.
 fn page<T: Serialize>(pinned: ViewStamp, value: &T) -> Result<axum::response::Response, Problem> {
-    let body = serde_json::to_vec(value).map_err(|error| {
-        tracing::error!(%error, "could not serialize a response");
-        Problem::new(Code::Internal)
-    })?;
-    Ok(compression::TaggedBody::new(body.into()).respond(pinned))
+    Ok(compression::TaggedBody::new(serialized(value)?.into()).respond(pinned))
 }
 
 /// One page of a list. Both the body and a `Link` header point to the next page.

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use rustix::time::{ClockId, clock_gettime};
 use store::StoreError;
 use tally::log::{CheckpointKind, LogCommand, LogName, SignedText};
 use tlog::note::Note;
@@ -16,7 +17,7 @@ use super::{POLL_INTERVAL, Round, Signer};
 
 /// The least time between two checkpoints of totals.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The pause after a recomputation, as a multiple of its duration. It limits the work to a twentieth of a core.
+/// The pause after a recomputation, as a multiple of its CPU time. It limits the work to a twentieth of a core.
 const PAUSE_FACTOR: u32 = 19;
 /// The longest pause.
 const INTERVAL_MAX: Duration = Duration::from_mins(5);
@@ -32,6 +33,11 @@ struct Progress {
     stop: watch::Receiver<bool>,
 }
 
+/// On a busy machine this thread mostly waits. The wall clock would count that as work and lengthen the pause.
+fn thread_cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
+}
+
 impl Progress {
     /// Returns whether the tree has reached the index. It has not if the node is stopping.
     fn advance(&mut self, round: &Round, index: u64) -> Result<bool, StoreError> {
@@ -41,13 +47,14 @@ impl Progress {
         if self.index == index {
             return Ok(true);
         }
-        let began = Instant::now();
+        let began = thread_cpu_time();
         let advanced = advance(&round.view, (&self.tree, self.index), index, &mut || !*self.stop.borrow())?;
         let Some(tree) = advanced else { return Ok(false) };
         (self.index, self.tree) = (index, tree);
-        let pause = began.elapsed().saturating_mul(PAUSE_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
-        self.due = Instant::now().checked_add(pause).unwrap_or(began);
-        tracing::debug!(index, took_ms = began.elapsed().as_millis(), "recomputed the totals");
+        let cpu_time = thread_cpu_time().saturating_sub(began);
+        let pause = cpu_time.saturating_mul(PAUSE_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
+        self.due = Instant::now().checked_add(pause).unwrap_or_else(Instant::now);
+        tracing::debug!(index, cpu_ms = cpu_time.as_millis(), "recomputed the totals");
         Ok(true)
     }
 }

@@ -43,6 +43,7 @@ pub mod fuzzing;
 pub mod ids;
 mod loading;
 pub mod log;
+mod log_history;
 #[cfg(any(test, feature = "model"))]
 pub mod model;
 pub mod neighbourhood;

@@ -12,6 +12,7 @@ use tally::log::{Entry, FeedPosition, LogNode};
 use tally::query::StateQueries;
 use tally::region::StationCode;
 use tally::row::{Change, Row, RowKey};
+use tally::station::Event;
 use tally::units::to_u64;
 use tlog::note::Note;
 use tlog::proof::inclusion_ranges;
@@ -191,13 +192,20 @@ pub fn receipt<Q: StateQueries + ?Sized>(
     station: StationCode,
     revision: Option<u32>,
 ) -> Result<Lookup<ReceiptProof>, Q::Error> {
-    let Some(log) = state.log()? else { return Ok(Lookup::Absent) };
     let events = state.events(&contest, station)?;
     let event = match revision {
         Some(revision) => events.iter().find(|event| event.revision == revision),
         None => events.last(),
     };
-    let Some(event) = event else { return Ok(Lookup::Absent) };
+    event.map_or(Ok(Lookup::Absent), |event| event_receipt(state, event))
+}
+
+/// The proof of a stored event, under the newest checkpoint.
+pub fn event_receipt<Q: StateQueries + ?Sized>(
+    state: &Q,
+    event: &Event,
+) -> Result<Lookup<ReceiptProof>, Q::Error> {
+    let Some(log) = state.log()? else { return Ok(Lookup::Absent) };
     let Some(Row::Change(change)) = state.row(&RowKey::Change(event.index, event.item))? else {
         return Ok(Lookup::Absent);
     };

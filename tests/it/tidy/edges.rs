@@ -19,12 +19,25 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("api-reads", &["api-contract", "api-http", "tally", "transparency"]),
     ("api-site", &["api-contract", "api-http", "api-reads", "table", "tally", "tlog", "transparency"]),
     ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "table", "tally"]),
-    ("api", &["api-contract", "api-desk", "api-http", "api-reads", "api-site", "tally", "tlog", "transparency"]),
+    (
+        "api",
+        &["api-contract", "api-desk", "api-http", "api-reads", "api-site", "tally", "tlog", "transparency"],
+    ),
     // These two and `chaos` name no crate with pages or routes, so a change there does not rebuild them.
     ("node-setup", &["api-contract", "api-http", "cluster", "store", "tally"]),
     (
         "node-tools",
-        &["api-contract", "api-http", "cluster", "node-setup", "store", "table", "tally", "tlog", "transparency"],
+        &[
+            "api-contract",
+            "api-http",
+            "cluster",
+            "node-setup",
+            "store",
+            "table",
+            "tally",
+            "tlog",
+            "transparency",
+        ],
     ),
     (
         "rakit",

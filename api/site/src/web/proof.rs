@@ -134,21 +134,19 @@ fn proof(
         seal,
         totals: totals(view, contest, &entry, places)?,
         file: receipt.to_string(),
-        photos_file: photos_file(view, &entry, &events)?,
+        photos_file: photos_file(view, &events)?,
     }))
 }
 
-/// The proof of an entry that names the form's photos, if the log serves one: it proves a form's last event, and the
-/// first of each revision.
-fn photos_file(view: &dyn StateView, last: &Entry, events: &[Event]) -> Result<Option<String>, ReadError> {
+/// The proof of an entry that names the form's photos.
+fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>, ReadError> {
     let photos = api_reads::stations::photos(events);
     let Some(event) = events.iter().rfind(|event| !photos.is_empty() && event.attachments == photos) else {
         return Ok(None);
     };
-    let revision = last.photos.is_none().then_some(event.revision);
-    Ok(match reader::receipt(view, last.contest, last.station, revision)? {
-        Lookup::Found(proof) if proof.entry.photos == Entry::photos_hash(photos) => Some(proof.to_string()),
-        Lookup::Found(_) | Lookup::Pending | Lookup::Absent => None,
+    Ok(match reader::event_receipt(view, event)? {
+        Lookup::Found(proof) => Some(proof.to_string()),
+        Lookup::Pending | Lookup::Absent => None,
     })
 }
 

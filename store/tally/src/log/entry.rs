@@ -9,8 +9,7 @@ use tlog::tree::Hash;
 
 use crate::ids::{AttachmentId, ContestId, FormDigest, LogTime};
 use crate::region::StationCode;
-use crate::row::Change;
-use crate::station::{Event, EventKind, TallyState};
+use crate::station::{EventKind, TallyState};
 
 const VERSION: u8 = 1;
 /// The length of an entry with the longest contest identifier and photos.
@@ -50,24 +49,6 @@ fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
 }
 
 impl Entry {
-    /// The entry of an event.
-    #[must_use]
-    pub fn of(change: Change, event: &Event) -> Self {
-        Self {
-            kind: event.kind,
-            state: event.state,
-            contest: change.contest,
-            station: change.station,
-            event: change.event,
-            revision: event.revision,
-            leaf_index: event.leaf_index,
-            index: event.index,
-            at: event.at,
-            digest: event.digest,
-            photos: Self::photos_hash(&event.attachments),
-        }
-    }
-
     /// The hash of an event's photos; `None` without any.
     #[must_use]
     pub fn photos_hash(photos: &[AttachmentId]) -> Option<Hash> {

@@ -17,7 +17,6 @@ pub use self::signatures::{
     CheckpointKind, Checkpoints, Cosigned, LogCommand, NodeSignature, Signatures, SignedText, Signer, Witness,
 };
 use crate::ids::hex;
-use crate::row::Ledger;
 
 /// The feature level from which the log is kept.
 pub const LOG_LEVEL: u32 = 7;
@@ -101,25 +100,6 @@ pub struct LogState {
 }
 
 impl LogState {
-    /// Whether the feed still holds the events of this log. The end of a rehearsal removes them.
-    #[must_use]
-    pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
-        self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
-            && !ledger.master_data.clearing()
-    }
-
-    /// Whether this is the log of the ledger's history. Any other must not grow or be signed.
-    #[must_use]
-    pub fn belongs_to(&self, ledger: &Ledger) -> bool {
-        self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
-    }
-
-    /// Whether it holds every event of the ledger's history.
-    #[must_use]
-    pub fn is_current(&self, ledger: &Ledger) -> bool {
-        self.complete && self.belongs_to(ledger)
-    }
-
     /// The size and root.
     #[must_use]
     pub fn head(&self) -> TreeHead {

@@ -1,0 +1,46 @@
+//! Relates the transparency log to the history that it records: the ledger, and the events of the change feed.
+
+use crate::log::{Entry, LogState};
+use crate::row::{Change, Ledger};
+use crate::station::Event;
+
+impl LogState {
+    /// Whether the feed still holds the events of this log. The end of a rehearsal removes them.
+    #[must_use]
+    pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
+        self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
+            && !ledger.master_data.clearing()
+    }
+
+    /// Whether this is the log of the ledger's history. Any other must not grow or be signed.
+    #[must_use]
+    pub fn belongs_to(&self, ledger: &Ledger) -> bool {
+        self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
+    }
+
+    /// Whether it holds every event of the ledger's history.
+    #[must_use]
+    pub fn is_current(&self, ledger: &Ledger) -> bool {
+        self.complete && self.belongs_to(ledger)
+    }
+}
+
+impl Entry {
+    /// The entry of an event.
+    #[must_use]
+    pub fn of(change: Change, event: &Event) -> Self {
+        Self {
+            kind: event.kind,
+            state: event.state,
+            contest: change.contest,
+            station: change.station,
+            event: change.event,
+            revision: event.revision,
+            leaf_index: event.leaf_index,
+            index: event.index,
+            at: event.at,
+            digest: event.digest,
+            photos: Self::photos_hash(&event.attachments),
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Nodes keep signing when one fails, and the routes of the log refuse what they cannot serve.
+
+use kit::country::{CONTEST, stations};
+use tests::cluster::Cluster;
+use tests::program::write_file;
+use tests::{client, wait};
+
+use super::go_client::{checkpoint_of, write};
+use super::verify_fixture::{command, totals_of};
+
+fn signatures(note: &str) -> usize {
+    note.lines().filter(|line| line.starts_with('\u{2014}')).count()
+}
+
+#[tokio::test]
+async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
+    let mut cluster = Cluster::with_register().await;
+    drop(cluster.public(0, "/log/checkpoint").await.expect_status(404));
+    cluster.raise_level_fully().await;
+    let (stations, first) = (stations(), cluster.leader().await);
+    let other = (first + 1) % 3;
+    let officer = cluster.admin(other).await;
+    write(&officer, &stations[..3], 0).await;
+    let keys = wait::until("three keys", async || {
+        Some(cluster.public(other, "/log/keys").await.text)
+            .filter(|keys| keys.matches("\nnode ").count() == 3)
+    })
+    .await;
+
+    cluster.kill(first).await;
+    cluster.leader().await;
+    write(&officer, &stations[3..5], 0).await;
+    assert_eq!(signatures(&checkpoint_of(&cluster, other, 5).await), 2);
+
+    write_file(&cluster.nodes()[first].dir.join("data/log.key"), "damaged");
+    cluster.start(first);
+    cluster.ready(first).await;
+    let number = cluster.nodes()[first].id.to_string();
+    wait::until("the node without a key leads", async || {
+        (command(&cluster, &["node", "transfer", &number]).await.code == 0).then_some(())
+    })
+    .await;
+    write(&officer, &stations[5..6], 0).await;
+    assert_eq!(signatures(&totals_of(&cluster, 6).await), 2);
+    assert_eq!(cluster.public(other, "/log/keys").await.text, keys);
+
+    drop(command(&cluster, &["node", "replace-key", &number]).await.expect_code(0));
+    wait::until("three signatures", async || {
+        (signatures(&cluster.public(first, "/log/checkpoint").await.text) == 3).then_some(())
+    })
+    .await;
+    let replaced = cluster.public(first, "/log/keys").await.text;
+    assert_eq!(replaced.lines().filter(|line| !keys.contains(line)).count(), 1, "{replaced}");
+    refusals(&cluster, &stations).await;
+}
+
+/// The log has the first six stations.
+async fn refusals(cluster: &Cluster, stations: &[String]) {
+    let (reported, silent) = (&stations[0], &stations[6]);
+    let tile = cluster.public(0, "/log/tile/0/000.p/6").await.expect_status(200);
+    assert_eq!(tile.headers["content-length"], "192");
+    for path in [
+        "tile/0/000.p/7".to_owned(),
+        "tile/0/000".to_owned(),
+        "tile/0/0.p/6".to_owned(),
+        "tile/1/000.p/1".to_owned(),
+        "tile/63/x999/x999/x999/x999/x999/999".to_owned(),
+        "forms/001.p/1".to_owned(),
+        "contests/none".to_owned(),
+        format!("receipts/{CONTEST}/{reported}/2"),
+        format!("receipts/{CONTEST}/{reported}/-1"),
+        format!("receipts/{CONTEST}/{silent}/latest"),
+        format!("totals/{CONTEST}/{silent}"),
+        format!("totals/{CONTEST}/1"),
+    ] {
+        assert_eq!(cluster.public(0, &format!("/log/{path}")).await.status, 404, "{path}");
+    }
+    let (totals, node) = (totals_of(cluster, 6).await, &cluster.nodes()[0]);
+    for (listener, body, status) in [
+        (&node.officer, totals.clone(), 403),
+        (&node.officer, totals.replacen("rakit/", "other/", 1), 404),
+        (&node.officer, checkpoint_of(cluster, 0, 6).await, 400),
+        (&node.officer, String::new(), 400),
+        (&node.public, totals, 405),
+    ] {
+        let request = cluster.http().post(format!("{listener}/log/cosignatures")).body(body);
+        drop(client::send(request).await.unwrap().expect_status(status));
+    }
+}
