@@ -300,6 +300,22 @@ tests:
             exp_annotations:
               summary: 'A node lost entries that it had acknowledged'
               runbook_url: docs/operating/alerts.md#peerfenced
+  - name: LogUnsigned
+    interval: 1m
+    input_series:
+      - series: 'rakit_transparency_entries{job="rakit",instance="a:9443",stage="logged"}'
+        values: '10+10x90'
+      - series: 'rakit_transparency_entries{job="rakit",instance="a:9443",stage="totalled"}'
+        values: '0+10x30 300x60'
+    alert_rule_test:
+      - {eval_time: 45m, alertname: LogUnsigned, exp_alerts: []}
+      - eval_time: 55m
+        alertname: LogUnsigned
+        exp_alerts:
+          - exp_labels: {job: rakit, instance: 'a:9443', severity: warning}
+            exp_annotations:
+              summary: 'Forms have waited 20 minutes for signed totals'
+              runbook_url: docs/operating/alerts.md#logunsigned
   - name: ScrubStands
     interval: 1m
     input_series:

@@ -123,6 +123,15 @@ groups:
         annotations:
           summary: 'A node lost entries that it had acknowledged'
           runbook_url: docs/operating/alerts.md#peerfenced
+      - alert: LogUnsigned
+        expr: |-
+          rakit_transparency_entries{stage="totalled"}
+          < ignoring (stage) rakit_transparency_entries{stage="logged"} offset 15m
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Forms have waited 20 minutes for signed totals'
+          runbook_url: docs/operating/alerts.md#logunsigned
       - alert: ScrubStands
         expr: |-
           increase(rakit_scrub_passes_total[26h]) == 0
