@@ -1,7 +1,7 @@
 //! Reads tiles, forms and inclusion proofs from a node's state.
 //!
-//! Invariant: entries are derived from the stored events on every read. So an event that was changed in place no longer
-//! matches the signed root, and readers notice.
+//! Invariant: entries are derived from the stored events on every read. So an event that was changed in place fails to
+//! match the signed root, and readers notice.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
