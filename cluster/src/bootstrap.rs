@@ -35,7 +35,9 @@ pub(crate) async fn initialize<E: Engine>(
     match raft.initialize(members).await {
         // `NotAllowed`: an interrupted attempt has initialized the log, but may not have founded the cluster.
         Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
-        Err(RaftError::APIError(InitializeError::NotInMembers(error))) => {
+        Err(RaftError::APIError(
+            error @ (InitializeError::NotInMembers(_) | InitializeError::InvalidMembership(_)),
+        )) => {
             return Err(OperateError::Precondition(error.to_string()));
         }
         Err(RaftError::Fatal(error)) => return Err(OperateError::Failed(error.to_string())),

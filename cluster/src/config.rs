@@ -1,6 +1,4 @@
 //! Builds openraft's configuration from [`Settings`]. Comments explain each deviation from openraft's defaults.
-//!
-//! Invariant: no default that is known to lose data stays active (`enable_leader_restore`).
 
 use openraft::{Config, SnapshotPolicy};
 
@@ -19,8 +17,8 @@ pub(crate) fn config(settings: &Settings, may_lead: bool) -> Result<Config, Star
         heartbeat_interval: heartbeat_ms,
         election_timeout_min: election_min_ms,
         election_timeout_max: election_max_ms,
-        // A leader that resumes without an election after a restart may have lost the end of its log.
-        enable_leader_restore: Some(crate::simulation::restores_leaders()),
+        // A restarted leader would stand for election at once, without a pre-vote and even if it must not lead.
+        enable_leader_restore: Some(false),
         // A rejoining node must not depose a leader that the others still follow.
         enable_pre_vote: Some(true),
         // Without it, a leader behind a one-way partition prevents the others from electing a new one.

@@ -1,8 +1,8 @@
 //! Tracks when each voter last acknowledged this node as leader.
 //!
 //! Invariant: an acknowledgement is dated at the send time of the heartbeat that it answers, never later. openraft's
-//! own quorum time is not used: it credits a response to every message up to the acknowledged index, including messages
-//! sent later (see `confirmation`).
+//! own quorum time is not used: it misses late heartbeat responses, and dates responses to appends by their index (see
+//! `confirmation`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};

@@ -1,7 +1,8 @@
 //! openraft's network traits, implemented on the peer connections.
 //!
 //! Invariant: votes, heartbeats and leadership transfers use the control connection, entries the append connection, and
-//! snapshots the bulk connection. Every call uses this crate's deadline instead of openraft's.
+//! snapshots the bulk connection. Every call uses this crate's deadline. Only the wait for a heartbeat's response ends
+//! at openraft's.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,8 +13,8 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use store::{Engine, Machine};
@@ -33,6 +34,7 @@ use crate::rpc::route::Route;
 use crate::rpc::snapshot;
 use crate::rpc::transfers::Transfers;
 use crate::rpc::wire::append::Append;
+use crate::rpc::wire::vote::VoteFrame;
 use crate::rpc::wire::{self, WireError};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig};
@@ -126,14 +128,14 @@ async fn heartbeat(
     followers: &Followers,
     frame: Bytes,
     sent: AppendInfo,
-) -> Result<StreamAppendResult<TypeConfig>, PeerError> {
+) -> Result<AppendResult<TypeConfig>, PeerError> {
     let (sent_at, deadline) = (runtime::now(), session.deadline.saturating_mul(HEARTBEAT_DEADLINES));
     let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
     let decoded = wire::append::decode_response(answer);
     let (answer, stamp) = decoded.map_err(|error| PeerError::Broken(error.to_string()))?;
     session.echo.heard(stamp);
     session.judge(sent, &answer)?;
-    if !matches!(answer, Err(StreamAppendError::HigherVote(_))) {
+    if !matches!(answer, Err(AppendError::HigherVote(_))) {
         followers.followed(session.link.peer().id.0, sent.term(), sent_at);
     }
     Ok(answer)
@@ -145,8 +147,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
-        _option: RPCOption,
-    ) -> Rpc<AppendEntriesResponse<TypeConfig>> {
+        option: RPCOption,
+    ) -> Rpc<AppendResult<TypeConfig>> {
         let sent = AppendInfo::of(&request);
         let action = RPCTypes::AppendEntries;
         self.control.fenced().map_err(|error| rpc_error(&error, action, &self.control))?;
@@ -154,27 +156,24 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         let beat = self.heartbeats.send();
         let (session, followers) = (self.control.clone(), Arc::clone(&self.followers));
         let (sender, receiver) = oneshot::channel();
-        // openraft drops the call when the next heartbeat is due. Run it in a task, so that a late response still
-        // counts.
+        // openraft sends the next heartbeat only after this call, so it must end when that one is due. Otherwise one
+        // lost response would let the follower start an election. The task goes on, so that a late response still counts.
         runtime::spawn(async move {
-            // Fails only if openraft has dropped the call.
+            // Fails only if the response is late.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();
         });
-        let answer = receiver.await.unwrap_or(Err(PeerError::Timeout));
+        let answer = runtime::timeout(option.hard_ttl(), receiver).await;
+        let answer = answer.ok().and_then(Result::ok).unwrap_or(Err(PeerError::Timeout));
         let answer = answer.map_err(|error| rpc_error(&error, action, &self.control))?;
         beat.answered();
-        Ok(match answer {
-            Ok(matching) => AppendEntriesResponse::PartialSuccess(matching),
-            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-        })
+        Ok(answer)
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<StreamAppendResult<TypeConfig>>>>>
+    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<AppendResult<TypeConfig>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -194,7 +193,7 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::encode_request(&request);
+        let frame = wire::vote::encode_request(&VoteFrame::of(&request));
         self.ask(Route::Vote, frame, RPCTypes::Vote, wire::vote::decode_response).await
     }
 
@@ -203,8 +202,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::encode_request(&request);
-        self.ask(Route::PreVote, frame, RPCTypes::Vote, wire::vote::decode_response).await
+        let frame = wire::vote::encode_request(&VoteFrame::of(&request));
+        self.ask(Route::PreVote, frame, RPCTypes::PreVote, wire::vote::decode_response).await
     }
 
     async fn full_snapshot(

@@ -28,7 +28,7 @@ use crate::rpc::peers::Peers;
 use crate::settings::Settings;
 use crate::timers::Timers;
 use crate::types::TypeConfig;
-use crate::{latency, runtime};
+use crate::{latency, runtime, simulation};
 
 /// Longest wait for Raft's first response at startup.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -73,6 +73,7 @@ impl<E: Engine> Cluster<E> {
         let (log_store, state) = (LogStore(log.clone()), StateMachine { worker, log: log.clone() });
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;
+        simulation::restore_leader(&raft, &log, settings.node.0).await;
         let node = Arc::new(LocalNode::new(settings, raft.clone(), log, machine, peers, applied));
         let features = Features::new(raft, node, replication, applied_bytes);
         let server = Arc::new(features.peer_server(votes_from));

@@ -112,7 +112,7 @@ impl<E: Engine> LeaderTransfer<E> {
         drop(hold);
         begun.map_err(|error| OperateError::Failed(error.to_string()))?;
         if led.committed && led.node == self.node.id().0 {
-            runtime::spawn(step_down_after_transfer(Arc::downgrade(self), led.term, to));
+            runtime::spawn(step_down_after_transfer(Arc::downgrade(self), led, to));
         }
         Ok(())
     }
@@ -219,12 +219,12 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 }
 
-/// Ends a leadership transfer that the successor has not completed within an election timeout. openraft keeps the old
-/// leader in office, where it refuses proposals and never stands for election. This node therefore votes for the
-/// successor in the next term, which makes it a follower.
+/// Ends a leadership transfer that the successor has not completed within an election timeout. openraft ends it only by
+/// standing for election, which a leader that is unfit to lead must not do. That leader would stay in office and refuse
+/// proposals. This node therefore votes for the successor in the next term, which makes it a follower.
 async fn step_down_after_transfer<E: Engine>(
     transfer: Weak<LeaderTransfer<E>>,
-    term: u64,
+    led: store::Vote,
     successor: NodeId,
 ) {
     let Some(timeout_ms) = transfer.upgrade().map(|transfer| transfer.node.settings().timers.election_max_ms)
@@ -233,10 +233,11 @@ async fn step_down_after_transfer<E: Engine>(
     };
     runtime::sleep(Duration::from_millis(timeout_ms)).await;
     let Some(transfer) = transfer.upgrade() else { return };
-    let vote = store::Vote { term: term.saturating_add(1), node: successor.0, committed: false };
+    let vote = store::Vote { term: led.term.saturating_add(1), node: successor.0, committed: false };
     let last_log_id = transfer.node.log().state().last.map(raft_log_id);
-    let request = VoteRequest { vote: raft_vote(vote), last_log_id, leadership_transfer: true };
-    // Refused when another node leads in that term or in a later one. Fails only when this node stops.
+    let request =
+        VoteRequest { vote: raft_vote(vote), last_log_id, leadership_transfer_from: Some(raft_vote(led)) };
+    // Refused when this node has voted in that term or in a later one. Fails only when this node stops.
     if transfer.raft.vote(request).await.is_ok_and(|response| response.vote_granted) {
         tracing::warn!(
             successor = successor.0,

@@ -1,32 +1,32 @@
 //! Conditional writes of membership changes.
 //!
-//! Invariant: a change applies only to the membership that it was planned on, and only a leader that has committed an
-//! entry of its own term writes it. Otherwise two leaders could commit different successors of one membership, with
-//! disjoint majorities.
+//! Invariant: a change applies only to the membership that it was planned on, and every change of voters passes through
+//! a joint configuration. openraft lets only a leader that has committed an entry of its own term write it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::ChangeMembers;
-use openraft::errors::{ChangeMembershipError, ClientWriteError, PreconditionFailed, RaftError};
+use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::raft::Precondition;
-use openraft::vote::leader_id_std::CommittedLeaderId;
+use openraft::{ChangeMembers, EntryPayload};
 use store::Engine;
 
 use super::Membership;
 use crate::error::OperateError;
 use crate::member::Member;
 use crate::runtime;
-use crate::types::{RaftMembership, RaftState, RaftStoredMembership, TypeConfig, store_vote};
+use crate::types::{
+    RaftMembership, RaftState, RaftStoredMembership, TypeConfig, members, next_voters, store_vote, voters,
+};
 
 /// Pause between two checks of whether the membership is committed.
 const COMMIT_PAUSE: Duration = Duration::from_millis(5);
 
-/// A committed membership, and the term of the leader that may change it.
+/// A committed membership.
 #[derive(Clone, Debug)]
 pub(crate) struct Basis {
     stored: Arc<RaftStoredMembership>,
-    term: u64,
 }
 
 impl Basis {
@@ -52,7 +52,7 @@ impl ChangeReadiness {
         let (committed, last) = (state.membership_state.committed(), state.membership_state.effective());
         let own_term_committed = state.cluster_committed().is_some_and(|id| id.leader_id.term == vote.term);
         if own_term_committed && committed.log_id() == last.log_id() {
-            Self::Now(Basis { stored: Arc::clone(last), term: vote.term })
+            Self::Now(Basis { stored: Arc::clone(last) })
         } else {
             Self::Later
         }
@@ -61,7 +61,7 @@ impl ChangeReadiness {
 
 impl<E: Engine> Membership<E> {
     /// On the leader: reads the membership from Raft itself, because the metrics may lag. Waits until it is committed
-    /// and this leader has committed an entry of its own term.
+    /// and this leader has committed an entry of its own term, because openraft refuses a change before that.
     pub(crate) async fn basis(&self) -> Result<Basis, OperateError> {
         let node = self.node.id().0;
         loop {
@@ -82,28 +82,52 @@ impl<E: Engine> Membership<E> {
         change: ChangeMembers<u64, Member>,
         retain: bool,
     ) -> Result<(), OperateError> {
-        let unchanged: [Precondition<TypeConfig>; 2] = [
-            Precondition::LastMembershipLogId { last_membership_log_id: *basis.stored.log_id() },
-            // openraft checks this one also before the second step of a joint change.
-            Precondition::CommittedLeaderId { committed_leader_id: CommittedLeaderId::new(basis.term) },
-        ];
-        match self.raft.change_membership_if(change, retain, unchanged).await {
-            Ok(_) => Ok(()),
-            Err(RaftError::APIError(error)) => Err(refusal(&error)),
-            Err(RaftError::Fatal(error)) => Err(OperateError::Failed(error.to_string())),
+        let unchanged =
+            |last_membership_log_id| [Precondition::LastMembershipLogId { last_membership_log_id }];
+        let mut last = *basis.stored.log_id();
+        if let ChangeMembers::ReplaceAllVoters(target) = &change
+            && let Some(joint) = joint_step(basis.membership(), target, retain)?
+        {
+            let written = self.raft.append_membership(joint, EntryPayload::Blank, unchanged(last)).await;
+            last = Some(written.map_err(|error| refusal(&error))?.log_id);
         }
+        let written = self.raft.change_membership_if(change, retain, unchanged(last)).await;
+        written.map(drop).map_err(|error| refusal(&error))
     }
+}
+
+/// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations.
+///
+/// openraft would add or remove one voter in a single entry. Half of the voters that a survivor knows could then have
+/// acknowledged writes without it, and `recovery` would report that none are lost.
+fn joint_step(
+    membership: &RaftMembership,
+    target: &BTreeSet<u64>,
+    retain: bool,
+) -> Result<Option<RaftMembership>, OperateError> {
+    if membership.get_joint_config().contains(target) {
+        return Ok(None);
+    }
+    let (before, current) = (voters(membership), next_voters(membership));
+    let mut nodes = members(membership);
+    nodes.retain(|id, _| retain || !before.contains(id) || current.contains(id) || target.contains(id));
+    let joint = RaftMembership::new(vec![current, target.clone()], nodes);
+    joint.map(Some).map_err(|error| OperateError::Precondition(error.to_string()))
 }
 
 fn leadership_changed() -> OperateError {
     OperateError::Unavailable("leadership changed meanwhile; check the status and try again".into())
 }
 
-fn refusal(error: &ClientWriteError<TypeConfig>) -> OperateError {
+fn refusal(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> OperateError {
+    let error = match error {
+        RaftError::APIError(error) => error,
+        RaftError::Fatal(error) => return OperateError::Failed(error.to_string()),
+    };
     match error {
         ClientWriteError::ForwardToLeader(_)
         | ClientWriteError::LogEntryDiscarded(_)
-        | ClientWriteError::PreconditionFailed(PreconditionFailed::CommittedLeaderIdMismatch { .. }) => {
+        | ClientWriteError::ChangeMembershipError(ChangeMembershipError::UncommittedLeaderLog(_)) => {
             leadership_changed()
         }
         ClientWriteError::PreconditionFailed(_)
@@ -113,5 +137,32 @@ fn refusal(error: &ClientWriteError<TypeConfig>) -> OperateError {
             )
         }
         ClientWriteError::ChangeMembershipError(error) => OperateError::Precondition(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    fn membership(configurations: &[&[u64]], nodes: &[u64]) -> RaftMembership {
+        let configurations = configurations.iter().map(|ids| ids.iter().copied().collect()).collect();
+        let nodes: BTreeMap<u64, Member> = nodes.iter().map(|id| (*id, Member::default())).collect();
+        RaftMembership::new(configurations, nodes).unwrap()
+    }
+
+    #[test]
+    fn joint_step_after_an_interrupted_change_has_two_configurations() {
+        let all = [1, 2, 3, 4, 5];
+        let interrupted = membership(&[&[1, 2, 3], &[2, 3, 4]], &all);
+        let step = |target: &[u64], retain| {
+            joint_step(&interrupted, &target.iter().copied().collect(), retain).unwrap()
+        };
+        assert_eq!(step(&[2, 3, 4], false), None, "the change is finished");
+        assert_eq!(step(&[1, 2, 3], false), None, "the change is undone");
+        let joint: [&[u64]; 2] = [&[2, 3, 4], &[2, 3, 4, 5]];
+        assert_eq!(step(&[2, 3, 4, 5], true), Some(membership(&joint, &all)));
+        assert_eq!(step(&[2, 3, 4, 5], false), Some(membership(&joint, &[2, 3, 4, 5])));
     }
 }

@@ -1,15 +1,15 @@
 //! Confirms for a linearizable read that a majority still follows this leader.
 //!
-//! Invariant: only responses to requests sent after the read arrived count. openraft's own confirmation can rest on an
-//! older response: it matches responses by index, so one response also confirms a later empty append (a commit
-//! notification) for the same index. A leader that is paused with responses in flight and then deposed would wake up,
-//! read them and consider itself confirmed.
+//! Invariant: only responses to requests sent after the read arrived count. openraft's own confirmation also counts
+//! responses to appends. It matches those by index and assumes one for each request, but `rpc::pacing` and `rpc::batch`
+//! drop and split requests. A leader that is paused with responses in flight and then deposed must not wake up, read
+//! them and consider itself confirmed.
 
 use std::collections::BTreeSet;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use openraft::raft::{AppendEntriesRequest, StreamAppendError};
+use openraft::raft::{AppendEntriesRequest, AppendError};
 use store::Engine;
 use tally::ids::NodeId;
 
@@ -54,8 +54,8 @@ impl<E: Engine> Reads<E> {
         true
     }
 
-    /// Sends an extra heartbeat. openraft abandons each of its own when the next is due, so on a slow link none
-    /// completes.
+    /// Sends an extra heartbeat. openraft gets no response that arrives after its next heartbeat is due, so on a slow
+    /// link none of its own completes.
     async fn ask_voter(&self, voter: NodeId, term: u64) -> Answer {
         // A fenced voter may have lost its vote along with its entries, so it cannot confirm a leader.
         let member = self.node.member(voter).filter(|member| self.fence.lost(member).is_none());
@@ -68,8 +68,8 @@ impl<E: Engine> Reads<E> {
         let deadline = std::time::Duration::from_millis(LINEARIZABLE_DEADLINE_MS);
         let Ok(answer) = link.ask(Route::Heartbeat, frame, deadline).await else { return Answer::Silent };
         match append::decode_response(answer) {
-            Ok((Ok(_) | Err(StreamAppendError::Conflict(_)), _)) => Answer::Follows,
-            Ok((Err(StreamAppendError::HigherVote(_)), _)) => Answer::Left,
+            Ok((Ok(_) | Err(AppendError::Conflict { .. }), _)) => Answer::Follows,
+            Ok((Err(AppendError::HigherVote(_)), _)) => Answer::Left,
             Err(_) => Answer::Silent,
         }
     }

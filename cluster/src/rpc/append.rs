@@ -14,7 +14,7 @@ use futures_util::stream::unfold;
 use openraft::RPCTypes;
 use openraft::base::BoxStream;
 use openraft::errors::{NetworkError, RPCError, Timeout, Unreachable};
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use tokio::sync::mpsc;
 
 use super::batch::BatchLimit;
@@ -30,7 +30,7 @@ use crate::runtime;
 use crate::settings::APPENDS_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
 
-type Output = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Output = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// The state of replication to one peer over one link.
 #[derive(Clone)]
@@ -62,18 +62,14 @@ impl Session {
     }
 
     /// Checks a response before openraft sees it. Fences a peer that denies an entry it had acknowledged.
-    pub(crate) fn judge(
-        &self,
-        sent: AppendInfo,
-        result: &StreamAppendResult<TypeConfig>,
-    ) -> Result<(), PeerError> {
+    pub(crate) fn judge(&self, sent: AppendInfo, result: &AppendResult<TypeConfig>) -> Result<(), PeerError> {
         let peer = self.link.peer();
         match result {
             Ok(Some(matching)) => {
                 self.fence.acknowledged(peer, sent.term, matching.index, sent.committed);
                 Ok(())
             }
-            Err(StreamAppendError::Conflict(at)) => {
+            Err(AppendError::Conflict { log_id: at, .. }) => {
                 if let Some(index) = self.fence.denied(peer, sent.term, at.index) {
                     tracing::error!(
                         peer = peer.id.0,
@@ -85,7 +81,7 @@ impl Session {
                 }
                 self.fenced()
             }
-            Ok(None) | Err(StreamAppendError::HigherVote(_)) => Ok(()),
+            Ok(None) | Err(AppendError::HigherVote(_)) => Ok(()),
         }
     }
 
@@ -125,17 +121,6 @@ impl AppendInfo {
     }
 }
 
-/// Removes a commit index that a later leader granted. openraft reads the commit index after it has checked that the
-/// sender still leads, so a deposed leader can send its old entries with the index of its successor. A follower that
-/// does not know the successor yet would then commit entries that the successor has replaced.
-pub(crate) fn without_later_commit(
-    mut request: AppendEntriesRequest<TypeConfig>,
-) -> AppendEntriesRequest<TypeConfig> {
-    let term = store_vote(&request.vote).term;
-    request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);
-    request
-}
-
 /// Converts a failed call into openraft's error.
 pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) -> RPCError<TypeConfig> {
     match error {
@@ -155,8 +140,7 @@ pub(crate) async fn pipelined(
     session: Session,
     mut input: Requests,
 ) -> Result<BoxStream<'static, Output>, RPCError<TypeConfig>> {
-    // openraft applies its backoff inside the request stream. Take the first request before connecting, or a failed
-    // connect would be retried in a busy loop.
+    // Take the first request before connecting: a session can end without one, or wait while the leader has no quorum.
     let Some(first) = input.next().await else {
         return Ok(Box::pin(futures_util::stream::empty()));
     };
@@ -213,7 +197,7 @@ impl Pipeline {
     }
 
     /// Handles one event: a new request (returns `None`) or a response.
-    async fn advance(&mut self) -> Result<Option<StreamAppendResult<TypeConfig>>, PeerError> {
+    async fn advance(&mut self) -> Result<Option<AppendResult<TypeConfig>>, PeerError> {
         let room = self.in_flight.len() < APPENDS_IN_FLIGHT_MAX && self.waiting.is_empty();
         let answer = match self.input.as_mut().filter(|_| room) {
             Some(input) => {
@@ -252,7 +236,7 @@ impl Pipeline {
 
     /// Splits openraft's append and sends the parts that fit the window.
     fn take(&mut self, request: AppendEntriesRequest<TypeConfig>) {
-        self.waiting = self.session.batch.split(without_later_commit(request));
+        self.waiting = self.session.batch.split(request);
         self.send_waiting();
     }
 

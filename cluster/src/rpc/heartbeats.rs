@@ -23,7 +23,7 @@ impl Heartbeats {
     }
 }
 
-/// A heartbeat in flight. openraft drops the call when the next one is due.
+/// A heartbeat in flight. The call ends when the next one is due.
 #[derive(Debug)]
 pub(crate) struct Beat {
     heartbeats: Arc<Heartbeats>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use hyper::body::Incoming;
-use openraft::raft::StreamAppendResult;
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use store::Engine;
 use tokio::sync::mpsc;
 
@@ -17,10 +17,10 @@ use crate::freshness::{Freshness, Pulse};
 use crate::leadership::drain::LeaderContact;
 use crate::local::LocalNode;
 use crate::rpc::body::{Frames, PeerBody};
-use crate::rpc::{append, wire};
+use crate::rpc::wire;
 use crate::runtime::{self, Instant};
 use crate::settings::APPENDS_IN_FLIGHT_MAX;
-use crate::types::TypeConfig;
+use crate::types::{TypeConfig, store_vote};
 
 /// Longest wait for Raft to stop on a fenced node.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
@@ -70,7 +70,7 @@ impl<E: Engine> RaftHandlers<E> {
                     Ok(append) => {
                         reader.contact.note();
                         *latest.lock().unwrap_or_else(PoisonError::into_inner) = append.pulse;
-                        Some((append::without_later_commit(append.request), frames))
+                        Some((without_later_commit(append.request), frames))
                     }
                     Err(error) => {
                         tracing::warn!(%error, "closing a stream of entries that cannot be decoded");
@@ -96,27 +96,31 @@ impl<E: Engine> RaftHandlers<E> {
     pub(super) async fn heartbeat(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let append = wire::append::decode_request(frame)?;
         self.contact.note();
-        let (previous, last) = (append.request.prev_log_id, append.request.entries.last());
-        let last = last.map(|entry| entry.log_id).or(previous);
         let vote = append.request.vote;
         let pulse = append.pulse;
-        let request = append::without_later_commit(append.request);
-        let response = self.raft.append_entries(request).await.map_err(Refusal::unavailable)?;
-        let result = response.into_stream_result(previous, last);
+        let request = without_later_commit(append.request);
+        let result = self.raft.append_entries(request).await.map_err(Refusal::unavailable)?;
         self.note_leader(&result, pulse);
         tracing::trace!(%vote, "heartbeat");
         Ok(wire::append::encode_response(&result, self.freshness.stamp()))
     }
 
     pub(super) async fn vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let request = wire::vote::decode_request(frame)?;
+        let frame = wire::vote::decode_request(frame)?;
         self.votes_open()?;
+        let request = if frame.transfer {
+            // Not from the metrics, which may lag. Raft compares the vote again when it handles the request.
+            let own = self.raft.with_raft_state(|state| *state.vote_ref()).await;
+            frame.request_at(own.map_err(Refusal::unavailable)?)
+        } else {
+            frame.request()
+        };
         let response = self.raft.vote(request).await.map_err(Refusal::unavailable)?;
         Ok(wire::vote::encode_response(&response))
     }
 
     pub(super) async fn pre_vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let request = wire::vote::decode_request(frame)?;
+        let request = wire::vote::decode_request(frame)?.request();
         self.votes_open()?;
         let response = self.raft.pre_vote(request).await.map_err(Refusal::unavailable)?;
         Ok(wire::vote::encode_response(&response))
@@ -152,8 +156,8 @@ impl<E: Engine> RaftHandlers<E> {
     }
 
     /// Counts the sender's pulse, unless Raft rejected the sender as a stale leader.
-    fn note_leader(&self, result: &StreamAppendResult<TypeConfig>, pulse: Pulse) {
-        if !matches!(result, Err(openraft::raft::StreamAppendError::HigherVote(_))) {
+    fn note_leader(&self, result: &AppendResult<TypeConfig>, pulse: Pulse) {
+        if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.freshness.count(pulse);
         }
     }
@@ -164,4 +168,13 @@ impl<E: Engine> RaftHandlers<E> {
         }
         Ok(())
     }
+}
+
+/// Removes a commit index that a later leader granted. A deposed leader that runs Rakit 0.2.0 or older can send its old
+/// entries with the index of its successor. A follower that does not know the successor yet would then commit entries
+/// that the successor has replaced.
+fn without_later_commit(mut request: AppendEntriesRequest<TypeConfig>) -> AppendEntriesRequest<TypeConfig> {
+    let term = store_vote(&request.vote).term;
+    request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);
+    request
 }

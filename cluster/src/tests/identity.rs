@@ -34,7 +34,7 @@ async fn call_as(
         wire::query::encode_hello_request()
     } else {
         let vote = crate::types::raft_vote(store::Vote { term: 1, node: 3, committed: false });
-        wire::vote::encode_request(&openraft::raft::VoteRequest::new(vote, None))
+        wire::vote::encode_request(&wire::vote::VoteFrame { vote, last_log_id: None, transfer: false })
     };
     match link.call(route, frame, DEADLINE).await {
         Ok(_) => Ok(()),

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use futures_util::poll;
-use openraft::ChangeMembers;
+use openraft::{ChangeMembers, EntryPayload};
 use store::MemoryDisk;
 use tally::command::Principal;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
 use super::harness::{PATIENCE, World, item_with_key, member, number, settings, until, write};
+use crate::adapter::entry::raft_entry;
 use crate::handle::start::REPLAYED_BYTES_MAX;
 use crate::{Member, MemberRole, OperateError, Role, Settings};
 
@@ -233,6 +234,7 @@ async fn a_leader_changes_members_only_after_it_has_committed_an_entry() {
     let world = World::of(3).await;
     world.agree().await;
     let (leader, next) = (world.node(world.leader().await), world.node(world.follower().await));
+    let earlier = leader.features().membership.basis().await.unwrap();
     // Votes still arrive, so the next leader is elected. Its first entry is not committed.
     world.hub.no_appends.store(true, Ordering::Relaxed);
     next.features().node.peers().reset();
@@ -243,8 +245,14 @@ async fn a_leader_changes_members_only_after_it_has_committed_an_entry() {
     // Raft responds in order, so it has answered `basis` by then.
     next.features().raft.with_raft_state(|_| ()).await.unwrap();
     assert!(poll!(&mut basis).is_pending(), "members could change before the leader committed an entry");
+    // A change that was planned in the previous term is refused too, although the leader holds its lease.
+    until("it holds a lease", || next.features().node.metrics().last_quorum_acked.is_some()).await;
+    let change = ChangeMembers::ReplaceAllVoters([leader.settings().node.0, next.settings().node.0].into());
+    let refused = next.features().membership.change_members(&earlier, change, true);
+    let refused = crate::runtime::timeout(PATIENCE, refused).await.expect("the change was written");
+    assert!(matches!(refused, Err(OperateError::Unavailable(_))), "{refused:?}");
     world.hub.no_appends.store(false, Ordering::Relaxed);
-    basis.await.unwrap();
+    assert_eq!(basis.await.unwrap().membership(), earlier.membership());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -265,4 +273,35 @@ async fn a_leader_whose_successor_is_gone_can_lead_again() {
     })
     .await;
     write(&leader, world.item()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_that_may_not_stand_steps_down_when_its_successor_is_gone() {
+    let world = World::of(3).await;
+    world.agree().await;
+    let (leader, successor) = (world.node(world.leader().await), world.follower().await);
+    for node in world.all() {
+        node.features().raft.runtime_config().elect(false);
+    }
+    world.kill(successor).await;
+    leader.features().transfer.give_way(NodeId(successor)).await.unwrap();
+    until("it steps down", || !leader.is_leader()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn removing_one_voter_passes_through_a_joint_configuration() {
+    let world = World::of(4).await;
+    let (leader, gone) = (world.node(world.leader().await), world.follower().await);
+    leader.remove(NodeId(gone), false).await.unwrap();
+    let entries = leader.features().node.log().read(0, u64::MAX, usize::MAX).unwrap();
+    let sizes: Vec<Vec<usize>> = entries
+        .into_iter()
+        .filter_map(|entry| match raft_entry(entry).unwrap().payload {
+            EntryPayload::Membership(membership) => {
+                Some(membership.get_joint_config().iter().map(BTreeSet::len).collect())
+            }
+            EntryPayload::Blank | EntryPayload::Normal(_) => None,
+        })
+        .collect();
+    assert!(sizes.ends_with(&[vec![4, 3], vec![3]]), "{sizes:?}");
 }

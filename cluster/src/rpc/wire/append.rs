@@ -4,7 +4,7 @@
 //! copy.
 
 use bytes::Bytes;
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 
 use super::{Kind, Reader, WireError, Writer, decode, encode, membership};
 use crate::freshness::Pulse;
@@ -86,8 +86,8 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let leader_commit = reader.log_id()?.map(raft_log_id);
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
-    // A leader that purges entries while it reads them sends a gap, also before the first entry of an empty log.
-    // openraft does not check for it.
+    // A leader that runs Rakit 0.3.0 or older can purge entries while it reads them. It then sends a gap, also before
+    // the first entry of an empty log. openraft does not check for it.
     let mut next = prev_log_id.map_or(0, |id| id.index.saturating_add(1));
     for _ in 0..count {
         let entry = read_entry(&mut reader)?;
@@ -103,7 +103,7 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
 }
 
 /// Encodes the result of an append and the responder's time (see [`Pulse::stamp`]).
-pub(crate) fn encode_response(result: &StreamAppendResult<TypeConfig>, stamp: u64) -> Bytes {
+pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> Bytes {
     encode(Kind::AppendResponse, FIXED_BYTES, |writer| {
         writer.u64(stamp);
         match result {
@@ -111,11 +111,12 @@ pub(crate) fn encode_response(result: &StreamAppendResult<TypeConfig>, stamp: u6
                 writer.u8(0);
                 writer.log_id(matching.map(store_log_id));
             }
-            Err(StreamAppendError::Conflict(at)) => {
+            // The frame has no field for the hint. The leader then searches for the matching entry.
+            Err(AppendError::Conflict { log_id, hint: _ }) => {
                 writer.u8(1);
-                writer.log_id(Some(store_log_id(*at)));
+                writer.log_id(Some(store_log_id(*log_id)));
             }
-            Err(StreamAppendError::HigherVote(vote)) => {
+            Err(AppendError::HigherVote(vote)) => {
                 writer.u8(2);
                 writer.vote(store_vote(vote));
             }
@@ -124,15 +125,18 @@ pub(crate) fn encode_response(result: &StreamAppendResult<TypeConfig>, stamp: u6
 }
 
 /// The result of an append and the responder's stamp.
-pub(crate) type StampedResult = (StreamAppendResult<TypeConfig>, u64);
+pub(crate) type StampedResult = (AppendResult<TypeConfig>, u64);
 
 pub(crate) fn decode_response(frame: Bytes) -> Result<StampedResult, WireError> {
     let mut reader = decode(Kind::AppendResponse, frame)?;
     let stamp = reader.u64()?;
     let result = match reader.u8()? {
         0 => Ok(reader.log_id()?.map(raft_log_id)),
-        1 => Err(StreamAppendError::Conflict(raft_log_id(reader.log_id()?.ok_or(WireError::Value)?))),
-        2 => Err(StreamAppendError::HigherVote(raft_vote(reader.vote()?))),
+        1 => Err(AppendError::Conflict {
+            log_id: raft_log_id(reader.log_id()?.ok_or(WireError::Value)?),
+            hint: None,
+        }),
+        2 => Err(AppendError::HigherVote(raft_vote(reader.vote()?))),
         _ => return Err(WireError::Value),
     };
     reader.end()?;

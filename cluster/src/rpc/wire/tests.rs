@@ -4,8 +4,8 @@
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, SnapshotResponse, StreamAppendError, TransferLeaderError, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    VoteResponse,
 };
 use proptest::prelude::*;
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
@@ -83,7 +83,7 @@ fn hex(bytes: &[u8]) -> String {
 
 #[test]
 fn frames_are_what_they_were() {
-    let vote = VoteRequest { vote: a_vote(), last_log_id: Some(id(6, 5)), leadership_transfer: true };
+    let vote = vote::VoteFrame { vote: a_vote(), last_log_id: Some(id(6, 5)), transfer: true };
     assert_eq!(hex(&vote::encode_request(&vote)), GOLDEN_VOTE);
     let append = Append {
         request: AppendEntriesRequest {
@@ -132,7 +132,7 @@ fn what_nodes_tell_about_themselves_is_what_it_was() {
 
 #[test]
 fn all_kinds_come_back_as_they_went() {
-    let request = VoteRequest { vote: a_vote(), last_log_id: None, leadership_transfer: false };
+    let request = vote::VoteFrame { vote: a_vote(), last_log_id: None, transfer: false };
     assert_eq!(vote::decode_request(vote::encode_request(&request)), Ok(request));
     let response = VoteResponse { vote: a_vote(), vote_granted: true, last_log_id: Some(id(1, 2)) };
     assert_eq!(vote::decode_response(vote::encode_response(&response)), Ok(response));
@@ -149,8 +149,8 @@ fn all_kinds_come_back_as_they_went() {
     for answer in [
         Ok(None),
         Ok(Some(id(3, 4))),
-        Err(StreamAppendError::Conflict(id(1, 2))),
-        Err(StreamAppendError::HigherVote(a_vote())),
+        Err(AppendError::Conflict { log_id: id(1, 2), hint: None }),
+        Err(AppendError::HigherVote(a_vote())),
     ] {
         assert_eq!(append::decode_response(append::encode_response(&answer, 15)), Ok((answer, 15)));
     }

@@ -8,24 +8,53 @@ use openraft::raft::{
 };
 
 use super::{Kind, WireError, decode, encode};
-use crate::types::{TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
+use crate::types::{RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
 
 const CAPACITY: usize = 64;
 
-pub(crate) fn encode_request(request: &VoteRequest<TypeConfig>) -> Bytes {
+/// A request for a vote or pre-vote as it is sent. It marks a leadership transfer, but does not name the leader that
+/// authorised it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct VoteFrame {
+    pub(crate) vote: RaftVote,
+    pub(crate) last_log_id: Option<RaftLogId>,
+    pub(crate) transfer: bool,
+}
+
+impl VoteFrame {
+    pub(crate) const fn of(request: &VoteRequest<TypeConfig>) -> Self {
+        let transfer = request.leadership_transfer_from.is_some();
+        Self { vote: request.vote, last_log_id: request.last_log_id, transfer }
+    }
+
+    /// The request of an ordinary election, which a leader's lease blocks.
+    pub(crate) fn request(self) -> VoteRequest<TypeConfig> {
+        VoteRequest::new(self.vote, self.last_log_id)
+    }
+
+    /// The request for a receiver whose vote is `own`. A successor stands in the term after that of the leader that
+    /// chose it, and a term has one leader. So a delayed transfer cannot override the lease of another leader.
+    pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
+        let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
+        let authorised = self.transfer && own.committed && follows;
+        VoteRequest { leadership_transfer_from: authorised.then_some(own), ..self.request() }
+    }
+}
+
+pub(crate) fn encode_request(request: &VoteFrame) -> Bytes {
     encode(Kind::VoteRequest, CAPACITY, |writer| {
         writer.vote(store_vote(&request.vote));
         writer.log_id(request.last_log_id.map(store_log_id));
-        writer.flag(request.leadership_transfer);
+        writer.flag(request.transfer);
     })
 }
 
-pub(crate) fn decode_request(frame: Bytes) -> Result<VoteRequest<TypeConfig>, WireError> {
+pub(crate) fn decode_request(frame: Bytes) -> Result<VoteFrame, WireError> {
     let mut reader = decode(Kind::VoteRequest, frame)?;
-    let request = VoteRequest {
+    let request = VoteFrame {
         vote: raft_vote(reader.vote()?),
         last_log_id: reader.log_id()?.map(raft_log_id),
-        leadership_transfer: reader.flag()?,
+        transfer: reader.flag()?,
     };
     reader.end()?;
     Ok(request)
@@ -101,4 +130,26 @@ pub(crate) fn decode_transfer_response(
     };
     reader.end()?;
     Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn transfer_flag_overrides_only_the_leader_of_the_previous_term() {
+        let vote = |term, node, committed| raft_vote(store::Vote { term, node, committed });
+        let leader = vote(7, 1, true);
+        let sent = VoteRequest::<TypeConfig> {
+            vote: vote(8, 2, false),
+            last_log_id: None,
+            leadership_transfer_from: Some(leader),
+        };
+        let frame = decode_request(encode_request(&VoteFrame::of(&sent))).unwrap();
+        assert_eq!(frame.request_at(leader), sent);
+        for own in [vote(6, 3, true), vote(7, 1, false), vote(8, 3, true), vote(u64::MAX, 3, true)] {
+            assert_eq!(frame.request_at(own).leadership_transfer_from, None, "{own}");
+        }
+        assert_eq!(VoteFrame { transfer: false, ..frame }.request_at(leader).leadership_transfer_from, None);
+    }
 }
