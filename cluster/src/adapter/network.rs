@@ -157,7 +157,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         let (session, followers) = (self.control.clone(), Arc::clone(&self.followers));
         let (sender, receiver) = oneshot::channel();
         // openraft sends the next heartbeat only after this call, so it must end when that one is due. Otherwise one
-        // lost response would let the follower start an election. The task goes on, so that a late response still counts.
+        // lost response would let the follower start an election. The task goes on, so that a late response still
+        // counts.
         runtime::spawn(async move {
             // Fails only if the response is late.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();

@@ -31,7 +31,7 @@ use crate::read::Reads;
 use crate::rpc::fence::Fence;
 use crate::rpc::heartbeats::Heartbeats;
 use crate::rpc::transfers::Transfers;
-use crate::runtime::{self, Instant};
+use crate::runtime;
 use crate::server::PeerServer;
 use crate::server::dispatch::Handlers;
 use crate::server::raft::RaftHandlers;
@@ -155,18 +155,11 @@ impl<E: Engine> Features<E> {
         }
     }
 
-    /// Builds the server through which peers reach the features. It grants no vote before `votes_from`.
-    pub(super) fn peer_server(&self, votes_from: Instant) -> PeerServer<E> {
+    /// Builds the server through which peers reach the features.
+    pub(super) fn peer_server(&self) -> PeerServer<E> {
         let Self { raft, node, disk, contact, .. } = self;
         let freshness = self.replication.freshness.clone();
-        let raft = RaftHandlers::new(
-            raft.clone(),
-            node.clone(),
-            freshness,
-            disk.clone(),
-            contact.clone(),
-            votes_from,
-        );
+        let raft = RaftHandlers::new(raft.clone(), node.clone(), freshness, disk.clone(), contact.clone());
         let handlers = Handlers {
             raft: Arc::new(raft),
             snapshots: self.snapshot_receiver(),

@@ -69,14 +69,13 @@ impl<E: Engine> Cluster<E> {
             deadline: Duration::from_millis(settings.timers.election_min_ms),
             machine: machine.clone(),
         };
-        let votes_from = votes_from(&log, Duration::from_millis(settings.timers.election_max_ms))?;
         let (log_store, state) = (LogStore(log.clone()), StateMachine { worker, log: log.clone() });
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;
         simulation::restore_leader(&raft, &log, settings.node.0).await;
         let node = Arc::new(LocalNode::new(settings, raft.clone(), log, machine, peers, applied));
         let features = Features::new(raft, node, replication, applied_bytes);
-        let server = Arc::new(features.peer_server(votes_from));
+        let server = Arc::new(features.peer_server());
         Self { inner: Arc::new(Inner { features, server }) }.begin(configured).await
     }
 
@@ -135,13 +134,6 @@ impl<E: Engine> Cluster<E> {
         let go_on = move || node.upgrade().is_some_and(|node| !node.is_stopping());
         self.features().node.machine().verify_in_background(go_on)
     }
-}
-
-/// A node that may have voted or acknowledged before this start withholds its vote for one lease.
-fn votes_from<E: Engine>(log: &Log<E>, lease: Duration) -> Result<runtime::Instant, StartError> {
-    let voted = log.vote().map_err(storage)?.is_some();
-    let now = runtime::now();
-    Ok(if voted { runtime::after(now, lease) } else { now })
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]

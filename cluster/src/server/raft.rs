@@ -18,7 +18,7 @@ use crate::leadership::drain::LeaderContact;
 use crate::local::LocalNode;
 use crate::rpc::body::{Frames, PeerBody};
 use crate::rpc::wire;
-use crate::runtime::{self, Instant};
+use crate::runtime;
 use crate::settings::APPENDS_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
 
@@ -32,8 +32,6 @@ pub(crate) struct RaftHandlers<E: Engine> {
     freshness: Arc<Freshness>,
     disk: Arc<DiskMonitor<E>>,
     contact: Arc<LeaderContact>,
-    /// No votes are granted before this time: a leader may still rely on a lease from before this node's restart.
-    votes_from: Instant,
 }
 
 impl<E: Engine> RaftHandlers<E> {
@@ -43,9 +41,8 @@ impl<E: Engine> RaftHandlers<E> {
         freshness: Arc<Freshness>,
         disk: Arc<DiskMonitor<E>>,
         contact: Arc<LeaderContact>,
-        votes_from: Instant,
     ) -> Self {
-        Self { raft, node, freshness, disk, contact, votes_from }
+        Self { raft, node, freshness, disk, contact }
     }
 
     /// Serves a stream of appends. Each response is sent once its entries are durable.
@@ -107,7 +104,6 @@ impl<E: Engine> RaftHandlers<E> {
 
     pub(super) async fn vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let frame = wire::vote::decode_request(frame)?;
-        self.votes_open()?;
         let request = if frame.transfer {
             // Not from the metrics, which may lag. Raft compares the vote again when it handles the request.
             let own = self.raft.with_raft_state(|state| *state.vote_ref()).await;
@@ -121,7 +117,6 @@ impl<E: Engine> RaftHandlers<E> {
 
     pub(super) async fn pre_vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let request = wire::vote::decode_request(frame)?.request();
-        self.votes_open()?;
         let response = self.raft.pre_vote(request).await.map_err(Refusal::unavailable)?;
         Ok(wire::vote::encode_response(&response))
     }
@@ -160,13 +155,6 @@ impl<E: Engine> RaftHandlers<E> {
         if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.freshness.count(pulse);
         }
-    }
-
-    fn votes_open(&self) -> Result<(), Refusal> {
-        if runtime::now() < self.votes_from {
-            return Err(Refusal::unavailable("this node has just started and holds its vote for a moment"));
-        }
-        Ok(())
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use futures_util::poll;
+use openraft::raft::VoteRequest;
 use openraft::{ChangeMembers, EntryPayload};
 use store::MemoryDisk;
 use tally::command::Principal;
@@ -13,6 +14,8 @@ use tally::query::StateQueries as _;
 use super::harness::{PATIENCE, World, item_with_key, member, number, settings, until, write};
 use crate::adapter::entry::raft_entry;
 use crate::handle::start::REPLAYED_BYTES_MAX;
+use crate::timers::Timers;
+use crate::types::{raft_log_id, raft_vote};
 use crate::{Member, MemberRole, OperateError, Role, Settings};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -304,4 +307,23 @@ async fn removing_one_voter_passes_through_a_joint_configuration() {
         })
         .collect();
     assert!(sizes.ends_with(&[vec![4, 3], vec![3]]), "{sizes:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restarted_follower_refuses_votes_during_the_lease_of_its_leader() {
+    let world = World::of(3).await;
+    world.agree().await;
+    let (leader, follower) = (world.leader().await, world.follower().await);
+    let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
+    // The follower stops first, so that its stored vote names the leader. No heartbeat renews the lease afterwards.
+    for id in [follower, candidate, leader] {
+        world.kill(id).await;
+    }
+    let timers = Timers { heartbeat_ms: 100, election_min_ms: 100_000, election_max_ms: 120_000 };
+    let node = world.start(Settings { timers, ..settings(follower) }).await;
+    let term = node.log().vote().unwrap().unwrap().term + 1;
+    let vote = raft_vote(store::Vote { term, node: candidate, committed: false });
+    let request = VoteRequest::new(vote, node.log().state().last.map(raft_log_id));
+    assert!(!node.features().raft.pre_vote(request.clone()).await.unwrap().vote_granted);
+    assert!(!node.features().raft.vote(request).await.unwrap().vote_granted);
 }
