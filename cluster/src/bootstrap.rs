@@ -1,14 +1,14 @@
-//! Bootstraps a new cluster: its members, its name and its first account.
+//! Bootstraps a new cluster: its members, its name and its first items.
 //!
 //! Invariant: a cluster is founded once. A second attempt is refused, unless the first was interrupted: then it
-//! resumes.
+//! resumes. The name and the first items are one log entry, so no node ever serves a state between them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use openraft::errors::{InitializeError, RaftError};
 use store::Engine;
-use tally::command::{Command, Item};
+use tally::command::{Command, Item, Principal};
 use tally::ids::NodeId;
 use tally::outcome::Outcome;
 
@@ -16,12 +16,12 @@ use crate::adapter::RaftHandle;
 use crate::error::OperateError;
 use crate::local::LocalNode;
 use crate::member::Member;
-use crate::propose::Proposals;
+use crate::propose::{Proposals, system_outcome};
 
 /// Longest wait for the first leader.
 const LEADER_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Makes `members` the first voters, names the cluster and proposes the caller's first items (accounts).
+/// Makes `members` the first voters, names the cluster and applies the caller's first items in the same entry.
 pub(crate) async fn initialize<E: Engine>(
     raft: &RaftHandle<E>,
     node: &LocalNode<E>,
@@ -49,11 +49,9 @@ pub(crate) async fn initialize<E: Engine>(
         epoch: node.settings().epoch,
         next_node: NodeId(next_node),
     };
-    proposals.system(found).await?;
-    for item in items {
-        proposals.system_item(item).await?;
-    }
-    Ok(())
+    let items = std::iter::once(Item { request: None, command: found }).chain(items).collect();
+    let results = proposals.propose(Principal::System, items).await;
+    results.into_iter().try_for_each(|result| system_outcome(result).map(drop))
 }
 
 /// Allocates the next node id.

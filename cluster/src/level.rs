@@ -2,7 +2,7 @@
 //!
 //! Invariant: the level is raised only when every member, including learners and edges, has just reported that its
 //! release supports it. The log never holds a command above the active level, because an older release that is still
-//! allowed could not read it.
+//! allowed could not read it. Only the founding entry sets a level without asking: no member has data to lose yet.
 
 use std::sync::Arc;
 

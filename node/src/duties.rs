@@ -106,7 +106,10 @@ pub(crate) async fn found(cluster: Cluster<RocksEngine>, plan: Founding, data: P
 async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(), String> {
     let ledger = cluster.view().ledger().map_err(|error| error.to_string())?;
     if ledger.cluster == [0; 16] {
-        let founded = cluster.initialize(plan.cluster_members(), plan.name.clone(), Vec::new()).await;
+        // The raises share the founding entry, so a crash cannot leave the cluster at a level in between.
+        let raises =
+            (2..=plan.level).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
+        let founded = cluster.initialize(plan.cluster_members(), plan.name.clone(), raises.collect()).await;
         founded.map_err(|error| error.to_string())?;
     }
     let read = cluster.read(cluster::ReadMode::Linearizable, None).await;

@@ -65,7 +65,6 @@ impl Rakit {
         settings: Vec<(String, String)>,
     ) -> Self {
         let cluster = Cluster::with_settings(folder, 3, settings).await;
-        cluster.raise_level_fully().await;
         let wide = WIDE.into_iter().flat_map(|(district, villages)| {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });

@@ -104,7 +104,6 @@ async fn an_officer_gets_from_the_printed_sheet_to_a_receipt_that_anybody_can_ch
     let mut environment = settings(folder.path(), &url);
     environment.push(scanner.setting());
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
-    cluster.raise_level(5).await;
     load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 1)]), &contests_json()))
         .await;
     let (accounts, codes) = (folder.path().join("accounts.csv"), folder.path().join("codes"));

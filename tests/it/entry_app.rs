@@ -52,7 +52,11 @@ const ACCOUNTS: [[&str; 4]; 6] = [
 ];
 
 async fn cluster(environment: Vec<(String, String)>) -> Cluster {
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
+    cluster_at(environment, None).await
+}
+
+async fn cluster_at(environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
+    let cluster = Cluster::create(&std::env::temp_dir(), 3, environment, level).await;
     let rows = ACCOUNTS.map(|row| row.join(",")).join("\n");
     let files = [
         ("regions", "regions.csv", regions_csv(&[VILLAGE, NEIGHBOUR_VILLAGE])),
@@ -108,16 +112,13 @@ async fn a_phone_that_is_cut_off_or_killed_sends_once() {
 
 #[tokio::test]
 async fn a_phone_shows_a_rehearsal_and_forgets_it() {
-    let cluster = cluster(Vec::new()).await;
-    cluster.raise_level(4).await;
-    play_on(cluster, "rehearsal").await;
+    play("rehearsal").await;
 }
 
 #[tokio::test]
 async fn receipts_and_pages_are_verified_in_the_browser() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()]).await;
-    cluster.raise_level(7).await;
     let mut settings = settings(&cluster);
     settings["public"] = cluster.nodes().iter().map(|node| node.public.as_str()).collect();
     settings["ops"] = cluster.nodes().iter().map(|node| node.ops.as_str()).collect();
@@ -140,12 +141,15 @@ async fn odd_phones_work_or_say_why_not() {
 
 #[tokio::test]
 async fn photos_are_scaled_and_kept_on_the_phone() {
-    play("photos").await;
+    // The last level with at most 16 photos in a form.
+    play_on(cluster_at(Vec::new(), Some(2)).await, "photos").await;
 }
 
 #[tokio::test]
 async fn photos_are_uploaded_before_the_form_that_names_them() {
-    play_with_scanner("upload").await;
+    // From level 5 on, photos follow their form.
+    let scanner = Clamd::start().await.unwrap();
+    play_on(cluster_at(vec![scanner.setting()], Some(4)).await, "upload").await;
 }
 
 #[tokio::test]
@@ -165,7 +169,6 @@ async fn play_with_outage(file: &str, stations: u32) {
     let link = folder.path().join("clamd.sock");
     let cluster =
         cluster(vec![("RAKIT_SCANNER_ADDRESS".to_owned(), format!("unix:{}", link.display()))]).await;
-    cluster.raise_level(5).await;
     let table = regions_csv(&[(VILLAGE.0, stations), NEIGHBOUR_VILLAGE]);
     load_tables(cluster.folder(), &cluster.file_path(), (&table, &contests())).await;
     let mut settings = settings(&cluster);

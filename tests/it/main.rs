@@ -29,6 +29,7 @@ mod equality;
 mod failover;
 mod import;
 mod joining;
+mod levels;
 mod log;
 mod metrics;
 mod operating;

@@ -232,7 +232,7 @@ async fn a_form_is_followed_from_its_request_to_the_disks_by_its_key() {
 
 #[tokio::test]
 async fn a_level_that_not_all_know_is_not_raised() {
-    let mut cluster = Cluster::empty().await;
+    let mut cluster = Cluster::empty_at(1).await;
     for node in 0..3 {
         cluster.ready(node).await;
     }
@@ -254,7 +254,7 @@ async fn a_level_that_not_all_know_is_not_raised() {
     assert_eq!(raised["level"], active + 1, "{raised}");
     let raised = typed(&cluster, &["level", "raise", "--all", "--yes"]).await.expect_code(0).json();
     assert_eq!(raised["level"], possible, "{raised}");
-    drop(typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(PRECONDITION));
+    assert_eq!(typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(0).json()["level"], possible);
     assert_eq!(typed(&cluster, &["level"]).await.expect_code(0).json()["level"], possible);
 
     // A finished rollout records a previous release that does not support this level.

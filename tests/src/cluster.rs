@@ -17,7 +17,7 @@ use crate::client::{self, Answer, Officer};
 use crate::program::{command, path_of, rakit, write_file};
 use crate::{process, register, wait};
 
-/// A running cluster. Field order is drop order.
+/// A running cluster, at the newest feature level unless a constructor names one. Field order is drop order.
 pub struct Cluster {
     /// Each node's current or last process.
     processes: Vec<Process>,
@@ -36,9 +36,22 @@ impl Cluster {
 
     /// Three nodes that know the regions and the contest of [`kit::country`].
     pub async fn with_register() -> Self {
-        let cluster = Self::empty().await;
-        register::load(cluster.folder.path(), &cluster.file_path(), &VILLAGES).await;
-        cluster
+        Self::empty().await.registered().await
+    }
+
+    /// Three empty nodes that start at a feature level.
+    pub async fn empty_at(level: u32) -> Self {
+        Self::create(&std::env::temp_dir(), 3, Vec::new(), Some(level)).await
+    }
+
+    /// [`Cluster::with_register`] at a feature level.
+    pub async fn with_register_at(level: u32) -> Self {
+        Self::empty_at(level).await.registered().await
+    }
+
+    async fn registered(self) -> Self {
+        register::load(self.folder.path(), &self.file_path(), &VILLAGES).await;
+        self
     }
 
     /// A single empty node below `parent`, ready for officers. `environment` overrides its settings file.
@@ -50,10 +63,21 @@ impl Cluster {
 
     /// An empty cluster with a leader, in a new folder below `parent`. `environment` overrides the settings files.
     pub async fn with_settings(parent: &Path, count: u16, environment: Vec<(String, String)>) -> Self {
+        Self::create(parent, count, environment, None).await
+    }
+
+    /// [`Cluster::with_settings`] at a feature level; `None` is the default of `rakit init`.
+    pub async fn create(
+        parent: &Path,
+        count: u16,
+        environment: Vec<(String, String)>,
+        level: Option<u32>,
+    ) -> Self {
         let folder =
             tempfile::Builder::new().prefix("rakit-test-").tempdir_in(parent).expect("a folder for the test");
         let (dir, base_port) = (folder.path().join("cluster"), ports::free(count).unwrap());
-        let nodes = node::init(&path_of("rakit"), (&dir, "rakit"), (count.into(), base_port), &[]).await;
+        let nodes =
+            node::init_at(&path_of("rakit"), (&dir, "rakit"), (count.into(), base_port), &[], level).await;
         let configure = |node| Node { environment: environment.clone(), ..node };
         let nodes: Vec<Node> = nodes.unwrap().into_iter().map(configure).collect();
         let processes = nodes.iter().map(|node| node.start().unwrap()).collect();
@@ -222,11 +246,26 @@ impl Cluster {
     pub async fn raise_level_fully(&self) {
         let file = self.file_path();
         wait::until("the newest level", async || {
-            let words = ["--json", "level", "raise", "--all", "--yes", "--cluster", file.to_str()?];
-            let raised = rakit(words).await;
-            (raised.code == 0 && raised.json()["level"].as_u64()? > 1).then_some(())
+            let raised = rakit(["level", "raise", "--all", "--yes", "--cluster", file.to_str()?]).await;
+            (raised.code == 0).then_some(())
         })
         .await;
+    }
+
+    /// Waits until all nodes have signed a checkpoint and totals of `entries`. The log's files then stay the same until
+    /// the next form.
+    pub async fn signed_by_all(&self, entries: usize) {
+        for node in 0..self.nodes.len() {
+            for path in ["/log/checkpoint", "/log/totals"] {
+                wait::until(&format!("all signatures in {path} of node {node}"), async || {
+                    let note = self.public(node, path).await.text;
+                    let signatures = note.lines().filter(|line| line.starts_with('\u{2014}')).count();
+                    (note.lines().nth(1)? == entries.to_string() && signatures == self.nodes.len())
+                        .then_some(())
+                })
+                .await;
+            }
+        }
     }
 
     /// Waits until a node writes its log to segments.

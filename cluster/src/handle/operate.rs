@@ -28,8 +28,9 @@ impl<E: Engine> Cluster<E> {
         self.features().fitness.has(Obstacle::Draining)
     }
 
-    /// Makes `members` the first voters, names the cluster and proposes the caller's first items (accounts). Call it on
-    /// one node only. The members must have the lowest ids: allocation continues above the highest of them.
+    /// Makes `members` the first voters, names the cluster and applies `items` in the same log entry. They must
+    /// be few commands of level 1. Call it on one node only. The members must have the lowest ids: allocation continues
+    /// above the highest of them.
     pub async fn initialize(
         &self,
         members: Vec<Member>,

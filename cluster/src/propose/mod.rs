@@ -94,20 +94,10 @@ impl<E: Engine> Proposals<E> {
         self.propose_chunks(principal, items, deadline, true).await
     }
 
-    /// Proposes a command as the system principal.
+    /// Proposes a command as the system principal. A refusal by the rules is an error.
     pub(crate) async fn system(&self, command: Command) -> Result<Outcome, OperateError> {
-        self.system_item(Item { request: None, command }).await
-    }
-
-    /// Proposes an item as the system principal. A refusal by the rules is an error.
-    pub(crate) async fn system_item(&self, item: Item) -> Result<Outcome, OperateError> {
-        let mut results = self.propose(Principal::System, vec![item]).await;
-        let result = results.pop().ok_or_else(|| OperateError::Failed("there was no answer".into()))?;
-        let outcome = result.map_err(|error| OperateError::Unavailable(error.to_string()))?.outcome;
-        if let Outcome::Refused(refusal) = &outcome {
-            return Err(OperateError::Precondition(format!("refused: {}: {refusal:?}", refusal.code())));
-        }
-        Ok(outcome)
+        let mut results = self.propose(Principal::System, vec![Item { request: None, command }]).await;
+        system_outcome(results.pop().ok_or_else(|| OperateError::Failed("there was no answer".into()))?)
     }
 
     /// Proposes items that a peer forwarded to this node as the leader. Never forwards them again.
@@ -253,6 +243,15 @@ impl<E: Engine> Proposals<E> {
             Err(_) => Attempt::Unknown,
         }
     }
+}
+
+/// The outcome of an item of the system principal. A refusal by the rules is an error.
+pub(crate) fn system_outcome(result: Result<Answer, ProposeError>) -> Result<Outcome, OperateError> {
+    let outcome = result.map_err(|error| OperateError::Unavailable(error.to_string()))?.outcome;
+    if let Outcome::Refused(refusal) = &outcome {
+        return Err(OperateError::Precondition(format!("refused: {}: {refusal:?}", refusal.code())));
+    }
+    Ok(outcome)
 }
 
 /// The first request key of a chunk, for tracing. `None` unless debug logging is enabled.

@@ -7,15 +7,23 @@
 use std::io;
 use std::path::Path;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tally::ids::hex;
 
 use crate::durable::{self, Access};
 use crate::failure::Failure;
+use crate::text;
 use crate::tls::identity::cluster_from_hex;
 
 /// Name of the plan in the founder's data directory.
 const FILE: &str = "founding.json";
+/// Name of the file with the plan's feature level. It is a file of its own, because releases up to 0.3.0 refuse a plan
+/// with an unknown field. They ignore this file and found the cluster at level 1.
+const LEVEL_FILE: &str = "founding-level.json";
+const LEVEL_FILE_VERSION: u32 = 1;
+/// The level of a plan without a level file.
+const LEVEL_FIRST: u32 = 1;
 
 /// The plan that the founding node executes on its first start.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -27,6 +35,15 @@ pub struct Founding {
     pub members: Vec<FoundingMember>,
     /// The first administrator.
     pub administrator: Administrator,
+    /// The feature level that the cluster starts at.
+    #[serde(skip)]
+    pub level: u32,
+}
+
+#[derive(Deserialize, Serialize)]
+struct LevelFile {
+    version: u32,
+    level: u32,
 }
 
 /// One of the first members.
@@ -60,30 +77,28 @@ pub struct Administrator {
 impl Founding {
     /// Writes the plan into the founder's data directory.
     pub fn save(&self, data: &Path) -> Result<(), Failure> {
-        let path = data.join(FILE);
-        let bytes = serde_json::to_vec_pretty(self).map_err(|error| Failure::failed(error.to_string()))?;
-        durable::write(&path, &bytes, Access::Owner).map_err(|error| fault(&path, &error))
+        // The level comes first, so that a crash cannot leave a plan without it.
+        write(&data.join(LEVEL_FILE), &LevelFile { version: LEVEL_FILE_VERSION, level: self.level })?;
+        write(&data.join(FILE), self)
     }
 
     /// The plan, if this node has one to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
-        let bytes = match std::fs::read(&path) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(fault(&path, &error)),
-        };
-        let plan: Self = serde_json::from_slice(&bytes).map_err(|error| fault(&path, &error.into()))?;
+        // The level is read first, because a running founder removes it last.
+        let level = read_level(&data.join(LEVEL_FILE));
+        let Some(plan) = read::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());
         if !readable || plan.members.is_empty() {
             return Err(fault(&path, &io::ErrorKind::InvalidData.into()));
         }
-        Ok(Some(plan))
+        Ok(Some(Self { level: level?, ..plan }))
     }
 
     /// Removes the executed plan.
     pub fn finished(data: &Path) -> io::Result<()> {
-        durable::remove(&data.join(FILE))
+        durable::remove(&data.join(FILE))?;
+        durable::remove(&data.join(LEVEL_FILE))
     }
 
     /// The members as `cluster` types.
@@ -117,7 +132,81 @@ impl FoundingMember {
     }
 }
 
+fn write(path: &Path, content: &impl Serialize) -> Result<(), Failure> {
+    let bytes = serde_json::to_vec_pretty(content).map_err(|error| Failure::failed(error.to_string()))?;
+    durable::write(path, &bytes, Access::Owner).map_err(|error| fault(path, &error))
+}
+
+/// `None` if the file does not exist.
+fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+    match std::fs::read(path) {
+        Ok(bytes) => serde_json::from_slice(&bytes).map(Some).map_err(|error| fault(path, &error.into())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(fault(path, &error)),
+    }
+}
+
+fn read_level(path: &Path) -> Result<u32, Failure> {
+    let Some(LevelFile { version, level }) = read(path)? else { return Ok(LEVEL_FIRST) };
+    if version == LEVEL_FILE_VERSION && (LEVEL_FIRST..=tally::LEVEL_NEWEST).contains(&level) {
+        return Ok(level);
+    }
+    let shown = path.display();
+    Err(Failure::precondition(text!(
+        "{shown}: rilis ini tidak dapat mendirikan klaster di tingkat {level} (versi berkas {version}); jalankan rilis yang membuat berkas ini",
+        "{shown}: this release cannot found a cluster at level {level} (file version {version}); start the release that wrote this file"
+    )))
+}
+
 fn fault(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::precondition(format!("{shown}: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GOLDEN_PLAN: &str = include_str!("golden/founding.json");
+    const GOLDEN_LEVEL: &str = include_str!("golden/founding-level.json");
+
+    /// A data directory with a plan, and with a level file if there is one.
+    fn directory(level_file: Option<&str>) -> tempfile::TempDir {
+        let data = tempfile::tempdir().unwrap();
+        durable::write(&data.path().join(FILE), GOLDEN_PLAN.as_bytes(), Access::Owner).unwrap();
+        if let Some(content) = level_file {
+            durable::write(&data.path().join(LEVEL_FILE), content.as_bytes(), Access::Owner).unwrap();
+        }
+        data
+    }
+
+    #[test]
+    fn plan_and_level_match_golden_files_and_are_removed_together() {
+        let (golden, data) = (directory(Some(GOLDEN_LEVEL)), tempfile::tempdir().unwrap());
+        let plan = Founding::load(golden.path()).unwrap().unwrap();
+        assert_eq!(plan.level, 8);
+        plan.save(data.path()).unwrap();
+        for (file, content) in [(FILE, GOLDEN_PLAN), (LEVEL_FILE, GOLDEN_LEVEL)] {
+            assert_eq!(std::fs::read_to_string(data.path().join(file)).unwrap(), content.trim_end());
+        }
+        Founding::finished(data.path()).unwrap();
+        assert!(!data.path().join(FILE).exists() && !data.path().join(LEVEL_FILE).exists());
+    }
+
+    #[test]
+    fn a_plan_without_a_level_file_founds_at_level_1() {
+        assert_eq!(Founding::load(directory(None).path()).unwrap().unwrap().level, 1);
+    }
+
+    #[test]
+    fn an_unknown_level_or_version_is_refused_only_with_a_plan() {
+        for content in
+            [r#"{"version":1,"level":0}"#, r#"{"version":1,"level":999}"#, r#"{"version":2,"level":1}"#, "{"]
+        {
+            let data = directory(Some(content));
+            assert!(Founding::load(data.path()).unwrap_err().to_string().contains(LEVEL_FILE), "{content}");
+            durable::remove(&data.path().join(FILE)).unwrap();
+            assert_eq!(Founding::load(data.path()).unwrap(), None);
+        }
+    }
 }

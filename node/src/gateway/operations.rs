@@ -174,6 +174,8 @@ impl Operations for Gateway {
 
     fn ready_officer(&self) -> Vec<HealthCheck> {
         let age_ms = self.cluster.leader_age_ms();
+        // The check `apply` reports an unreadable state.
+        let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
             Self::check("role", self.serves_officers(), || {
                 "this node is an edge and only reads; send officers to a voter".to_owned()
@@ -181,6 +183,10 @@ impl Operations for Gateway {
             self.staying(),
             self.in_use(),
             self.equal(),
+            Self::check("founded", !unfounded, || {
+                "this node has not seen the cluster's founding yet, which needs the first node and a majority"
+                    .to_owned()
+            }),
             Self::check("recovered", self.cluster.is_recovered(), || {
                 "this node has not caught up with what it may have answered before its last stop".to_owned()
             }),

@@ -83,7 +83,7 @@ pub struct NodeEndpoints {
 impl Blueprint {
     /// Creates a new cluster's authority, nodes and founding plan. Refuses a directory that has an authority. After a
     /// failure the files stay for inspection, and the operator must remove them.
-    pub fn make(&self, username: &str, password: &str) -> Result<Vec<NodeEndpoints>, Failure> {
+    pub fn make(&self, username: &str, password: &str, level: u32) -> Result<Vec<NodeEndpoints>, Failure> {
         let administrator = administrator(username, password)?;
         let planned = self.plan(1)?;
         let mut members = Vec::new();
@@ -93,7 +93,7 @@ impl Blueprint {
         }
         // The node with the lowest id founds the cluster. Only its directory holds the plan, which is written last.
         if let Some(founder) = planned.first() {
-            Founding { name: self.name.clone(), members, administrator }.save(&founder.data)?;
+            Founding { name: self.name.clone(), members, administrator, level }.save(&founder.data)?;
         }
         Ok(planned.iter().map(PlannedNode::made).collect())
     }

@@ -85,6 +85,10 @@ const TEMPLATES: &[(&str, &str)] = &[
         "pemulihan: simpul ini belum menyusul keadaannya sebelum berhenti",
         "recovered: this node has not caught up with what it may have answered before its last stop",
     ),
+    (
+        "pendirian: simpul ini belum melihat pendirian klaster, yang memerlukan simpul pertama dan mayoritas",
+        "founded: this node has not seen the cluster's founding yet, which needs the first node and a majority",
+    ),
     ("halaman: halaman utama belum dibuat", "pages: the top pages are not rendered yet"),
     ("berhenti: simpul ini akan berhenti", "stopping: this node is about to stop"),
     (

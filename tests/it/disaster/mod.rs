@@ -101,7 +101,21 @@ fn up_to(receipts: &[Receipt], index: u64) -> Vec<String> {
 
 #[tokio::test]
 async fn a_backup_becomes_a_new_cluster_and_a_survivor_becomes_one() {
-    let cluster = Cluster::with_register().await;
+    drill(Cluster::with_register().await).await;
+}
+
+#[tokio::test]
+async fn restore_and_recovery_keep_an_older_level() {
+    drill(Cluster::with_register_at(1).await).await;
+}
+
+/// The feature level in force at a node.
+async fn level(http: &reqwest::Client, ops: &str) -> u64 {
+    let status = client::send(http.get(format!("{ops}/api/v1/cluster"))).await.unwrap().json();
+    status["level"].as_u64().unwrap()
+}
+
+async fn drill(cluster: Cluster) {
     let (kept, verified, mut receipts) = backed_up_under_load(&cluster).await;
     damage_is_named(&cluster, &kept).await;
     restored(&cluster, &kept, &verified, &receipts).await;
@@ -190,7 +204,13 @@ async fn restored(cluster: &Cluster, kept: &Path, verified: &Value, receipts: &[
     let second = cluster.folder().join("backups-of-restored");
     backup(&second, ["--ops".to_owned(), served[1].ops.clone()]).await;
     let now = verify(&second).await.expect_code(0).json();
-    assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
+    let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
+    assert_eq!(level(cluster.http(), &served[1].ops).await, before);
+    assert_eq!(now["forms"], verified["forms"], "{now} {verified}");
+    // From level 2 on, each new node adds its release to the audit log, which is content.
+    if before == 1 {
+        assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
+    }
     assert_eq!((&now["epoch"], &now["cluster"]), (&json!(2), &made["cluster"]));
 
     let http = client::trusting(&fs::read(target.join("ca/ca.pem")).unwrap());
@@ -250,6 +270,7 @@ async fn apply(old: &Path, config: &str, name: &str, unreachable: &[u64]) -> Com
 }
 
 async fn majority_lost(cluster: &Cluster, mut receipts: Vec<Receipt>) {
+    let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
     let survivor = lose_majority(cluster, &mut receipts).await;
     let node = &cluster.nodes()[survivor];
     let (data, old) = (node.dir.join("data"), node.dir.join("data-old"));
@@ -270,6 +291,7 @@ async fn majority_lost(cluster: &Cluster, mut receipts: Vec<Receipt>) {
     drop(apply(&old, config, name, &given_up).await.expect_code(5));
 
     let _process = serve(std::slice::from_ref(node)).await;
+    assert_eq!(level(cluster.http(), &node.ops).await, before);
     let found = shown(cluster.http(), &node.public, &receipts).await;
     assert_eq!(found, up_to(&receipts, kept), "the loss that was announced is the loss there is");
     assert!(found.len() < receipts.len(), "something was lost at all");

@@ -53,7 +53,10 @@ async fn report(cluster: &Cluster, contest: &str, station: &str, votes: Value) -
 
 /// Parties 1, 2 and 3 have 230, 155 and 15 votes for the DPR: the last is just below 4 %.
 pub(crate) async fn counted() -> Cluster {
-    let cluster = Cluster::empty().await;
+    counted_on(Cluster::empty().await).await
+}
+
+async fn counted_on(cluster: Cluster) -> Cluster {
     load(&cluster, &example("calon.csv"), &example("partai.csv")).await;
     assert_eq!(
         report(&cluster, "pdpr-3201", BANDUNG, json!({"1": 20, "1-1": 100, "2": 30, "2-1": 50, "3": 0}))
@@ -97,7 +100,6 @@ async fn officers_and_readers_get_through_five_ballots() {
         ),
     );
     drop(command(&cluster, &["import", "accounts", &accounts]).await.expect_code(0));
-    cluster.raise_level(3).await;
     drop(command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0));
     let settings = json!({
         "officers": cluster.nodes().iter().map(|node| &node.officer).collect::<Vec<_>>(),

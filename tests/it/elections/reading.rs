@@ -6,7 +6,7 @@ use tests::program::run;
 use tests::{releases, wait};
 use tokio::process::Command;
 
-use super::{command, counted, example, report};
+use super::{command, counted, counted_on, example, report};
 
 /// Cached pages follow a moment after the write.
 async fn shows(cluster: &Cluster, path: &str, text: &str) {
@@ -79,7 +79,7 @@ async fn a_form_renews_its_election_and_the_other_pages_of_its_station() {
 
 #[tokio::test]
 async fn seats_are_estimated_only_while_the_operator_wants_it() {
-    let cluster = counted().await;
+    let cluster = counted_on(Cluster::empty_at(2).await).await;
     let table = example("dapil.csv");
     let import =
         async |more: &[&str]| command(&cluster, &[&["import", "seats", &table], more].concat()).await;

@@ -62,7 +62,7 @@ async fn correct(cluster: &Cluster, contests: &Value) -> CommandOutput {
 
 /// A node of the last release takes part until it is upgraded and the level is raised.
 async fn upgraded_cluster() -> Cluster {
-    let mut cluster = Cluster::empty().await;
+    let mut cluster = Cluster::empty_at(1).await;
     cluster.kill(2).await;
     cluster.start_as(2, &releases::newest().program());
     cluster.ready(2).await;
@@ -166,7 +166,6 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
 #[tokio::test]
 async fn a_district_moves_and_a_contest_with_forms_is_replaced() {
     let cluster = alone().await;
-    cluster.raise_level(4).await;
     let table = format!("{HEADER}\n{}\n", row("3101011002007", [100, 50, 30], 180, 5));
     drop(load(&cluster, "tallies", &table, &[]).await.expect_code(0));
     let taken = amend(&cluster, "regions merge 310101 --into 310102 --yes").await.expect_code(1);

@@ -74,7 +74,6 @@ async fn go_verifies_inclusion_receipts_and_consistency_and_rejects_changed_file
         let proof = cluster.public(1, &format!("/log/receipts/{CONTEST}/{station}/{revision}")).await;
         write_file(file, &proof.expect_status(200).text);
     };
-    cluster.raise_level_fully().await;
     let (officer, stations) = (cluster.admin(0).await, stations());
     write(&officer, &stations, 0).await;
     write_file(&earlier, &checkpoint_of(&cluster, 1, 240).await);

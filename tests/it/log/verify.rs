@@ -152,7 +152,6 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
 #[tokio::test]
 async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
     let cluster = elections::counted().await;
-    cluster.raise_level_fully().await;
     totals_of(&cluster, 3).await;
     let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(0).json();
     assert_eq!((&live["forms"], &live["unpublished"]), (&json!(3), &json!([])));

@@ -21,7 +21,6 @@ pub(super) fn text(path: &Path) -> &str {
 pub(super) async fn single_node() -> Cluster {
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
-    cluster.raise_level_fully().await;
     cluster
 }
 

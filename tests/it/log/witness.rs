@@ -75,7 +75,6 @@ async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) 
 #[tokio::test]
 async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     let cluster = Cluster::with_register().await;
-    cluster.raise_level_fully().await;
     let (officer, stations, nodes) = (cluster.admin(0).await, stations(), cluster.nodes());
     let witness = Witness::new(&cluster, "saksi.json");
     let ca = text(cluster.authority_path());
@@ -203,7 +202,7 @@ async fn a_restored_log_stops_the_witness_and_names_the_missing_entries() {
     let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));
     let witness = Witness::new(&cluster, "saksi.json");
     write(&officer, &stations[..4], 0).await;
-    // The leader starts the log a moment after the level is raised. An earlier backup has no log to continue.
+    // The leader starts the log a moment after the founding. An earlier backup has no log to continue.
     wait::until("a checkpoint of four entries", async || {
         (cluster.public(0, "/log/checkpoint").await.text.lines().nth(1)? == "4").then_some(())
     })

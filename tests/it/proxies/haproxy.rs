@@ -6,7 +6,9 @@ use rustix::process::geteuid;
 use tests::cluster::Cluster;
 
 use super::promises as promised;
-use super::{OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, on_ipv6_loopback};
+use super::{
+    OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
+};
 
 const PROGRAM: &str = "/usr/sbin/haproxy";
 const OTHERS: &str = "    user haproxy\n    group haproxy\n    chroot /var/lib/haproxy\n";
@@ -51,7 +53,7 @@ async fn events_and_checkpoints_are_not_held_back() {
     if !installed(&[PROGRAM]) {
         return;
     }
-    let cluster = nodes().await;
+    let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promised::events_come_at_once(&cluster, &proxy).await;
     promised::the_log_passes(&cluster, &proxy).await;

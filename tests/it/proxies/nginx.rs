@@ -3,7 +3,9 @@
 //! The test also redirects temporary files, so that Debian's folders stay untouched.
 
 use super::promises as promised;
-use super::{OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, on_ipv6_loopback};
+use super::{
+    OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
+};
 use tests::cluster::Cluster;
 
 const PROGRAM: &str = "/usr/sbin/nginx";
@@ -55,7 +57,7 @@ async fn events_and_checkpoints_are_not_held_back() {
     if !installed(&[PROGRAM, STREAM]) {
         return;
     }
-    let cluster = nodes().await;
+    let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promised::events_come_at_once(&cluster, &proxy).await;
     promised::the_log_passes(&cluster, &proxy).await;

@@ -5,7 +5,7 @@
 use tests::cluster::Cluster;
 
 use super::promises as promised;
-use super::{Proxy, ProxySetup, addresses, installed, nodes};
+use super::{Proxy, ProxySetup, addresses, installed, nodes, nodes_without_log};
 
 const PROGRAM: &str = "/usr/sbin/varnishd";
 
@@ -47,7 +47,7 @@ async fn events_and_checkpoints_are_not_held_back() {
     if !installed(&[PROGRAM]) {
         return;
     }
-    let cluster = nodes().await;
+    let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promised::events_come_at_once(&cluster, &proxy).await;
     promised::the_log_passes(&cluster, &proxy).await;

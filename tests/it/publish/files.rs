@@ -59,6 +59,7 @@ async fn photos_and_files_to_download_need_no_node() {
     for node in 0..cluster.nodes().len() {
         shown(&cluster, node, index).await;
     }
+    cluster.signed_by_all(1).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));
     let more = ["--depth", "station", "--photos", "--downloads", "regency"];

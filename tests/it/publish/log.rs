@@ -15,7 +15,6 @@ async fn the_log_comes_from_the_disk_and_proofs_from_the_nodes() {
         return;
     }
     let cluster = nodes().await;
-    cluster.raise_level_fully().await;
     let index = report(&cluster, 0, 90).await;
     for node in 0..cluster.nodes().len() {
         shown(&cluster, node, index).await;

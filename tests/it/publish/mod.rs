@@ -244,6 +244,7 @@ async fn a_later_version_shares_what_did_not_change_and_the_oldest_go() {
         })
         .await;
     }
+    cluster.signed_by_all(0).await;
     let first = publish(&dir, &cluster, &["--keep", "2"]).await.expect_code(0).json();
     assert_eq!(first["published"], true);
     let again = publish(&dir, &cluster, &["--keep", "2"]).await.expect_code(0).json();

@@ -126,7 +126,6 @@ async fn play(scanner: Option<Clamd>, file: &str) {
 #[tokio::test]
 async fn every_page_can_be_read_by_everybody() {
     let nation = Nation::with(Some(Clamd::start().await.unwrap())).await;
-    nation.cluster.raise_level(5).await;
     let (earlier, cluster) = (nation.cluster.folder().join("2019.csv"), nation.cluster.file_path());
     write_file(
         &earlier,

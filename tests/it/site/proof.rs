@@ -24,7 +24,6 @@ async fn a_proof_page_links_its_files_and_names_a_restore() {
     let stations = stations();
     let forms = [(stations[0].clone(), form_of(0)), (stations[1].clone(), held_form())];
     report(&cluster.admin(0).await, &forms).await;
-    cluster.raise_level(7).await;
     let path = |place: usize| format!("/tps/{}/{CONTEST}/periksa", stations[place]);
     let node = &cluster.nodes()[0];
     let url = |place: usize| format!("{}{}", node.public, path(place));

@@ -12,9 +12,9 @@ use tokio::process::Command;
 
 const NUMBERS: [&str; 2] = [NUMBER, "+628570000002"];
 
-async fn cluster(mut environment: Vec<(String, String)>) -> Cluster {
+async fn cluster(mut environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
     environment.push(("RAKIT_SMS_NUMBERS".to_owned(), NUMBERS.join(",")));
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), 1, environment).await;
+    let cluster = Cluster::create(&std::env::temp_dir(), 1, environment, level).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
     cluster
 }
@@ -27,7 +27,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 #[tokio::test]
 async fn a_phone_without_a_network_sends_by_sms_and_gets_the_same_receipt_online() {
     let scanner = Clamd::start().await.unwrap();
-    let cluster = cluster(vec![scanner.setting()]).await;
+    let cluster = cluster(vec![scanner.setting()], None).await;
     sms::add_gateway_account(&cluster).await;
     let village = VILLAGES[0].0;
     let [officer, auditor] = [("kpps", "officer"), ("pengawas", "auditor")].map(
@@ -54,7 +54,7 @@ async fn a_phone_without_a_network_sends_by_sms_and_gets_the_same_receipt_online
 
 #[tokio::test]
 async fn sheets_get_their_sms_codes_when_the_import_runs_again() {
-    let cluster = cluster(Vec::new()).await;
+    let cluster = cluster(Vec::new(), Some(7)).await;
     // More than a page of other accounts lies between the file's names.
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});
     define(&cluster, &(0..1_100).map(other).collect::<Vec<_>>()).await;

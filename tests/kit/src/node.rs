@@ -57,15 +57,33 @@ pub struct Guest {
 /// Creates a CA and the first nodes of a cluster in `dir`: on `hosts`, or all on loopback if there are none.
 pub async fn init(
     program: &Path,
+    place: (&Path, &str),
+    size: (usize, u16),
+    hosts: &[String],
+) -> io::Result<Vec<Node>> {
+    init_at(program, place, size, hosts, None).await
+}
+
+/// [`init`] at a feature level; `None` is the program's default. Releases up to 0.3.0 have no `--level`, and always
+/// start at level 1.
+pub async fn init_at(
+    program: &Path,
     (dir, name): (&Path, &str),
     (nodes, base_port): (usize, u16),
     hosts: &[String],
+    level: Option<u32>,
 ) -> io::Result<Vec<Node>> {
     let password = dir.with_extension("password");
     write_file(&password, PASSWORD)?;
     let mut init = command::rakit(program, ["init", "--json", "--name", name]);
     init.args(["--nodes", &nodes.to_string(), "--base-port", &base_port.to_string()]);
     init.args(hosts.iter().flat_map(|host| ["--host", host]));
+    if let Some(level) = level {
+        let help = command::run(&mut command::rakit(program, ["init", "--help"]), wait::PATIENCE).await?;
+        if help.stdout.contains("--level") {
+            init.args(["--level", &level.to_string()]);
+        }
+    }
     init.arg("--cluster-dir").arg(dir).arg("--admin-password-file").arg(password);
     let output = command::run(&mut init, wait::PATIENCE).await?;
     if !output.done() {

@@ -49,9 +49,8 @@ pub async fn cluster(nodes: u16) -> Cluster {
     cluster
 }
 
-/// Raises the feature level, and creates the gateway's account.
+/// Creates the gateway's account.
 pub async fn add_gateway_account(cluster: &Cluster) {
-    cluster.raise_level_fully().await;
     let account = json!({"username": USERNAME, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
     let accounts = json!({"accounts": [account]});
     drop(cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200));

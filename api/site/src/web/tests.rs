@@ -287,7 +287,9 @@ async fn without_a_log_the_proof_pages_say_so() {
 #[tokio::test]
 async fn ten_sentences_say_what_is_proved() {
     let (_, _, shown) = ask(&counted(), "/periksa", "").await;
-    let section = shown.split_once("id=\"sepuluh\"").unwrap().1.split_once("</section>").unwrap().0;
+    let (before, after) = shown.split_once("id=\"sepuluh\"").unwrap();
+    assert!(before.contains("belum punya catatan publik"), "without a log, the warning comes first: {shown}");
+    let section = after.split_once("</section>").unwrap().0;
     assert_eq!((section.matches("<li>").count(), section.matches('.').count()), (10, 10));
 }
 

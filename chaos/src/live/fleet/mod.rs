@@ -71,7 +71,8 @@ impl Fleet {
         let names = hosts.iter().flat_map(|_| (0..blueprint.nodes).map(Hosts::address)).collect::<Vec<_>>();
         let (directory, size) = (folder.path().join("made"), (blueprint.nodes, base_port));
         let specs =
-            kit::node::init(blueprint.founder(0), (&directory, NAME), size, &names).await.map_err(harness)?;
+            kit::node::init_at(blueprint.founder(0), (&directory, NAME), size, &names, Some(blueprint.level));
+        let specs = specs.await.map_err(harness)?;
         if let Some(hosts) = &mut hosts {
             let ops = (0..blueprint.nodes).map(|place| ports::of(base_port, place)[3]);
             hosts.open_doors(ops).map_err(harness)?;
@@ -114,6 +115,8 @@ impl Fleet {
         let every: Vec<usize> = (0..blueprint.nodes).collect();
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
+        fleet.wait_founded().await?;
+        // A program without `rakit init --level` founds at level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))

@@ -20,10 +20,19 @@ impl Fleet {
         Ok(())
     }
 
-    /// Raises a new cluster to `level`. All its nodes must run.
+    /// Waits until the first node has carried out its founding plan, which includes the first account.
+    pub(super) async fn wait_founded(&self) -> Result<(), Trouble> {
+        let plan = self.data_of(0)?.join("founding.json");
+        let founded = poll(PATIENCE, async || (!plan.exists()).then_some(())).await;
+        founded.ok_or_else(|| harness("the cluster is not founded"))
+    }
+
+    /// Raises the cluster to `level` if it is below. All its nodes must run.
     pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), Trouble> {
         let operator = self.operator(0)?;
-        for step in 2..=level {
+        // A node that has just restarted may report level 0.
+        let active = operator.cluster().await.map_err(harness)?.value.level.max(1);
+        for step in active + 1..=level {
             operator.raise_level(step).await.map_err(harness)?;
         }
         Ok(())

@@ -9,6 +9,7 @@ use serde::Serialize;
 use serde_json::json;
 use tally::ids::NodeId;
 
+use super::level;
 use crate::operator::{Operator, block_on};
 use crate::output::Output;
 use crate::rollout::{Answers, NodePoller, words};
@@ -76,8 +77,13 @@ pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let (unhealthy, advice) = (nodes.iter().filter(|node| !node.healthy).count(), answers.advice());
     let leader = cluster.leader.filter(|_| words::has_majority(cluster));
     let healthy = unhealthy == 0 && leader.is_some();
-    output.answer(&json!({"healthy": healthy, "leader": leader, "nodes": nodes, "advice": advice}), || {
-        nodes.iter().map(NodeHealth::line).chain(advice.iter().cloned()).collect::<Vec<_>>().join("\n")
+    let available = level::available(&answers);
+    let answer = json!({
+        "healthy": healthy, "leader": leader, "nodes": nodes, "advice": advice, "level_available": available,
+    });
+    output.answer(&answer, || {
+        let lines = nodes.iter().map(NodeHealth::line).chain(advice.iter().cloned());
+        lines.chain(available.map(level::notice)).collect::<Vec<_>>().join("\n")
     });
     match leader {
         _ if healthy => Ok(()),

@@ -42,6 +42,14 @@ pub struct Arguments {
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
     names_from_zero: bool,
+    /// Feature level to start at; a lower one keeps older releases usable
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = tally::LEVEL_NEWEST,
+        value_parser = clap::value_parser!(u32).range(1..=i64::from(tally::LEVEL_NEWEST)),
+    )]
+    level: u32,
     /// User name of the first administrator
     #[arg(long, value_name = "NAME", default_value = "admin")]
     admin: String,
@@ -66,7 +74,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         profile: settings::Timers::default().profile,
         names_from_zero: arguments.names_from_zero,
     };
-    let made = blueprint.make(&arguments.admin, &password)?;
+    let made = blueprint.make(&arguments.admin, &password, arguments.level)?;
     // A pipe cannot be read again.
     let password_file =
         arguments.admin_password_file.as_ref().filter(|file| file.is_file() && !file.starts_with("/dev"));
@@ -122,7 +130,7 @@ fn single(arguments: &Arguments, config: &Path, password: &str, output: &Output)
     let incarnation = data::create(&settings.node.data, certificates.name)?;
     let id = certificates.name.node.0;
     let members = vec![FoundingMember::of(id, &incarnation, &settings.listeners)];
-    Founding { name, members, administrator }.save(&settings.node.data)?;
+    Founding { name, members, administrator, level: arguments.level }.save(&settings.node.data)?;
     let shown = config.display();
     output.answer(&json!({"nodes": [{"id": id, "settings": config}]}), || {
         text!(

@@ -86,6 +86,30 @@ impl Levels {
             self.members.iter().map(|knows| knows.levels.map_or(self.active, |levels| levels.newest));
         newest.min().unwrap_or(self.active)
     }
+
+    /// A cluster at level 0 is not founded, so it cannot be raised.
+    fn available(&self) -> Option<u32> {
+        Some(self.possible()).filter(|possible| self.active > 0 && *possible > self.active)
+    }
+
+    /// Whether neither this program nor any member is known to support a higher level.
+    fn is_newest(&self) -> bool {
+        let mut known = self.members.iter().filter_map(|member| member.levels);
+        self.active >= tally::LEVEL_NEWEST && known.all(|levels| levels.newest <= self.active)
+    }
+}
+
+/// The highest level that all members support, if it is above the one in force.
+pub(super) fn available(answers: &Answers) -> Option<u32> {
+    Levels::of(answers).ok()?.available()
+}
+
+/// The line of `status` and `health` about an available level. It is no alarm: operators wait after an upgrade.
+pub(super) fn notice(level: u32) -> String {
+    text!(
+        "tingkat fitur {level} tersedia; bila rilis lama tidak diperlukan lagi: rakit level raise --all",
+        "feature level {level} is available; once you do not need the older release: rakit level raise --all"
+    )
 }
 
 fn show(operator: &Operator, output: &Output) -> Result<(), Failure> {
@@ -131,6 +155,16 @@ fn described(levels: &Levels) -> String {
 fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(), Failure> {
     let client = operator.any(RAISE_MAX)?;
     let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.ask().await) })?;
+    if levels.is_newest() {
+        let level = levels.active;
+        output.answer(&json!({"level": level}), || {
+            text!(
+                "tingkat {level} berlaku dan sudah yang terbaru",
+                "level {level} is in force and is the newest"
+            )
+        });
+        return Ok(());
+    }
     let next = levels.active.saturating_add(1);
     let lacks = |knows: &&MemberLevels| knows.levels.is_none_or(|levels| levels.newest < next);
     if let Some(MemberLevels { id, levels, .. }) = levels.members.iter().find(lacks) {
@@ -157,4 +191,35 @@ fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(
     })?;
     output.answer(&json!({"level": level}), || text!("tingkat {level} berlaku", "level {level} is in force"));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use tally::LEVEL_NEWEST;
+
+    use super::*;
+
+    fn cluster(active: u32, newest: [Option<u32>; 2]) -> Levels {
+        let member = |newest: Option<u32>| MemberLevels {
+            id: 1,
+            release: None,
+            levels: newest.map(|newest| KnownLevels { oldest: 1, newest }),
+        };
+        Levels { active, members: newest.map(member).into() }
+    }
+
+    #[test]
+    fn a_level_is_available_only_if_every_member_of_a_founded_cluster_supports_it() {
+        assert_eq!(cluster(1, [Some(8), Some(2)]).available(), Some(2));
+        assert_eq!(cluster(2, [Some(8), Some(2)]).available(), None);
+        assert_eq!(cluster(1, [Some(8), None]).available(), None);
+        assert_eq!(cluster(0, [Some(8), Some(8)]).available(), None);
+    }
+
+    #[test]
+    fn a_level_is_not_the_newest_while_this_program_or_a_member_knows_a_higher_one() {
+        assert!(cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), None]).is_newest());
+        assert!(!cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), Some(LEVEL_NEWEST + 1)]).is_newest());
+        assert!(!cluster(2, [Some(2), Some(2)]).is_newest());
+    }
 }

@@ -145,6 +145,7 @@ impl Screen {
             "leader": self.leader.map(|node| node.0),
             "term": self.answers.newest().map(|reported| reported.term),
             "level": self.answers.newest().map(|reported| reported.level),
+            "level_available": super::level::available(&self.answers),
             "pace_per_second": self.pace_per_second,
             "nodes": self.answers.members().into_iter().map(node).collect::<Vec<_>>(),
             "silent": self.answers.silent.iter().map(|(_, url, why)| json!({"url": url, "why": why})).collect::<Vec<_>>(),
@@ -187,6 +188,7 @@ impl Screen {
         }
         lines.extend(self.alarms.iter().map(|alarm| format!("! {}", words::concern(alarm))));
         lines.extend(advice.iter().map(|advice| format!("! {advice}")));
+        lines.extend(super::level::available(&self.answers).map(super::level::notice));
         lines.join("\n")
     }
 

@@ -130,7 +130,7 @@ impl Directory {
             profile: Timers::default().profile,
             names_from_zero: self.names_from_zero,
         };
-        blueprint.make(ADMINISTRATOR, &self.mark.password)?;
+        blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST)?;
         self.mark.made = true;
         write_json(&self.path.join("demo.json"), &self.mark)
     }

@@ -126,6 +126,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu",
         "Address of a node, repeated in node order; a single address puts all nodes on that machine",
     ),
+    (
+        "Tingkat fitur awal; dengan tingkat lebih rendah, rilis lama tetap dapat dipakai",
+        "Feature level to start at; a lower one keeps older releases usable",
+    ),
     ("Nama administrator pertama", "User name of the first administrator"),
     (
         "Berkas kata sandi administrator; tanpa ini dibaca dari masukan standar",
