@@ -56,15 +56,15 @@ const phone = {
 for (const [name, value] of Object.entries(phone)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
 
 /**
- * Installs a mock server: `answer({method, path, headers, body})` gives {status, body}. Returns the list of its
- * requests.
+ * Installs a mock server: `answer({method, path, headers, body})` gives {status, body}, or a promise of it.
+ * Returns the list of its requests.
  */
 export function serve(answer) {
   const calls = [];
   globalThis.fetch = async (path, { method = "GET", headers, body }) => {
     const call = { method, path, headers, body: typeof body === "string" ? JSON.parse(body) : body };
     calls.push(call);
-    const told = answer(call);
+    const told = await answer(call);
     return new Response(JSON.stringify(told.body), { status: told.status, headers: { "Content-Type": "application/json" } });
   };
   return calls;

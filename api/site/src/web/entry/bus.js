@@ -20,3 +20,12 @@ export function onChange(listener) {
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
+
+/** Draws a screen, and again on every change until the screen is left. Resolves after the first drawing. */
+export async function follow(context, draw) {
+  await draw();
+  if (!context.alive()) return;
+  context.onLeave(onChange(draw));
+  // The last change of a form, such as its receipt, may have come after the first drawing read the database.
+  void draw();
+}

@@ -1,6 +1,6 @@
 // What became of a station's form: waiting on the phone, on its way, refused, or accepted with a receipt.
 
-import { onChange } from "./bus.js";
+import { follow } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
 import { blank, discard, draft as draftOf, partial, reasonFor, save } from "./drafts.js";
 import { hope } from "./drain.js";
@@ -129,12 +129,12 @@ export async function outcomeScreen(context) {
     const nodes = item
       ? [await waitingCard(work, contest, item, Boolean(account?.token)), sms, receipt && receiptCard(receipt, contest, follows)]
       : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
-    if (context.alive()) place.replaceChildren(...nodes.filter(Boolean));
+    // A conflict waits for the network, so a later call may have drawn another state.
+    if (context.alive() && text === seen) place.replaceChildren(...nodes.filter(Boolean));
     if (receipt && !item) void stationsLatest(work.contest);
   }
 
-  await draw();
+  await follow(context, draw);
   if (!context.alive() || seen === null) return;
   show(nameOf(station), placeOf(station, contest, false), place, h("p", {}, h("a", { class: "link", href: "#/" }, "Kembali ke daftar TPS")));
-  context.onLeave(onChange(draw));
 }

@@ -1,6 +1,6 @@
 // The account's stations with what became of each form; readable without signal from the last answer.
 
-import { onChange } from "./bus.js";
+import { follow } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
 import { draftsOf, workId } from "./drafts.js";
 import { ballots, prepare, stationsKept, stationsLatest } from "./knowledge.js";
@@ -126,11 +126,10 @@ export async function stationsScreen(context) {
     age.textContent = known ? `Daftar per ${moment(known.at)}.` : "";
   }
 
-  await draw();
+  await follow(context, draw);
   if (!context.alive()) return;
   const expired = now.token ? null : notice("warn", "Sesi berakhir", h("p", {}, "Masuk lagi supaya kiriman dilanjutkan. Isian dan kiriman tetap tersimpan di HP."));
   show(now.role === "reviewer" ? "TPS untuk bacaan kedua" : "TPS saya", expired, filterBox, list, age, leave(now));
-  context.onLeave(onChange(draw));
   const [latest] = await Promise.all([tasksOf(now.scope, true), askRehearsal(now.token)]);
   if (!context.alive()) return;
   known = latest ?? known;
