@@ -97,3 +97,25 @@ test("the same numbers of somebody else do not take photos off the phone", async
   assert.equal(await sent(await read("drafts", draft.id)), undefined);
   assert.deepEqual([(await receiptsOf(draft))[0].late, await read("photos", "foto")], [true, undefined]);
 });
+
+test("a form does not wait behind a refused form", async () => {
+  serve(() => LOCKED);
+  assert.equal((await sent(await typed("1101012001008"))).state, "refused");
+  serve(() => taken(1));
+  assert.equal(await sent(await typed("1101012001009")), undefined);
+});
+
+test("a form does not wait behind the photos of another form", async () => {
+  const slow = await typed("1101012001010", { photos: ["lambat"] });
+  await write("photos", { id: "lambat", sha256: null, bytes: new ArrayBuffer(3), type: "image/jpeg" });
+  await enqueue(slow, FORM);
+  let draining;
+  const finishUpload = await new Promise((began) => {
+    serve(({ method }) => (method === "PUT" ? taken(1) : new Promise(began)));
+    draining = drain();
+  });
+  const waiting = await sent(await typed("1101012001011"));
+  finishUpload({ status: 201, body: { sha256: PHOTO } });
+  await draining;
+  assert.deepEqual([waiting?.state, await queued(slow)], [undefined, undefined]);
+});

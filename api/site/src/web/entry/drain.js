@@ -77,10 +77,13 @@ async function photosForgotten(item) {
   await Promise.all(item.photos.map((id) => named(id, null)));
 }
 
+/** Whether a write has to upload its photos first. */
+const uploadsFirst = (item) => item.photos.length > 0 && !item.photos_follow;
+
 /** Sends one write. Answers done, later or sign-in. */
 async function sendOne(item, token, rounds = 0) {
   let ready = item;
-  if (item.photos.length > 0 && !item.photos_follow) {
+  if (uploadsFirst(item)) {
     const result = await uploaded(item.photos, token, (progress) => update(item, { progress }));
     if (result.end === "sign-in") return "sign-in";
     if (result.end === "again") return later(item, result.retryAfterMs, result.problem?.code ?? "photos");
@@ -110,14 +113,17 @@ async function sendOne(item, token, rounds = 0) {
   return end.next === "refused" ? refused(ready, answer.body) : later(ready, end.retryAfterMs, answer === null ? "silence" : "server");
 }
 
-async function drainAll(forced) {
+/** Sends the writes that upload photos first, or the others. */
+async function drainForms(forced, uploads) {
   const now = await session();
   // Another account's writes wait for that account. A phone that knows to be without network does not even try, so that
   // what never left it is not told as sent.
   if (!now?.token || !(forced || navigator.onLine)) return;
+  const waiting = async () => (await queueOf(now.username)).filter((item) => uploadsFirst(item) === uploads);
+  if (uploads && (await waiting()).length === 0) return;
   // A second reading has no mark that the server could refuse, so the phone asks first.
   const unsure = (await rehearsal()).since && !(await askRehearsal(now.token));
-  for (const item of await queueOf(now.username)) {
+  for (const item of await waiting()) {
     if ((unsure && item.kind === "review") || item.state === "refused" || item.not_before > Date.now()) continue;
     if ((await sendOne(item, now.token)) === "sign-in") {
       await signedOut(now.token);
@@ -146,7 +152,9 @@ async function drainProofs(forced) {
   }
 }
 
-const formLane = lane("rakit-entri-drain", drainAll);
+const formLane = lane("rakit-entri-drain", (forced) => drainForms(forced, false));
+// An upload can take minutes, and other forms must not wait for it.
+const uploadLane = lane("rakit-entri-unggah", (forced) => drainForms(forced, true));
 const photoLane = lane("rakit-entri-foto", drainPhotos);
 const proofLane = lane("rakit-entri-bukti", drainProofs);
 
@@ -175,7 +183,7 @@ async function setTimer() {
 /** Sends whatever may be sent now; `forced` by somebody who does not believe that there is no network. */
 export async function drain(forced = false) {
   await formLane(forced);
-  await Promise.all([photoLane(forced), proofLane(forced)]);
+  await Promise.all([uploadLane(forced), photoLane(forced), proofLane(forced)]);
 }
 
 /** Something says that waiting may be over: only what a server asked for is still waited for. */
