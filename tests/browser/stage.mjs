@@ -109,6 +109,14 @@ export class Stage {
     });
   }
 
+  /** The encoding in which a node sends a path to a browser. */
+  encoding(node, path) {
+    return new Promise((resolve, reject) => {
+      const options = { ...this.addresses[node], path, headers: { "accept-encoding": "gzip, br" }, ca: this.authority };
+      https.get(options, (response) => resolve(response.resume().headers["content-encoding"])).on("error", reject);
+    });
+  }
+
   /** Uploads bytes to a node. Returns {status, body}. */
   async bytes(node, path, { token, kind, bytes }) {
     const { host, port } = this.addresses[node];

@@ -22,6 +22,8 @@ async function sent(phone, form, station, contest = PPWP) {
 }
 
 async function firstVisitIsSmall(stage) {
+  // A node's first request starts Brotli. The door leads to node 0.
+  await until("the app in Brotli", async () => (await stage.encoding(0, "/entri/")) === "br");
   const phone = await stage.phone();
   const session = await phone.context.newCDPSession(phone.page);
   let bytes = 0;

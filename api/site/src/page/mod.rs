@@ -116,11 +116,12 @@ impl Page {
         Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY)
     }
 
-    /// Like [`Self::compressed`], but a sixth smaller and much slower. For files compressed once per process.
+    /// Creates a page with a gzip variant. [`Self::compress`] adds Brotli at its highest quality, which is too slow for a
+    /// request to wait for. For files compressed once per process.
     #[must_use]
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY_MAX);
-        page.compress();
+        page.gzip();
         page
     }
 
@@ -141,6 +142,11 @@ impl Page {
             self.packed(Encoding::Brotli, packing::brotli(self.body(), self.brotli_quality, BROTLI_WINDOW))
         };
         self.brotli.get_or_init(pack).as_ref()
+    }
+
+    /// The Brotli variant, unless it is not made yet and takes long to make.
+    fn brotli_without_waiting(&self) -> Option<&Variant> {
+        if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }
 
     fn packed(&self, encoding: Encoding, bytes: Option<Vec<u8>>) -> Option<Variant> {
@@ -232,7 +238,7 @@ impl Page {
 
     fn variant_in(&self, accepted: &[u8]) -> &Variant {
         let accepted = encoding::accepted(accepted);
-        let brotli = accepted.brotli.then(|| self.brotli()).flatten();
+        let brotli = accepted.brotli.then(|| self.brotli_without_waiting()).flatten();
         brotli.or_else(|| accepted.gzip.then(|| self.gzip()).flatten()).unwrap_or(&self.identity)
     }
 }

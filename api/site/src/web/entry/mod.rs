@@ -3,7 +3,8 @@
 //! All files of a release share one versioned URL prefix, so a device never mixes two releases. Only the page and the
 //! service worker have fixed URLs, and they are revalidated on every load.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Once};
+use std::thread;
 
 use axum::Router;
 use axum::body::Body;
@@ -81,6 +82,17 @@ struct EntryBundle {
     page: Page,
     worker: Page,
     files: Vec<(&'static str, Page)>,
+}
+
+impl EntryBundle {
+    /// Adds the Brotli variants. The page is last, so a visit that gets it in Brotli gets every file so.
+    fn compress(&self) {
+        for (_, file) in &self.files {
+            file.compress();
+        }
+        self.worker.compress();
+        self.page.compress();
+    }
 }
 
 static SHIPPED: LazyLock<Arc<EntryBundle>> = LazyLock::new(|| Arc::new(ship()));
@@ -167,30 +179,38 @@ fn answer(page: &Page, request: &Request, lasting: Lasting) -> Response {
     response
 }
 
-/// The first call compresses all files, on a blocking thread so that it does not delay writes.
-async fn shipped() -> &'static EntryBundle {
-    if LazyLock::get(&SHIPPED).is_none() {
-        drop(tokio::task::spawn_blocking(|| LazyLock::force(&SHIPPED)).await);
-    }
+/// Prepares the app's files with gzip. It blocks for some milliseconds, and only the first call does the work.
+pub fn prepare() {
+    LazyLock::force(&SHIPPED);
+}
+
+/// The app's responses. The first call starts Brotli in the background: it takes a second of processor time, which a
+/// node should spend only if it has visitors. Responses use gzip in the meantime.
+fn shipped() -> &'static EntryBundle {
+    static BROTLI: Once = Once::new();
+    // If the thread cannot start, responses keep using gzip.
+    BROTLI
+        .call_once(|| drop(thread::Builder::new().name("rakit-brotli".into()).spawn(|| SHIPPED.compress())));
     &SHIPPED
 }
 
 async fn page(request: Request) -> Response {
-    answer(&shipped().await.page, &request, Lasting::AskAgain)
+    answer(&shipped().page, &request, Lasting::AskAgain)
 }
 
 async fn worker(request: Request) -> Response {
-    answer(&shipped().await.worker, &request, Lasting::AskAgain)
+    answer(&shipped().worker, &request, Lasting::AskAgain)
 }
 
 async fn file(Path((version, name)): Path<(String, String)>, request: Request) -> Response {
-    let shipped = shipped().await;
+    let shipped = shipped();
     let asset = shipped.files.iter().find(|(known, _)| version == shipped.version && *known == name);
     asset.map_or_else(not_found, |(_, page)| answer(page, &request, Lasting::Versioned))
 }
 
-/// The files of the entry app, GET and HEAD.
+/// The files of the entry app, GET and HEAD. It waits for [`prepare`], so that no request has to.
 pub fn routes() -> Router {
+    prepare();
     Router::new()
         .route("/entri", get(async || Redirect::permanent("/entri/").into_response()))
         .route("/entri/", get(page))

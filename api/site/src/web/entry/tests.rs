@@ -1,11 +1,14 @@
 //! Tests of the entry app's files over HTTP.
 
+use std::sync::LazyLock;
+
 use axum::body::Body;
-use http::{HeaderMap, Request, StatusCode};
+use http::{HeaderMap, HeaderValue, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use tower::ServiceExt as _;
 
-use super::{SHIPPED, SOURCES, loads_first, routes, without_comment_lines};
+use super::{SHIPPED, SOURCES, loads_first, routes, ship, without_comment_lines};
+use crate::page::Page;
 
 /// Size budget for a first visit, in compressed bytes.
 const FIRST_VISIT_BYTES_MAX: usize = 60 * 1024;
@@ -48,6 +51,7 @@ async fn the_worker_keeps_what_runs_and_is_asked_for_anew() {
 
 #[tokio::test]
 async fn what_did_not_change_is_not_sent_again() {
+    SHIPPED.compress();
     let (_, headers, _) = ask("/entri/", ("accept-encoding", "br")).await;
     assert_eq!(headers["content-encoding"], "br");
     let tag = headers["etag"].to_str().unwrap().replace("-br", "");
@@ -66,6 +70,7 @@ async fn files_of_another_release_and_other_paths_are_not_found() {
 
 #[tokio::test]
 async fn a_first_visit_is_small() {
+    SHIPPED.compress();
     let mut paths = vec!["/entri/".to_owned(), "/entri/sw.js".to_owned()];
     let first = SOURCES.iter().filter(|source| loads_first(source));
     paths.extend(first.map(|source| format!("/entri/{}/{}", SHIPPED.version, source.name)));
@@ -74,6 +79,25 @@ async fn a_first_visit_is_small() {
         bytes += ask(path, ("accept-encoding", "gzip, br")).await.2.len();
     }
     assert!(bytes < FIRST_VISIT_BYTES_MAX, "{bytes} bytes");
+}
+
+#[test]
+fn the_app_is_compressed_before_its_routes_exist() {
+    drop(routes());
+    let shipped = LazyLock::get(&SHIPPED).unwrap();
+    assert!(shipped.page.is_compressed() && shipped.worker.is_compressed());
+    assert!(shipped.files.iter().all(|(_, file)| file.is_compressed()));
+}
+
+#[test]
+fn a_request_gets_gzip_instead_of_waiting_for_brotli() {
+    let mut request = HeaderMap::new();
+    request.insert("accept-encoding", HeaderValue::from_static("gzip, br"));
+    let encoding = |page: &Page| page.respond(&Method::GET, &request).headers()["content-encoding"].clone();
+    let page = ship().page;
+    assert_eq!(encoding(&page), "gzip");
+    page.compress();
+    assert_eq!(encoding(&page), "br");
 }
 
 #[test]
