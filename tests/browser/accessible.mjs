@@ -58,7 +58,9 @@ async function fitsDoubled(page, name) {
 export async function accessible(page, name) {
   const asked = `axe.run(document, { runOnly: { type: "tag", values: ${JSON.stringify(RULES)} }, resultTypes: ["violations"] })
     .then((result) => JSON.stringify(result.violations.map((one) => [one.id, one.nodes.map((node) => node.html.slice(0, 160))])))`;
-  const [, found] = await beside(page, name, [`${AXE};0`, asked]);
+  // axe is half a megabyte of script, and an app keeps its document from screen to screen.
+  const [loaded] = await beside(page, name, ["Boolean(globalThis.axe?.run)"]);
+  const found = (await beside(page, name, loaded ? [asked] : [`${AXE};0`, asked])).at(-1);
   equal(JSON.parse(found), [], `axe about ${name}`);
   await fits(page, name);
   if (page.viewportSize().width <= 360) await fitsDoubled(page, name);

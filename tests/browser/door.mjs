@@ -15,7 +15,8 @@ export class Door {
     door.bytes = 0;
     door.withheld = false;
     door.pairs = new Set();
-    door.server = createServer((client) => door.enter(client));
+    // With Nagle's algorithm, a small write can wait 40 ms for a delayed acknowledgement.
+    door.server = createServer({ noDelay: true }, (client) => door.enter(client));
     await new Promise((resolve) => door.server.listen(port, "127.0.0.1", resolve));
     door.base = `https://127.0.0.1:${door.server.address().port}`;
     return door;
@@ -38,7 +39,7 @@ export class Door {
   through(client, left) {
     const address = left.shift();
     if (!address || client.destroyed) return client.destroy();
-    const node = connect({ host: address.host, port: address.port });
+    const node = connect({ host: address.host, port: address.port, noDelay: true });
     const timer = setTimeout(() => node.destroy(new Error("no answer")), CONNECT_MS_MAX);
     let joined = false;
     node.on("error", () => {
@@ -49,6 +50,8 @@ export class Door {
     node.on("connect", () => {
       clearTimeout(timer);
       joined = true;
+      // The door may have been shut, or the client may have left, while the node was connecting.
+      if (!this.open || client.destroyed) return [client, node].forEach((side) => side.destroy());
       this.join(client, node, address);
     });
   }

@@ -148,7 +148,7 @@ export class Phone {
     const button = page.getByRole("button", { name: "Coba kirim sekarang" });
     await button.or(page.getByRole("heading", { name: /^Diterima #|^Sudah ada revisi|^Isi formulir$/ })).first().waitFor();
     // The button disappears if the app retried first. The caller checks the outcome.
-    await button.click({ timeout: 3000 }).catch(() => undefined);
+    if (await button.isVisible()) await button.click({ timeout: 3000 }).catch(() => undefined);
   }
 
   /** The number of the receipt that is shown. */
