@@ -156,10 +156,12 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 
     /// This node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That spans at
-    /// least three heartbeats, so a peer that missed them all is stopping or still starting.
+    /// least three heartbeats, so a peer that missed them all is stopping or still starting. So is a peer whose
+    /// control connection has closed since: the transfer is announced only once, and would not reach it.
     pub(crate) fn answering(&self, metrics: &RaftMetrics) -> BTreeSet<u64> {
         let within = Duration::from_millis(self.node.settings().timers.election_min_ms);
         let mut answering = self.followers.within(metrics.current_term, within);
+        answering.retain(|id| self.node.peers().has_control_connection(NodeId(*id)));
         answering.insert(self.node.id().0);
         answering
     }

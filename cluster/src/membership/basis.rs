@@ -86,7 +86,7 @@ impl<E: Engine> Membership<E> {
             |last_membership_log_id| [Precondition::LastMembershipLogId { last_membership_log_id }];
         let mut last = *basis.stored.log_id();
         if let ChangeMembers::ReplaceAllVoters(target) = &change
-            && let Some(joint) = joint_step(basis.membership(), target, retain)?
+            && let Some(joint) = joint_step(basis.membership(), target, retain)
         {
             let written = self.raft.append_membership(joint, EntryPayload::Blank, unchanged(last)).await;
             last = Some(written.map_err(|error| refusal(&error))?.log_id);
@@ -96,23 +96,19 @@ impl<E: Engine> Membership<E> {
     }
 }
 
-/// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations.
+/// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations. Also
+/// `None` if `target` names an unknown node: openraft then refuses the change, and reports the cause.
 ///
 /// openraft would add or remove one voter in a single entry. Half of the voters that a survivor knows could then have
 /// acknowledged writes without it, and `recovery` would report that none are lost.
-fn joint_step(
-    membership: &RaftMembership,
-    target: &BTreeSet<u64>,
-    retain: bool,
-) -> Result<Option<RaftMembership>, OperateError> {
+fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool) -> Option<RaftMembership> {
     if membership.get_joint_config().contains(target) {
-        return Ok(None);
+        return None;
     }
     let (before, current) = (voters(membership), next_voters(membership));
     let mut nodes = members(membership);
     nodes.retain(|id, _| retain || !before.contains(id) || current.contains(id) || target.contains(id));
-    let joint = RaftMembership::new(vec![current, target.clone()], nodes);
-    joint.map(Some).map_err(|error| OperateError::Precondition(error.to_string()))
+    RaftMembership::new(vec![current, target.clone()], nodes).ok()
 }
 
 fn leadership_changed() -> OperateError {
@@ -156,9 +152,8 @@ mod tests {
     fn joint_step_after_an_interrupted_change_has_two_configurations() {
         let all = [1, 2, 3, 4, 5];
         let interrupted = membership(&[&[1, 2, 3], &[2, 3, 4]], &all);
-        let step = |target: &[u64], retain| {
-            joint_step(&interrupted, &target.iter().copied().collect(), retain).unwrap()
-        };
+        let step =
+            |target: &[u64], retain| joint_step(&interrupted, &target.iter().copied().collect(), retain);
         assert_eq!(step(&[2, 3, 4], false), None, "the change is finished");
         assert_eq!(step(&[1, 2, 3], false), None, "the change is undone");
         let joint: [&[u64]; 2] = [&[2, 3, 4], &[2, 3, 4, 5]];

@@ -67,6 +67,12 @@ impl Peers {
         self.links.lock().unwrap_or_else(PoisonError::into_inner).values().for_each(|link| link.reset());
     }
 
+    /// Whether the connection for votes, heartbeats and leadership transfers is open.
+    pub(crate) fn has_control_connection(&self, peer: NodeId) -> bool {
+        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        links.get(&(peer, Purpose::Control)).is_some_and(|link| link.is_connected())
+    }
+
     /// Whether any connection to the peer is open.
     pub(crate) fn is_connected(&self, peer: NodeId) -> bool {
         let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);

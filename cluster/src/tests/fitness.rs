@@ -28,7 +28,7 @@ async fn a_leader_whose_clock_is_wrong_hands_over_and_stays_away() {
     world.kill(id).await;
     let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
     until("it follows", || node.leader().is_some()).await;
-    node.transfer(Some(NodeId(id))).await.unwrap();
+    assert_eq!(node.transfer(Some(NodeId(id))).await.unwrap(), NodeId(id));
     until("clocks are known", || node.clock_deviation_ms().is_some()).await;
     write(&node, world.item()).await;
 
@@ -60,7 +60,7 @@ async fn log_time_does_not_follow_a_clock_that_jumps() {
     world.kill(id).await;
     let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
     until("it follows", || node.leader().is_some()).await;
-    node.transfer(Some(NodeId(id))).await.unwrap();
+    assert_eq!(node.transfer(Some(NodeId(id))).await.unwrap(), NodeId(id));
     until("clocks are known", || node.features().skew.knows_majority_time()).await;
     // With only two clocks, neither can be called wrong.
     world.kill(world.follower().await).await;

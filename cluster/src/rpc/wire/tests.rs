@@ -296,7 +296,7 @@ fn frames_are_cut_out_of_a_stream_wherever_it_breaks() {
 /// Wraps a body in valid frames and feeds them to every decoder.
 fn read_everything(body: &[u8]) {
     let frame = |kind| encode(kind, body.len(), |writer| writer.fixed(body));
-    drop(vote::decode_request(frame(Kind::VoteRequest)));
+    vote::decode_request(frame(Kind::VoteRequest)).ok();
     drop(vote::decode_response(frame(Kind::VoteResponse)));
     drop(vote::decode_transfer(frame(Kind::TransferRequest)));
     drop(vote::decode_transfer_response(frame(Kind::TransferResponse)));
