@@ -8,6 +8,7 @@ use std::future::Future;
 use std::io;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use openraft_rt::{AsyncRuntime, OptionalSend};
 use openraft_rt_tokio::TokioRuntime;
 use rand_core::TryRng;
@@ -79,7 +80,11 @@ impl AsyncRuntime for Runtime {
     {
         match simulation::current() {
             None => TokioRuntime::spawn(future),
-            Some(process) => TokioRuntime::spawn(process.within(future)),
+            Some(process) => {
+                // Without its type, the compiler need not generate tokio's task code a second time for each future.
+                let future: BoxFuture<'static, T::Output> = Box::pin(future);
+                TokioRuntime::spawn(process.within(future))
+            }
         }
     }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use api_contract::client::{Client, ClientSettings};
 use clap::Args;
+use futures_util::future::LocalBoxFuture;
 use node_setup::failure::Failure;
 use tally::units;
 
@@ -114,5 +115,7 @@ pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, 
         .enable_all()
         .build()
         .map_err(|error| Failure::failed(error.to_string()))?;
+    // Without its type, the compiler generates tokio's scheduler loop once for all commands.
+    let work: LocalBoxFuture<'_, _> = Box::pin(work);
     runtime.block_on(work)
 }
