@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
-use api_contract::dto::cluster::{Cluster, StateHash};
+use api_contract::dto::cluster::{Cluster, Level, StateHash};
 use api_contract::dto::form::Form;
 use api_contract::dto::master::Defined;
 use api_contract::dto::results::ResultsPage;
@@ -115,6 +115,16 @@ impl Remote {
             }
         }
         None
+    }
+
+    /// Raises the feature level to the newest, which has the transparency log. Fails while a member's levels are unknown.
+    pub(super) async fn raise_level(&self) -> Result<(), CallError> {
+        let Some(Node { ops, .. }) = self.nodes.first() else { return Ok(()) };
+        let active = ops.get::<Cluster>("/api/v1/cluster").await?.value.level;
+        for level in active.saturating_add(1)..=tally::LEVEL_NEWEST {
+            ops.post::<_, Level>("/api/v1/cluster/level", &Level { level }, None).await?;
+        }
+        Ok(())
     }
 
     /// The nation's votes as the public sees them at one node.

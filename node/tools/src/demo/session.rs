@@ -143,7 +143,7 @@ async fn live(
     result
 }
 
-/// Waits until a leader responds and the cluster is founded. Returns the leader's id.
+/// Waits until a leader responds and the cluster is founded and at the newest level. Returns the leader's id.
 async fn ready(directory: &Directory, remote: &Remote) -> Result<u64, Failure> {
     let began = Instant::now();
     loop {
@@ -151,15 +151,21 @@ async fn ready(directory: &Directory, remote: &Remote) -> Result<u64, Failure> {
             return Err(ended_early(directory, node));
         }
         let founded = Founding::load(&directory.node(0).join("data"))?.is_none();
+        let mut refusal = None;
         if founded && let Some(leader) = remote.leader().await {
-            return Ok(leader);
+            match remote.raise_level().await {
+                Ok(()) => return Ok(leader),
+                Err(error) => refusal = Some(Failure::from(error)),
+            }
         }
         if began.elapsed() >= READY_MAX {
             let shown = directory.path.display();
-            return Err(Failure::unavailable(text!(
-                "belum ada pemimpin; lihat {shown}/node-*/rakit.log",
-                "no leader yet; see {shown}/node-*/rakit.log"
-            )));
+            return Err(refusal.unwrap_or_else(|| {
+                Failure::unavailable(text!(
+                    "belum ada pemimpin; lihat {shown}/node-*/rakit.log",
+                    "no leader yet; see {shown}/node-*/rakit.log"
+                ))
+            }));
         }
         sleep(READY_POLL_INTERVAL).await;
     }
