@@ -31,6 +31,9 @@ pub(crate) struct Arguments {
     /// Binary of another release, for upgrades from and to it.
     #[arg(long, value_name = "FILE")]
     other: Option<PathBuf>,
+    /// Feature level to start at. Default: the newest, or 1 if another release takes part.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(tally::LEVEL_NEWEST)))]
+    level: Option<u32>,
     /// Use only this fault of the scenario, as named by `rakit-chaos list`; may be repeated.
     #[arg(long = "fault", value_name = "NAME")]
     faults: Vec<String>,
@@ -56,8 +59,8 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let (below, judged) = (arguments.ground.dir.clone(), !arguments.unjudged);
     let (scenario, nodes, seconds) = (arguments.scenario, arguments.nodes, arguments.seconds);
     let (seed, plants) = (arguments.seed, arguments.plants.clone());
-    let (other, faults) = (arguments.other.clone(), arguments.faults.clone());
-    let plan = Plan { scenario, nodes, seconds, seed, rakit, other, faults, below, plants, judged };
+    let (other, level, faults) = (arguments.other.clone(), arguments.level, arguments.faults.clone());
+    let plan = Plan { scenario, nodes, seconds, seed, rakit, other, level, faults, below, plants, judged };
     complain(&format!("{}: {}", scenario.name(), scenario.sentence()));
     let (story, result) = storm::run(&plan, &mut complain);
     let told = if arguments.json { story.to_json() } else { Ok(story.to_text()) };

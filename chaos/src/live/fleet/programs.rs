@@ -41,13 +41,14 @@ impl Fleet {
     /// Restarts all members with the program under test, and raises the level to its newest.
     pub(in crate::live) async fn finish_upgrade(&mut self) -> Result<(), Trouble> {
         let (members, rakit) = (self.members(), self.rakit.clone());
+        let active = self.operator(0)?.cluster().await.map_err(harness)?.value.level.max(1);
         for place in &members {
             self.kill(*place);
             self.install(*place, &rakit)?;
         }
         self.start(&members).await?;
         let operator = self.operator(0)?;
-        for step in 2..=tally::LEVEL_NEWEST {
+        for step in active + 1..=tally::LEVEL_NEWEST {
             // A raise is refused until every member has reported its release.
             let raised = poll(PATIENCE, async || operator.raise_level(step).await.ok()).await;
             raised.ok_or_else(|| Trouble::Violation(format!("the level does not rise to {step}")))?;

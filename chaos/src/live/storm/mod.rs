@@ -66,6 +66,8 @@ pub struct Plan {
     pub rakit: PathBuf,
     /// The binary of another release, for upgrades from and to it.
     pub other: Option<PathBuf>,
+    /// The feature level to start at, if not the default.
+    pub level: Option<u32>,
     /// Names of the faults to use. Empty means all of the scenario's.
     pub faults: Vec<String>,
     /// Parent directory for the run's files.
@@ -160,7 +162,7 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
         founders,
         // Another release may know no other level.
-        level: if has_releases { 1 } else { tally::LEVEL_NEWEST },
+        level: plan.level.unwrap_or(if has_releases { 1 } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
         ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
     };
