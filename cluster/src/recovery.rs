@@ -114,7 +114,6 @@ pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
 }
 
 #[cfg(test)]
-#[allow(clippy::arithmetic_side_effects, reason = "a test stops at the first surprise")]
 mod tests {
     use store::Identity;
     use tally::ids::{LogTime, NodeId};

@@ -37,7 +37,6 @@ pub(crate) fn spawn(future: impl Future<Output = ()> + Send + 'static) {
 }
 
 /// Adds a duration to an instant.
-#[expect(clippy::arithmetic_side_effects, reason = "durations here are seconds; clocks end in centuries")]
 pub(crate) fn after(instant: Instant, duration: Duration) -> Instant {
     instant + duration
 }

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a verdict is returned only if all bytes were sent and `clamd` replied with one. A broken connection, an
 //! unknown reply or a timeout is an error.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::io;
 use std::sync::Arc;

@@ -8,7 +8,6 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::disallowed_methods,
-    clippy::arithmetic_side_effects,
     clippy::indexing_slicing,
     reason = "a measurement for a person"
 )]

@@ -2,6 +2,7 @@
 //!
 //! Invariant: the first byte is the family. Families from [`ROWS_FIRST`] on are hashed rows of the state (see
 //! `machine::hash`); family 0 is about this node and is not. A retired family's number is never used again.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use tally::amendment::Subject;
 use tally::ids::{AccountId, AttachmentId, CONTEST_ID_BYTES_MAX, ContestId, NodeId, RequestKey, SessionId};

@@ -7,7 +7,6 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
     clippy::panic,
     clippy::missing_panics_doc,
     reason = "a harness that meets something unexpected stops the test there and says what it met"

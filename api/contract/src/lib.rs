@@ -2,6 +2,7 @@
 //!
 //! Knows no server and reads no state. `openapi.json` is generated from this crate.
 #![forbid(unsafe_code)]
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod ballot;
 pub mod client;

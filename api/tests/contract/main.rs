@@ -5,7 +5,6 @@
     clippy::expect_used,
     clippy::unwrap_used,
     clippy::missing_panics_doc,
-    clippy::arithmetic_side_effects,
     clippy::wildcard_enum_match_arm,
     reason = "a test may fail loudly"
 )]

@@ -222,7 +222,6 @@ pub fn check(operations: &[Operation], steps_max: u64) -> Linearizability {
 }
 
 #[cfg(test)]
-#[expect(clippy::arithmetic_side_effects, reason = "the tests' numbers are small")]
 mod tests {
     use proptest::prelude::*;
 

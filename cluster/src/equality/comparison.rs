@@ -66,7 +66,6 @@ pub(crate) fn compare(voters: &BTreeSet<u64>, tables: &BTreeMap<u64, HashHistory
 }
 
 #[cfg(test)]
-#[allow(clippy::arithmetic_side_effects, reason = "tests may panic")]
 mod tests {
     use super::*;
     use proptest::prelude::*;

@@ -1,6 +1,7 @@
 //! Request and response bodies: one frame, or a stream of frames through a bounded channel.
 //!
 //! Invariant: a reader buffers at most one frame of the maximum size.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::convert::Infallible;
 use std::pin::Pin;

@@ -1,6 +1,7 @@
 //! The identity header, which names the sender and the receiver of every request.
 //!
 //! Invariant: a request is served only if the cluster, the epoch, both node ids and both incarnations match.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

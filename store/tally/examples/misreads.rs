@@ -11,9 +11,7 @@
     clippy::print_stdout,
     clippy::unwrap_used,
     clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
     clippy::float_arithmetic,
-    clippy::as_conversions,
     clippy::cast_precision_loss,
     reason = "a measurement that stops where a file is not what it should be"
 )]

@@ -16,6 +16,7 @@
 //! refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
+#![warn(missing_docs, clippy::arithmetic_side_effects, clippy::as_conversions, clippy::must_use_candidate)]
 
 extern crate alloc;
 #[cfg(test)]

@@ -5,7 +5,6 @@
 //! dies with the thread that started it, and every wait has a deadline.
 #![forbid(unsafe_code)]
 #![allow(
-    clippy::arithmetic_side_effects,
     clippy::indexing_slicing,
     clippy::missing_panics_doc,
     reason = "a failure of the machine is an error; a panic is a failed assertion or a wrong argument"

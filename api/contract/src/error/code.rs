@@ -6,7 +6,6 @@ use http::StatusCode;
 
 /// The stable error codes of `docs/api.md`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[expect(missing_docs, reason = "each is the name of a code; its meaning is in its title and detail")]
 pub enum Code {
     BadRequest,
     Unauthenticated,

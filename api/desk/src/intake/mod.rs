@@ -2,6 +2,7 @@
 //!
 //! It fails closed: a file is stored only after the virus scanner has read all of it and found it clean. Images are
 //! stored only re-encoded from their pixels. No temporary data remains, however an upload ends.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod arrival;
 mod decoder;

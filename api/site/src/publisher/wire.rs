@@ -81,7 +81,6 @@ fn digits(number: i64, buffer: &mut [u8; 20]) -> &[u8] {
     let mut rest = number.unsigned_abs();
     let mut first = buffer.len();
     for place in buffer.iter_mut().rev() {
-        #[expect(clippy::as_conversions, reason = "one digit")]
         let digit = (rest % 10) as u8;
         *place = b'0'.saturating_add(digit);
         first = first.saturating_sub(1);

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a frame is `{format, kind, body length, CRC-32C of the body, body}`. Decoding never panics, allocates
 //! only in proportion to its input, and refuses trailing bytes.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 

@@ -1,5 +1,4 @@
 //! The whole count, form by form.
-#![expect(clippy::arithmetic_side_effects, reason = "the figures of a form are small")]
 
 use std::collections::{BTreeMap, BTreeSet};
 

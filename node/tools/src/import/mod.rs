@@ -1,6 +1,7 @@
 //! Loading a cluster from files: regions, stations, contests, accounts and forms.
 //!
 //! Invariant: an import changes nothing when it is run again, and fails over when a node dies.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod abroad;
 pub mod accounts;

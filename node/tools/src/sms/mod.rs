@@ -7,6 +7,7 @@
 //! One thread, the `engine`, owns all state and all files. `messages` decides, `state` holds the rows that `journal`
 //! stores, and `lanes` chooses what goes out next. `inbox` and `outbox` are gammu's folders. `listener`, `nodes` and
 //! `send_url` speak HTTP on another thread.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub(crate) mod engine;
 mod inbox;
