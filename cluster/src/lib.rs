@@ -62,7 +62,6 @@ pub use dial::{BoxedIo, Dial, PeerIdentity, PeerIo, Purpose};
 pub use equality::EqualityStatus;
 pub use error::{OperateError, ProposeError, ReadError, StartError};
 pub use handle::Cluster;
-pub use handle::start::prepare_histograms;
 pub use leadership::LAG_ENTRIES_MAX;
 pub use leadership::tracker::Leadership;
 pub use member::{Member, MemberRole};

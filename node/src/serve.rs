@@ -84,8 +84,6 @@ fn start(
         );
     }
     let running = supervisor::starting(|| {
-        // Runs while the databases wait for their disk. If the thread cannot start, the work is done on first use.
-        drop(std::thread::Builder::new().name("rakit-prepare".into()).spawn(cluster::prepare_histograms));
         if bound.officer.is_some() {
             // The officers' router waits for this thread, so the node is not ready before it ends.
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));

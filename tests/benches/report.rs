@@ -143,5 +143,5 @@ impl Report {
 
 fn folder() -> PathBuf {
     let this = std::env::current_exe().expect("a program knows where it is");
-    this.ancestors().nth(2).expect("a program lies in target/release").join("bench")
+    this.ancestors().nth(2).expect("a program lies in a folder of the target directory").join("bench")
 }

@@ -15,7 +15,7 @@ export function program() {
       return false;
     }
   });
-  if (!found) throw new Error("no Chromium here: install it with `apt-get install chromium`, or run `.ci/setup test`");
+  if (!found) throw new Error("no Chromium here: install it with `apt-get install chromium`, or run `.ci/setup acceptance`");
   return found;
 }
 

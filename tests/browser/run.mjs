@@ -6,7 +6,7 @@ import { Stage } from "./stage.mjs";
 
 const [file, settings] = process.argv.slice(2);
 if (!existsSync(new URL("./node_modules/playwright-core", import.meta.url))) {
-  console.error("the browser tests are not installed: run `npm ci` in tests/browser, or `.ci/setup test`");
+  console.error("the browser tests are not installed: run `npm ci` in tests/browser, or `.ci/setup acceptance`");
   process.exit(1);
 }
 

@@ -12,15 +12,18 @@
 use std::path::{Path, PathBuf};
 
 use kit::clamd::Clamd;
-use kit::country::{CONTEST, VILLAGES, stations};
+use kit::country::{CONTEST, VILLAGES, contests_json, stations};
 use kit::form;
 use reqwest::Method;
 use serde_json::{Map, Value, json};
 use tests::client::{Answer, Officer, send};
 use tests::cluster::Cluster;
 use tests::program::{rakit, run, write_file};
-use tests::{pictures, process, register};
+use tests::{pictures, process, register, sms, wait};
 use uuid::Uuid;
+
+/// The new code of the station that moves.
+const MOVED: &str = "3101011001099";
 
 #[tokio::main]
 async fn main() {
@@ -30,9 +33,12 @@ async fn main() {
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
     let (public, ops) = (cluster.nodes()[0].public.clone(), cluster.nodes()[0].ops.clone());
-    // A new cluster begins at the first feature level. The fixture holds what the newest one of the release stores.
-    while rakit(["level", "raise", "--yes", "--ops", &ops]).await.code == 0 {}
+    // Releases up to 0.3.0 found a cluster at level 1.
+    cluster.raise_level_fully().await;
+    rehearse(&cluster).await;
     fill(&cluster).await;
+    amend(&cluster).await;
+    let log = signed_tree(&cluster).await;
     let backup = text(&target.join("backup"));
     drop(rakit(["backup", &backup, "--ops", &ops, "--json"]).await.expect_code(0));
     let verified = rakit(["backup", "verify", &backup, "--json"]).await.expect_code(0).json();
@@ -44,7 +50,7 @@ async fn main() {
     let data = cluster.nodes()[0].dir.join("data");
     let copied = run(tokio::process::Command::new("cp").arg("-a").args([&data, &target.join("data")])).await;
     drop(copied.expect_code(0));
-    let expected = json!({"state_hash": hash, "backup": verified, "answers": answers});
+    let expected = json!({"state_hash": hash, "backup": verified, "log": log, "answers": answers});
     let told = serde_json::to_string_pretty(&expected).expect("values are JSON");
     write_file(&target.join("expected.json"), &(told + "\n"));
 }
@@ -61,6 +67,9 @@ async fn answers(cluster: &Cluster, public: &str, index: u64) -> Map<String, Val
     for region in ["0", "31", "3101", "310101", "3101011001", "3201011001"] {
         paths.push(format!("/api/v1/results/{CONTEST}/{region}"));
     }
+    paths.push(format!("/api/v1/amendments/contests/{CONTEST}"));
+    paths.push(format!("/api/v1/stations/{MOVED}/{CONTEST}"));
+    paths.extend([&stations[5], &stations[8]].map(|station| format!("/api/v1/amendments/places/{station}")));
     for station in &stations[..8] {
         paths.push(format!("/api/v1/stations/{station}/{CONTEST}"));
         paths.push(format!("/api/v1/stations/{station}/complaints"));
@@ -117,6 +126,45 @@ async fn fill(cluster: &Cluster) {
         let _reported = admin.put(station, 0, &body).await.expect_status(201);
     }
     complain(cluster, &admin, &stations[1]).await;
+    sms::add_gateway_account(cluster).await;
+}
+
+/// Runs a command that changes master data.
+async fn change(cluster: &Cluster, words: &[&str]) {
+    let more = ["--reason", "keputusan KPU", "--cluster", &text(&cluster.file_path())];
+    drop(rakit(words.iter().chain(&more)).await.expect_code(0));
+}
+
+/// A rehearsal that has ended, with one form.
+async fn rehearse(cluster: &Cluster) {
+    change(cluster, &["rehearsal", "begin"]).await;
+    let body = form::body(&form::of_votes([10, 20, 30], 1));
+    let _reported = cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);
+    change(cluster, &["rehearsal", "end", "--yes"]).await;
+}
+
+/// A withdrawn and a moved station, each with a form, and a corrected contest.
+async fn amend(cluster: &Cluster) {
+    let stations = stations();
+    change(cluster, &["stations", "withdraw", &stations[5]]).await;
+    change(cluster, &["stations", "move", &stations[8], "--to", MOVED]).await;
+    let (mut contests, file) = (contests_json(), cluster.folder().join("corrected.json"));
+    contests["contests"][0]["name"] = json!("Presiden dan Wakil Presiden (diralat)");
+    write_file(&file, &contests.to_string());
+    change(cluster, &["import", "contests", &text(&file), "--corrections"]).await;
+}
+
+/// Size and root hash of the transparency log, once its totals are signed for every event.
+async fn signed_tree(cluster: &Cluster) -> Value {
+    let (index, _) = cluster.equal_state().await;
+    let feed = cluster.public(0, &format!("/api/v1/changes?limit=1000&min_index={index}")).await.json();
+    let size = feed["changes"].as_array().expect("a list of changes").len().to_string();
+    wait::until("signed totals", async || {
+        let note = cluster.public(0, "/log/totals").await.text;
+        let lines: Vec<&str> = note.lines().collect();
+        (*lines.get(1)? == size).then(|| json!({"size": size, "root": lines[2]}))
+    })
+    .await
 }
 
 /// A form that a rule holds until its numbers are confirmed.

@@ -48,6 +48,7 @@ async fn scripts_are_sound() {
         "docs/deploy/container/probe",
         ".ci/cxx",
         ".ci/run",
+        ".ci/rustc",
         ".ci/setup",
         ".ci/release",
         ".ci/releases",

@@ -5,7 +5,6 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
     clippy::panic,
     reason = "a test that meets something unexpected should stop there and say so"
 )]
@@ -45,6 +44,7 @@ mod scenarios;
 mod sim;
 mod site;
 mod sms;
+mod stored_data;
 mod tidy;
 mod tls;
 mod traces;

@@ -1,149 +1,33 @@
-//! Compatibility between releases: old data opens, mixed clusters work, and an incompatible release refuses to start
+//! Programs of released versions beside this one: mixed clusters work, and an incompatible release refuses to start
 //! without changing anything.
 
-use std::fs;
 use std::path::Path;
 
 use kit::country;
 use kit::form;
-use kit::node::{self, Node};
 use serde_json::{Value, json};
-use tests::client;
-use tests::cluster::{Cluster, serve};
-use tests::program::{path_of, rakit, run, write_file};
+use tests::cluster::Cluster;
+use tests::program::{path_of, rakit, run};
 use tests::releases;
 use tests::wait;
 use tokio::process::Command;
-use uuid::Uuid;
 
 const PRECONDITION: i32 = 5;
-/// Fields that depend on when an answer was given.
-const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
-/// Fields that need the photo files, which backups do not contain.
-const PHOTO: [&str; 2] = ["media_type", "size"];
 
 fn text(path: &Path) -> &str {
     path.to_str().expect("test paths are UTF-8")
 }
 
 #[tokio::test]
-async fn what_earlier_releases_left_on_disks_is_opened_and_says_the_same() {
-    for release in releases::all() {
-        let folder = tempfile::tempdir().unwrap();
-        let (packed, recorded) = release.fixture();
-        let recorded =
-            fs::read_to_string(&recorded).unwrap_or_else(|error| panic!("{}: {error}", recorded.display()));
-        let recorded: Value = serde_json::from_str(&recorded).unwrap();
-        let mut unpack = Command::new("tar");
-        unpack.args(["-xzf", text(&packed), "-C", text(folder.path())]);
-        drop(run(&mut unpack).await.expect_code(0));
-        let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
-        let checked = rakit(["fsck", text(&data), "--json"]).await.expect_code(0).json();
-        assert_eq!(checked["hash"], recorded["state_hash"], "{}: {checked}", release.version);
-        let verified = rakit(["backup", "verify", text(&backup), "--json"]).await.expect_code(0).json();
-        // A later release may add keys, such as `photos`.
-        for (key, value) in recorded["backup"].as_object().unwrap() {
-            assert_eq!(&verified[key], value, "{}: {key}", release.version);
-        }
-        restored(&backup, &recorded).await;
-        went_on((&data, folder.path()), &recorded).await;
-    }
-}
-
-/// Checks that answers equal the recorded ones, except for the keys in `but_for`.
-async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_for: &[&str]) {
-    for (path, before) in recorded["answers"].as_object().unwrap() {
-        let answer = client::send(http.get(format!("{}{path}", node.public))).await.unwrap();
-        let now = answer.expect_status(200).json();
-        assert_eq!(without(now, but_for), without(before.clone(), but_for), "{path}");
-    }
-}
-
-/// Starts this release on old data. It must give the same answers, serve the photos and accept writes.
-async fn went_on((data, folder): (&Path, &Path), recorded: &Value) {
-    let (made, port) = (folder.join("made"), kit::ports::free(1).unwrap());
-    let nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();
-    // Combine a new node's settings and ports with the old node's data and identity.
-    let (directory, authority) = (made.join("node-1"), folder.join("authority"));
-    for part in ["data", "tls"] {
-        fs::remove_dir_all(directory.join(part)).unwrap();
-    }
-    fs::rename(data, directory.join("data")).unwrap();
-    authorise(&authority, recorded["backup"]["cluster"].as_str().unwrap()).await;
-    let (id, certificates) = (recorded["backup"]["node"].to_string(), directory.join("tls"));
-    let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
-    drop(rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0));
-
-    let (_processes, served) = (serve(&nodes).await, &nodes[0]);
-    let http = client::trusting(&fs::read(authority.join("ca.pem")).unwrap());
-    answers_as(served, &http, recorded, &MOMENT).await;
-    // A sign-in would wait until log time has caught up with the fixture's age. A complaint is a write that needs no
-    // sign-in.
-    let path = format!("/api/v1/stations/{}/complaints", country::stations()[1]);
-    let complaint = json!({"contest": country::CONTEST, "revision": 2, "kind": "wrong_number",
-        "field": "/votes/100026", "read": 61, "text": "60 terbaca 61"});
-    let request =
-        http.post(format!("{}{path}", served.officer)).header("Idempotency-Key", Uuid::new_v4().to_string());
-    let _taken = client::send(request.json(&complaint)).await.expect("an answer").expect_status(201);
-    let complaints = recorded["answers"][&path]["complaints"].as_array().unwrap().len() + 1;
-    wait::until("the complaint", async || {
-        let answer = client::send(http.get(format!("{}{path}", served.public))).await.ok()?.json();
-        (answer["complaints"].as_array()?.len() == complaints).then_some(())
-    })
-    .await;
-}
-
-/// Creates a CA for an existing cluster whose key is lost, as `rakit ca init` does for a new one.
-async fn authorise(directory: &Path, cluster: &str) {
-    fs::create_dir(directory).unwrap();
-    let settings = directory.join("settings");
-    write_file(
-        &settings,
-        &format!(
-            "[req]\nprompt = no\ndistinguished_name = name\nx509_extensions = authority\n[name]\nCN = rakit\n\
-             [authority]\nsubjectAltName = URI:rakit://{cluster}\nsubjectKeyIdentifier = hash\n\
-             basicConstraints = critical, CA:TRUE\nkeyUsage = critical, keyCertSign, cRLSign\n"
-        ),
-    );
-    let mut openssl = Command::new("openssl");
-    openssl.args(["req", "-x509", "-noenc", "-days", "30", "-newkey", "ec", "-pkeyopt"]);
-    openssl.args(["ec_paramgen_curve:P-256", "-config", text(&settings)]);
-    openssl.arg("-keyout").arg(directory.join("ca-key.pem")).arg("-out").arg(directory.join("ca.pem"));
-    drop(run(&mut openssl).await.expect_code(0));
-}
-
-/// Restores an old backup with this release and checks that the answers are the same.
-async fn restored(backup: &Path, recorded: &Value) {
-    let folder = tempfile::tempdir().unwrap();
-    let (made, port) = (folder.path().join("made"), kit::ports::free(3).unwrap().to_string());
-    let words = ["restore", text(backup), "--cluster-dir", text(&made), "--base-port", &port, "--json"];
-    let served = node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
-    let _processes = serve(&served).await;
-    let http = client::trusting(&fs::read(folder.path().join("made/ca/ca.pem")).unwrap());
-    answers_as(&served[0], &http, recorded, &[&MOMENT[..], &PHOTO].concat()).await;
-}
-
-/// Removes these keys at any depth.
-fn without(mut value: Value, keys: &[&str]) -> Value {
-    match &mut value {
-        Value::Object(object) => {
-            object.retain(|key, _| !keys.contains(&key.as_str()));
-            object.values_mut().for_each(|inner| *inner = without(inner.take(), keys));
-        }
-        Value::Array(values) => values.iter_mut().for_each(|inner| *inner = without(inner.take(), keys)),
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
-    }
-    value
-}
-
-#[tokio::test]
 async fn a_rollout_to_another_release_and_back_is_noticed_by_nobody() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
-    for release in releases::all() {
+    for release in releases::with_programs() {
         let place = tempfile::tempdir().unwrap();
         let mut command = Command::new(path_of("rakit-chaos"));
-        command.args(["live", "upgrades", "--seconds", "20", "--unjudged", "--json", "--other"]);
+        command.args(["live", "upgrades", "--seconds", "20", "--unjudged", "--json"]);
+        // The level at which clusters of that release run.
+        command.args(["--level", &release.level.to_string(), "--other"]);
         let ended = run(command.arg(release.program()).arg("--dir").arg(place.path())).await.expect_well();
         let recorded = ended.json();
         // Success means that all promises held. Also check that the run did enough work.
@@ -167,7 +51,7 @@ async fn held(data: &Path) -> Value {
 
 #[tokio::test]
 async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothing() {
-    let mut cluster = Cluster::with_register().await;
+    let mut cluster = Cluster::with_register_at(1).await;
     let file = cluster.file_path();
     let typed =
         async |words: &[&str]| rakit(words.iter().copied().chain(["--json", "--cluster", text(&file)])).await;
@@ -193,7 +77,14 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
     cluster.kill(gone).await;
     let node = cluster.nodes()[gone].clone();
     let settings = node.settings().display().to_string();
-    for release in releases::all().into_iter().filter(|release| u64::from(release.level) < raised) {
+    let mut older = releases::with_programs();
+    older.retain(|release| u64::from(release.level) < raised);
+    if older.is_empty() {
+        eprintln!(
+            "SKIPPED: no built release is below level {raised}; `make chaos` checks that those are refused"
+        );
+    }
+    for release in older {
         let before = held(&node.dir.join("data")).await;
         let mut old = Command::new(release.program());
         old.args(["serve", "--config", &settings]).env("LANG", "en_US.UTF-8");

@@ -159,7 +159,8 @@ async fn what_is_planted_on_the_public_side_is_noticed() {
 
 #[tokio::test]
 async fn a_rollout_is_noticed_by_nobody_while_ports_are_held_and_by_the_judge_otherwise() {
-    let ended = chaos(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await;
+    // Without a scanner, the run leaves out photos and says so.
+    let ended = ended(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;
 }

@@ -30,7 +30,7 @@ fn started(file: &str, settings: &Value) -> Child {
         .stdout(Stdio::piped())
         .kill_on_drop(true)
         .spawn()
-        .unwrap_or_else(|error| panic!("node does not start ({error}): run `.ci/setup test`"))
+        .unwrap_or_else(|error| panic!("node does not start ({error}): run `.ci/setup acceptance`"))
 }
 
 /// Kills or starts a node as the line requests. `None` if the line is no such request.

@@ -36,7 +36,17 @@ pub fn all() -> Vec<Release> {
     releases.release
 }
 
-/// The newest of them.
+/// The releases whose programs tests run, oldest first: the newest one, or all of them if `RAKIT_RELEASES` is `all`.
+/// `make chaos` sets that, because each release takes minutes to build.
+pub fn with_programs() -> Vec<Release> {
+    if std::env::var_os("RAKIT_RELEASES").is_some_and(|which| which == "all") {
+        all()
+    } else {
+        vec![newest()]
+    }
+}
+
+/// The newest release.
 ///
 /// # Panics
 /// When nothing was released.
@@ -55,7 +65,11 @@ impl Release {
         let beside = crate::program::path_of("rakit");
         let target = beside.ancestors().nth(2).expect("programs lie two folders below the target directory");
         let program = target.join("releases").join(&self.version).join("rakit");
-        assert!(program.exists(), "{} is not built: run `make releases` first", program.display());
+        assert!(
+            program.exists(),
+            "{} is not built: run `make releases RELEASES=all` first",
+            program.display()
+        );
         program
     }
 

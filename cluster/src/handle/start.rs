@@ -37,11 +37,6 @@ const STOP_DEADLINE: Duration = Duration::from_secs(10);
 /// Up to this many unflushed bytes, replaying at the next start is faster than flushing at shutdown.
 pub(crate) const REPLAYED_BYTES_MAX: u64 = 256 * 1024;
 
-/// Precomputes openraft's histogram tables, once per process. Call it early to shorten the startup.
-pub fn prepare_histograms() {
-    drop(base2histogram::Histogram::<()>::new());
-}
-
 impl<E: Engine> Cluster<E> {
     /// Starts Raft on a log and a state. Afterwards the node can serve peers and be elected.
     pub async fn start(

@@ -188,6 +188,21 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
     drop(verify(kept).await.expect_code(0));
 }
 
+/// Checks that the restored cluster at `ops` has the level and the content of the backup.
+async fn same_content(cluster: &Cluster, ops: &str, verified: &Value, made: &Value) {
+    let second = cluster.folder().join("backups-of-restored");
+    backup(&second, ["--ops".to_owned(), ops.to_owned()]).await;
+    let now = verify(&second).await.expect_code(0).json();
+    let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
+    assert_eq!(level(cluster.http(), ops).await, before);
+    assert_eq!(now["forms"], verified["forms"], "{now} {verified}");
+    // From level 2 on, each new node adds its release to the audit log, which is content.
+    if before == 1 {
+        assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
+    }
+    assert_eq!((&now["epoch"], &now["cluster"]), (&json!(2), &made["cluster"]));
+}
+
 async fn restored(cluster: &Cluster, kept: &Path, verified: &Value, receipts: &[Receipt]) {
     let old = cluster.admin(0).await;
     let target = cluster.folder().join("restored");
@@ -200,18 +215,7 @@ async fn restored(cluster: &Cluster, kept: &Path, verified: &Value, receipts: &[
 
     let served = kit::node::parse(&path_of("rakit"), &made.to_string()).unwrap();
     let _processes = serve(&served).await;
-    // The restored cluster has the same content as the backup.
-    let second = cluster.folder().join("backups-of-restored");
-    backup(&second, ["--ops".to_owned(), served[1].ops.clone()]).await;
-    let now = verify(&second).await.expect_code(0).json();
-    let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
-    assert_eq!(level(cluster.http(), &served[1].ops).await, before);
-    assert_eq!(now["forms"], verified["forms"], "{now} {verified}");
-    // From level 2 on, each new node adds its release to the audit log, which is content.
-    if before == 1 {
-        assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
-    }
-    assert_eq!((&now["epoch"], &now["cluster"]), (&json!(2), &made["cluster"]));
+    same_content(cluster, &served[1].ops, verified, &made).await;
 
     let http = client::trusting(&fs::read(target.join("ca/ca.pem")).unwrap());
     let ended = old.over(http.clone()).at(&served[0].officer).get("/api/v1/me").await;

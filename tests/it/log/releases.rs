@@ -24,8 +24,9 @@ fn entries(mut bundle: &[u8]) -> Vec<(String, u64, u64)> {
 
 #[tokio::test]
 async fn forms_from_a_mixed_cluster_enter_the_log_in_order_when_the_level_is_raised() {
-    let release = releases::all().into_iter().rfind(|release| release.level < LOG_LEVEL).unwrap();
-    let mut cluster = Cluster::with_register().await;
+    let release = releases::with_programs().into_iter().rfind(|release| release.level < LOG_LEVEL);
+    let release = release.unwrap_or_else(releases::newest);
+    let mut cluster = Cluster::with_register_at(1).await;
     for node in [1, 2] {
         cluster.terminate(node).await;
         cluster.start_as(node, &release.program());
@@ -41,8 +42,12 @@ async fn forms_from_a_mixed_cluster_enter_the_log_in_order_when_the_level_is_rai
             written.push((station.clone(), u64::from(revision) + 1));
         }
     }
-    let file = cluster.file_path();
-    drop(rakit(["level", "raise", "--all", "--yes", "--cluster", file.to_str().unwrap()]).await);
+    if release.level < LOG_LEVEL {
+        let file = cluster.file_path();
+        drop(rakit(["level", "raise", "--all", "--yes", "--cluster", file.to_str().unwrap()]).await);
+    } else {
+        cluster.raise_level(u64::from(LOG_LEVEL) - 1).await;
+    }
     cluster.equal_state().await;
     drop(cluster.public(0, "/log/checkpoint").await.expect_status(404));
 

@@ -1,4 +1,4 @@
-//! The command and the whole workspace select the same features, so that `make demo` and `make test` share every compiled library.
+//! The command and the whole workspace select the same features, so that `make demo` and `make test` share every compiled crate.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -33,10 +33,7 @@ fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
 
 #[test]
 fn the_command_shares_its_libraries_with_the_tests() {
-    let mut workspace = features(&["--workspace"]);
-    // Tests compile the project's own crates in another profile anyway, so only the programs must agree on those.
-    let programs = features(&["--workspace", "--edges", "normal,build"]);
-    workspace.extend(programs.into_iter().filter(|(library, _)| library.contains(" (/")));
+    let workspace = features(&["--workspace"]);
     let complaints: Vec<String> = features(&["--package", "rakit", "--edges", "normal,build"])
         .into_iter()
         .filter(|(library, sets)| workspace.get(library) != Some(sets))
