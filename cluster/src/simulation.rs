@@ -10,12 +10,6 @@ use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-use openraft::raft::VoteRequest;
-use store::{Engine, Log};
-
-use crate::adapter::RaftHandle;
-use crate::types::{raft_log_id, raft_vote};
-
 thread_local! {
     static CURRENT: RefCell<Option<Process>> = const { RefCell::new(None) };
 }
@@ -134,19 +128,9 @@ pub(crate) fn current() -> Option<Process> {
     CURRENT.with_borrow(Clone::clone)
 }
 
-/// Injects the leader-restore fault, if the current process has it. Raft demotes the vote of a restarted leader. A
-/// request for the stored, committed vote makes it lead again in the same term.
-pub(crate) async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
-    if !current().is_some_and(|process| process.0.leader_restore) {
-        return;
-    }
-    if let Ok(Some(vote)) = log.vote()
-        && vote.committed
-        && vote.node == node
-    {
-        // Fails only when Raft has stopped, which the simulator reports.
-        drop(raft.vote(VoteRequest::new(raft_vote(vote), log.state().last.map(raft_log_id))).await);
-    }
+/// Whether the current process has the injected leader-restore fault.
+pub(crate) fn restores_leaders() -> bool {
+    current().is_some_and(|process| process.0.leader_restore)
 }
 
 /// Kills the current simulated process. Returns `false` outside a simulation.

@@ -1,4 +1,4 @@
-//! Programs of released versions beside this one: mixed clusters work, and an incompatible release refuses to start
+//! Released programs together with this one: mixed clusters work, and an incompatible release refuses to start
 //! without changing anything.
 
 use std::path::Path;

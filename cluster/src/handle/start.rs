@@ -8,11 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::Raft;
+use openraft::raft::VoteRequest;
 use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, Identity, Log, Machine, StoreError};
 
 use super::features::{Features, Replication};
 use super::{Cluster, Inner};
+use crate::adapter::RaftHandle;
 use crate::adapter::log_store::LogStore;
 use crate::adapter::network::Network;
 use crate::adapter::state_machine::StateMachine;
@@ -27,7 +29,7 @@ use crate::rpc::identity::LocalIdentity;
 use crate::rpc::peers::Peers;
 use crate::settings::Settings;
 use crate::timers::Timers;
-use crate::types::TypeConfig;
+use crate::types::{TypeConfig, raft_log_id, raft_vote};
 use crate::{latency, runtime, simulation};
 
 /// Longest wait for Raft's first response at startup.
@@ -67,7 +69,7 @@ impl<E: Engine> Cluster<E> {
         let (log_store, state) = (LogStore(log.clone()), StateMachine { worker, log: log.clone() });
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;
-        simulation::restore_leader(&raft, &log, settings.node.0).await;
+        restore_leader(&raft, &log, settings.node.0).await;
         let node = Arc::new(LocalNode::new(settings, raft.clone(), log, machine, peers, applied));
         let features = Features::new(raft, node, replication, applied_bytes);
         let server = Arc::new(features.peer_server());
@@ -128,6 +130,21 @@ impl<E: Engine> Cluster<E> {
         let node = Arc::downgrade(&self.features().node);
         let go_on = move || node.upgrade().is_some_and(|node| !node.is_stopping());
         self.features().node.machine().verify_in_background(go_on)
+    }
+}
+
+/// Injects the leader-restore fault, if the simulated process has it. Raft demotes the vote of a restarted leader. A
+/// request for the stored, committed vote makes it lead again in the same term.
+async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
+    if !simulation::restores_leaders() {
+        return;
+    }
+    if let Ok(Some(vote)) = log.vote()
+        && vote.committed
+        && vote.node == node
+    {
+        // Fails only when Raft has stopped, which the simulator reports.
+        drop(raft.vote(VoteRequest::new(raft_vote(vote), log.state().last.map(raft_log_id))).await);
     }
 }
 
