@@ -54,9 +54,12 @@ async function fitsDoubled(page, name) {
   }
 }
 
+/** Resolves when no colour is changing. After a change of the colour scheme, buttons have neither colour for a moment. */
+const SETTLED = `Promise.allSettled(document.getAnimations().filter((one) => one instanceof CSSTransition).map((one) => one.finished))`;
+
 /** Fails when axe finds something (a contrast below 4.5:1, for one), or the page scrolls sideways. */
 export async function accessible(page, name) {
-  const asked = `axe.run(document, { runOnly: { type: "tag", values: ${JSON.stringify(RULES)} }, resultTypes: ["violations"] })
+  const asked = `${SETTLED}.then(() => axe.run(document, { runOnly: { type: "tag", values: ${JSON.stringify(RULES)} }, resultTypes: ["violations"] }))
     .then((result) => JSON.stringify(result.violations.map((one) => [one.id, one.nodes.map((node) => node.html.slice(0, 160))])))`;
   // axe is half a megabyte of script, and an app keeps its document from screen to screen.
   const [loaded] = await beside(page, name, ["Boolean(globalThis.axe?.run)"]);
