@@ -14,7 +14,8 @@ const UNAVAILABLE: i32 = 4;
 async fn with_form() -> Cluster {
     let cluster = Cluster::with_register().await;
     let body = form::body(&form::of_votes([30, 20, 10], 1));
-    let _stored = cluster.admin(0).await.put(&country::stations()[0], 0, &body).await.expect_status(201);
+    let stored = cluster.admin(0).await.put(&country::stations()[0], 0, &body).await.expect_status(201);
+    cluster.everywhere("/api/v1/results/ppwp/0", stored.json()["receipt"]["index"].as_u64().unwrap()).await;
     cluster
 }
 

@@ -257,13 +257,8 @@ impl Cluster {
     pub async fn signed_by_all(&self, entries: usize) {
         for node in 0..self.nodes.len() {
             for path in ["/log/checkpoint", "/log/totals"] {
-                wait::until(&format!("all signatures in {path} of node {node}"), async || {
-                    let note = self.public(node, path).await.text;
-                    let signatures = note.lines().filter(|line| line.starts_with('\u{2014}')).count();
-                    (note.lines().nth(1)? == entries.to_string() && signatures == self.nodes.len())
-                        .then_some(())
-                })
-                .await;
+                let url = format!("{}{path}", self.nodes[node].public);
+                wait::signed_note(&self.http, &url, self.nodes.len(), Some(entries)).await;
             }
         }
     }

@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use kit::wait::{PATIENCE, poll};
+use reqwest::Client;
+
+use crate::client;
 
 /// Polls until `ask` returns a value. Panics with `what` after [`PATIENCE`].
 pub async fn until<T>(what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
@@ -12,4 +15,16 @@ pub async fn until<T>(what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
 /// [`until`] with a deadline of its own.
 pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
+}
+
+/// Waits until the checkpoint or totals at `url` have all signatures, and `entries` entries if that is given. Until the
+/// last node has announced its key, what was signed before can disappear.
+pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
+    until(&format!("all signatures in {url}"), async || {
+        let note = client::send(http.get(url)).await.ok()?.text;
+        let size: usize = note.lines().nth(1)?.parse().ok()?;
+        let signatures = note.lines().filter(|line| line.starts_with('\u{2014}')).count();
+        (signatures == signers && entries.is_none_or(|entries| entries == size)).then_some(())
+    })
+    .await;
 }

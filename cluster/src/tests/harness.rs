@@ -195,6 +195,8 @@ impl<D: Disk> World<D> {
         let members = world.disks.keys().map(|id| member(*id)).collect();
         let first = *world.disks.keys().next().unwrap();
         world.node(first).initialize(members, "Uji".into(), Vec::new()).await.unwrap();
+        // A heartbeat can name the leader before a follower has the membership.
+        world.all_applied().await;
         world
     }
 
@@ -304,7 +306,13 @@ impl<D: Disk> World<D> {
     /// Asserts that all running nodes converge on the same index and state.
     pub(super) async fn agree(&self) {
         self.all_applied().await;
-        let hashes: Vec<_> = self.all().iter().map(|node| node.machine().state_hash()).collect();
+        // Nodes also propose by themselves, so another entry may be on its way by now.
+        let mut hashes = Vec::new();
+        until("hashes of one index", || {
+            hashes = self.all().iter().map(|node| node.machine().state_hash()).collect();
+            hashes.windows(2).all(|pair| pair[0].index == pair[1].index)
+        })
+        .await;
         assert!(hashes.windows(2).all(|pair| pair[0] == pair[1]), "{hashes:?}");
     }
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::program::{rakit, write_file};
 
-use super::go_client::write;
+use super::go_client::{checkpoint_of, write};
 use super::verify_fixture::{Tampered, command, publish, single_node, text, totals_of};
 use crate::elections;
 
@@ -37,6 +37,8 @@ async fn a_published_directory_verifies_and_every_changed_file_is_named() {
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
     write(&officer, &stations[..30], 1).await;
+    // Before the first checkpoint, a published version has no log.
+    checkpoint_of(&cluster, 0, 270).await;
     let first = publish(&cluster, &dir).await;
     assert_eq!(results(text(&dir), &[]).await.expect_code(0).json()["size"], 270);
 
@@ -152,7 +154,7 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
 #[tokio::test]
 async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
     let cluster = elections::counted().await;
-    totals_of(&cluster, 3).await;
+    cluster.signed_by_all(3).await;
     let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(0).json();
     assert_eq!((&live["forms"], &live["unpublished"]), (&json!(3), &json!([])));
     let version = publish(&cluster, &cluster.folder().join("site")).await;

@@ -9,7 +9,7 @@ use kit::country::{CONTEST, stations};
 use serde_json::{Value, json};
 use tests::cluster::{Cluster, serve};
 use tests::program::{self, path_of, rakit, run, write_file};
-use tests::{client, wait};
+use tests::wait;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
@@ -219,11 +219,9 @@ async fn a_restored_log_stops_the_witness_and_names_the_missing_entries() {
             .await;
     let nodes = kit::node::parse(&path_of("rakit"), &made.expect_code(0).stdout).unwrap();
     let (_processes, new) = (serve(&nodes).await, &nodes[0].public);
-    wait::until("the new log", async || {
-        let answer = client::send(cluster.http().get(format!("{new}/log/totals"))).await.ok()?;
-        (answer.status == 200).then_some(())
-    })
-    .await;
+    for path in ["/log/checkpoint", "/log/totals"] {
+        wait::signed_note(cluster.http(), &format!("{new}{path}"), nodes.len(), None).await;
+    }
     assert_eq!(witness.finds("new-log", &["--url", new]).await["missing"], 3);
     let stranger = Witness::new(&cluster, "lain.json");
     stranger.key().await;

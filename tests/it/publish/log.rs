@@ -18,12 +18,8 @@ async fn the_log_comes_from_the_disk_and_proofs_from_the_nodes() {
     let index = report(&cluster, 0, 90).await;
     for node in 0..cluster.nodes().len() {
         shown(&cluster, node, index).await;
-        for path in ["/log/checkpoint", "/log/totals"] {
-            let has_form =
-                async || (cluster.public(node, path).await.text.lines().nth(1)? == "1").then_some(());
-            wait::until(&format!("the form in {path}"), has_form).await;
-        }
     }
+    cluster.signed_by_all(1).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));
     drop(publish(&dir, &cluster, &[]).await.expect_code(0));
