@@ -196,10 +196,7 @@ async fn same_content(cluster: &Cluster, ops: &str, verified: &Value, made: &Val
     let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
     assert_eq!(level(cluster.http(), ops).await, before);
     assert_eq!(now["forms"], verified["forms"], "{now} {verified}");
-    // From level 2 on, each new node adds its release to the audit log, which is content.
-    if before == 1 {
-        assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
-    }
+    assert_eq!(now["content_hash"], verified["content_hash"], "{now} {verified}");
     assert_eq!((&now["epoch"], &now["cluster"]), (&json!(2), &made["cluster"]));
 }
 
