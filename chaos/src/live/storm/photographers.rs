@@ -9,6 +9,7 @@ use api_contract::client::{Client, ClientError};
 use api_contract::dto::submission::TallyBody;
 use api_contract::media::MediaType;
 use bytes::Bytes;
+use futures_util::future::join_all;
 use image::codecs::jpeg::JpegEncoder;
 use image::{ImageBuffer, Luma};
 use sha2::{Digest as _, Sha256};
@@ -176,10 +177,10 @@ fn id(place: usize) -> u64 {
 /// Requests every file from every node. Call after writes have stopped.
 pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, photos: &Photos) {
     let index = record.index();
-    for (place, node) in nodes.iter().enumerate() {
-        for name in photos.all_named().chain(photos.all_refused()) {
-            let shown = settled(node, name, index).await;
-            record.judged("photos", photos.at_rest(id(place), name, &shown));
+    for name in photos.all_named().chain(photos.all_refused()) {
+        let answers = join_all(nodes.iter().map(|node| settled(node, name, index))).await;
+        for (place, shown) in answers.iter().enumerate() {
+            record.judged("photos", photos.at_rest(id(place), name, shown));
         }
     }
 }
