@@ -1,21 +1,17 @@
 // A simulated phone: a real Chromium with its own profile, and user actions as methods.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { chromium } from "playwright-core";
 
 export const PATIENCE_MS = 45_000;
-const PROGRAMS = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+// The headless shell has the same engine without the browser's windows, and starts in a sixth of the time.
+const PROGRAMS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
 /** Where Chromium is on this machine. */
 export function program() {
-  const found = PROGRAMS.find((path) => {
-    try {
-      return readFileSync(path, { flag: "r" }).length > 0;
-    } catch {
-      return false;
-    }
-  });
-  if (!found) throw new Error("no Chromium here: install it with `apt-get install chromium`, or run `.ci/setup acceptance`");
+  const folders = process.env.PATH.split(":");
+  const found = PROGRAMS.flatMap((name) => folders.map((folder) => `${folder}/${name}`)).find((path) => existsSync(path));
+  if (!found) throw new Error("no Chromium here: run `.ci/setup acceptance`");
   return found;
 }
 

@@ -151,8 +151,8 @@ async fn pictured(name: &str, command: &str, printed: &str) {
              <pre style='margin:16px;font:14px/16px DejaVu Sans Mono,monospace'>{escaped}</pre>"
         ),
     );
-    let mut browser = Command::new("chromium");
-    browser.args(["--headless", "--no-sandbox", "--hide-scrollbars", "--force-device-scale-factor=2"]);
+    let mut browser = Command::new("chromium-headless-shell");
+    browser.args(["--no-sandbox", "--hide-scrollbars", "--force-device-scale-factor=2"]);
     browser.arg(format!("--window-size={},{}", columns * 9 + 32, lines * 16 + 32));
     browser.arg(format!("--screenshot={}", folder.join(name).display()));
     drop(run(browser.arg(page.path())).await.expect_code(0));
