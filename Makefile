@@ -26,7 +26,7 @@ run_tests = @rm -f $(report); code=0; $(nextest) --profile ci $(1) || code=$$?; 
 # A planted fault must be noticed: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
-.PHONY: help setup compilers runner command production build demo unit test acceptance check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
+.PHONY: help setup compilers runner servers command production optimised build demo unit test acceptance check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -40,11 +40,17 @@ compilers:
 runner:
 	@.ci/setup test
 
+servers:
+	@.ci/setup acceptance
+
 command: compilers
 	cargo build --locked --package rakit
 
 production: compilers
 	cargo build --profile production --locked --package rakit
+
+optimised: compilers
+	cargo build --profile production $(cargo_flags) --bins
 
 build: compilers ## compile every program
 	cargo build $(cargo_flags) --bins
@@ -59,8 +65,7 @@ unit: runner ## unit tests; CRATE=api runs those of one crate
 test: runner build ## the store: unit tests, simulation, old data and real clusters; needs no root, server or browser
 	$(call run_tests,$(ARGS))
 
-acceptance: build releases ## all other tests: browsers, proxies, scanner, systemd, the package, SMS, the last release
-	@.ci/setup acceptance
+acceptance: build releases servers ## all other tests: browsers, proxies, scanner, systemd, the package, SMS, the last release
 	$(call run_tests,--ignore-default-filter -E 'not default() - test(/^tidy::/)' $(ARGS))
 
 check: fmt clippy tidy deny doc ## everything about the code that is not a test of what it does
@@ -73,7 +78,7 @@ clippy: compilers
 	cargo clippy --locked -p store --no-default-features --lib -- -D warnings
 
 tidy: runner
-	$(nextest) --profile ci --ignore-default-filter -E 'package(tests) & test(/^tidy::/)'
+	$(nextest) --status-level fail -E 'package(tests) & test(/^tidy::/)'
 
 deny:
 	@.ci/setup check
@@ -92,13 +97,15 @@ bench: ## writes beside etcd, public pages beside nginx, the disk; ARGS="--round
 # The part of `make chaos` that CI repeats on every change. Where the machine refuses a fault, the run says SKIPPED and
 # ends with 4. A sweep of 20 seeds or more fails unless it covers every kind of fault. Fresh seeds could miss one by
 # chance, so there are fewer of them.
-shake: build ## 50 fixed and 16 fresh simulated runs, and four minutes of faults on real processes
-	@.ci/setup acceptance
+shake: build servers ## 50 fixed and 16 fresh simulated runs, and four minutes of faults on real processes
 	$(bin)/rakit-chaos sim --sweep 50 --seconds 20
 	$(bin)/rakit-chaos sim --sweep 16 --seconds 20 --seed $$(date +%s)
 	$(bin)/rakit-chaos soak --runs 4 --seconds 60 --simulated 0 --nodes 3 --unjudged $(addprefix --scenario ,kills hosts disks mixed) $(ARGS) || [ $$? = 4 ]
 
-chaos: build releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
+# These judge waiting times, so they run the program that is handed out.
+chaos soak: bin := $(production)
+
+chaos: optimised releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
 	@.ci/setup measure
 	$(MAKE) acceptance RELEASES=all ARGS=releases::
 	$(bin)/rakit-chaos crash --rounds 200 $(ARGS)
@@ -127,8 +134,7 @@ chaos: build releases ## every fault on real processes and 200 simulated runs, t
 	$(bin)/rakit-chaos sim --sweep 50 --twice --seconds 20
 	$(bin)/rakit-chaos sim --plants --seconds 40
 
-soak: build releases ## all faults again and again until stopped; ARGS="--minutes 600 --report DIR"
-	@.ci/setup acceptance
+soak: optimised releases servers ## all faults again and again until stopped; ARGS="--minutes 600 --report DIR"
 	$(bin)/rakit-chaos soak --other $(other) $(ARGS)
 
 # Reads bytes as everything that is stored, sent or handed in; docs/testing.md says what is covered.
@@ -147,6 +153,5 @@ release: production ## a versioned, stripped binary, an archive, a Debian packag
 releases: compilers ## build the newest released version from its commit; RELEASES=all builds every one
 	.ci/releases $(CARGO_TARGET_DIR) $(RELEASES)
 
-doctor: build ## what fault injection this machine allows
-	@.ci/setup acceptance
+doctor: build servers ## what fault injection this machine allows
 	$(bin)/rakit-chaos doctor $(ARGS)
