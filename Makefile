@@ -49,7 +49,7 @@ command: compilers
 production: compilers
 	cargo build --profile production --locked --package rakit
 
-optimised: compilers
+optimised: compilers ## compile every program with the profile `production`, for measuring
 	cargo build --profile production $(cargo_flags) --bins
 
 build: compilers ## compile every program
@@ -78,7 +78,7 @@ clippy: compilers
 	cargo clippy --locked -p store --no-default-features --lib -- -D warnings
 
 tidy: runner
-	$(nextest) --status-level fail -E 'package(tests) & test(/^tidy::/)'
+	$(nextest) --no-fail-fast --status-level fail -E 'package(tests) & test(/^tidy::/)'
 
 deny:
 	@.ci/setup check
@@ -102,7 +102,7 @@ shake: build servers ## 50 fixed and 16 fresh simulated runs, and four minutes o
 	$(bin)/rakit-chaos sim --sweep 16 --seconds 20 --seed $$(date +%s)
 	$(bin)/rakit-chaos soak --runs 4 --seconds 60 --simulated 0 --nodes 3 --unjudged $(addprefix --scenario ,kills hosts disks mixed) $(ARGS) || [ $$? = 4 ]
 
-# These judge waiting times, so they run the program that is handed out.
+# These judge waiting times, so they run the `production` program. The released version is built as for tests.
 chaos soak: bin := $(production)
 
 chaos: optimised releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
@@ -124,6 +124,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos soak --runs 11 --seconds 60 --simulated 0 --nodes 3 --other $(other) $(addprefix --scenario ,kills survivors pauses partitions hosts bad-lines hand-overs disks operators upgrades interruptions) || [ $$? = 4 ]
 	$(bin)/rakit-chaos soak --runs 2 --seconds 120 --simulated 0 --nodes 5 --other $(other) $(addprefix --scenario ,upgrades interruptions) || [ $$? = 4 ]
 	for level in 1 $(other_level); do $(bin)/rakit-chaos live side-by-side --seconds 600 --level $$level --other $(other) || [ $$? = 4 ]; done
+	for scenario in upgrades interruptions; do $(bin)/rakit-chaos live $$scenario --seconds 60 --level $(other_level) --other $(other) || [ $$? = 4 ]; done
 	for nodes in 3 5; do $(bin)/rakit-chaos live mixed --nodes $$nodes --seconds 180 --report $(CARGO_TARGET_DIR)/chaos/mixed-$$nodes || [ $$? = 4 ]; done
 	for plant in blind-scanner lost-photo shared-attempt forgotten-attempt unsent-sign-out borrowed-name lost-step lost-line double-line old-event other-event wrong-find torn-file mixed-file skipped-form wrong-sirekap; do $(call noticed,$(bin)/rakit-chaos live hand-overs --seconds 10 --unjudged --plant $$plant) || exit 1; done
 	$(call noticed,$(bin)/rakit-chaos live survivors --seconds 10 --unjudged --plant young-survivor)

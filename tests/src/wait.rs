@@ -18,7 +18,7 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
 }
 
 /// Waits until the checkpoint or totals at `url` have all signatures, and `entries` entries if that is given. Until the
-/// last node has announced its key, what was signed before can disappear.
+/// last node has announced its key, earlier signed notes can disappear.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
         let note = client::send(http.get(url)).await.ok()?.text;
