@@ -99,9 +99,9 @@ export class Phone {
   /** Waits until the phone has cached everything it needs offline. */
   async prepared() {
     await this.page.evaluate(async () => {
-      await navigator.serviceWorker.ready;
+      const { active } = await navigator.serviceWorker.ready;
+      if (active.state !== "activated") await new Promise((resolve) => active.addEventListener("statechange", resolve));
     });
-    await this.page.waitForFunction(async () => (await navigator.serviceWorker.getRegistration("/entri/"))?.active?.state === "activated");
   }
 
   async goto(screen, contest, station) {

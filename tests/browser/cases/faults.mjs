@@ -86,7 +86,10 @@ async function takenBack(stage) {
   await phone.shows("Tersimpan di HP");
   const [queued] = await phone.stored("queue");
   equal([queued.state, queued.failures, phone.puts], ["saved", 0, []], "a write that never left the phone");
+  const heading = await phone.page.locator("h1").elementHandle();
   await phone.page.goBack();
+  // The form redirects to a new outcome screen with the same texts as the old one.
+  await heading.waitForElementState("hidden");
   await phone.shows("Menunggu sinyal");
   equal((await phone.stored("queue")).map((item) => item.key), [queued.key], "the queue after going back");
   await phone.tap("Ubah isian");

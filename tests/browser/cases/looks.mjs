@@ -57,6 +57,9 @@ async function walk(stage, dark, [sound, broken, contested], width = 360) {
   await phone.send();
   await phone.receipt();
   await judged(phone, "tanda-terima");
+  // The proof redraws the screen, which can lose a tap.
+  await phone.shows("Bukti tersimpan di HP");
+  await judged(phone, "tanda-terima-bukti");
   await phone.tap("Koreksi", "link");
   await phone.shows("Koreksi atas revisi 1");
   await judged(phone, "koreksi");
