@@ -112,6 +112,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos crash --rounds 5 --fault hang-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 6 --fault fill-one $(ARGS)
+	$(bin)/rakit-chaos crash --rounds 20 --fault fail-flush $(ARGS)
 	for before in 0 4; do $(call noticed,$(bin)/rakit-chaos crash --rounds 4 --database-rounds $$before --fault cut-all --plant no-flush $(ARGS)) || exit 1; done
 	$(bin)/rakit-chaos members
 	$(bin)/rakit-chaos snapshot

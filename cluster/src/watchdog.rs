@@ -1,6 +1,6 @@
 //! A thread that detects a stalled log disk. It shares no lock with code that could wait for that disk.
 //!
-//! Invariant: a node with a stalled disk first refuses proposals, then stops leading, then aborts.
+//! Invariant: a node with a stalled disk first refuses proposals, then stops leading, then exits.
 
 use std::io;
 use std::sync::Arc;
@@ -18,8 +18,8 @@ use crate::{runtime, simulation};
 const ROUND: Duration = Duration::from_millis(50);
 /// A round that is this late means that the process was paused. Load alone does not explain it.
 const OVERSLEPT: Duration = Duration::from_millis(500);
-/// A write stalled for this long aborts the process. Only that guarantees that another node takes over.
-const ABORT_MS: u64 = 10_000;
+/// A write stalled for this long ends the process. Only that guarantees that another node takes over.
+const EXIT_MS: u64 = 10_000;
 
 /// The reaction to the age of the oldest unsynced write.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -27,12 +27,12 @@ enum Step {
     Fine,
     CloseAdmission,
     StopHeartbeats,
-    Abort,
+    Exit,
 }
 
 fn step(oldest_unsynced_ms: u64, election_max_ms: u64) -> Step {
-    if oldest_unsynced_ms > ABORT_MS {
-        Step::Abort
+    if oldest_unsynced_ms > EXIT_MS {
+        Step::Exit
     } else if oldest_unsynced_ms > election_max_ms.saturating_mul(3) {
         Step::StopHeartbeats
     } else if oldest_unsynced_ms > election_max_ms.saturating_mul(2) {
@@ -100,10 +100,12 @@ impl<E: Engine> Watchdog<E> {
             Step::StopHeartbeats => {
                 tracing::warn!(unsynced_ms, "the disk is very slow; this node does not lead");
             }
-            Step::Abort => {}
-        }
-        if step == Step::Abort {
-            abort(unsynced_ms);
+            Step::Exit => {
+                tracing::error!(unsynced_ms, "a write waited too long for the disk; this node ends");
+                if !simulation::end_current() {
+                    self.node.log().fail("a flush hangs");
+                }
+            }
         }
         self.admission.set_closed(step >= Step::CloseAdmission);
         if before == Step::Fine {
@@ -132,17 +134,6 @@ impl PauseTime {
     }
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a write that the disk never finishes must not keep this node alive"
-)]
-fn abort(unsynced_ms: u64) {
-    tracing::error!(unsynced_ms, "a write waited too long for the disk; this node ends");
-    if !simulation::end_current() {
-        std::process::abort();
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -166,7 +157,7 @@ mod tests {
             (401, Step::CloseAdmission),
             (601, Step::StopHeartbeats),
             (10_000, Step::StopHeartbeats),
-            (10_001, Step::Abort),
+            (10_001, Step::Exit),
         ];
         for (unsynced_ms, expected) in cases {
             assert_eq!(step(unsynced_ms, 200), expected, "{unsynced_ms} ms");

@@ -50,5 +50,5 @@ pub use machine::{
     AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, StateSums, Sums,
     SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,
 };
-pub use options::{Options, StateMemory};
+pub use options::{Options, StateMemory, exit_after_disk_failure};
 pub use snapshot::{Manifest, ManifestFile, SnapshotHandle, SnapshotMeta};

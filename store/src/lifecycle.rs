@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::directory::{
-    DATA_FORMAT, LOG, STATE_PREFIX, check_format, complete, contents, damaged_file, inspect, lock, place,
-    state_directory, unopenable, write_ahead_logs,
+    DATA_FORMAT, LOG, STATE_PREFIX, check_format, complete, contents, damaged_file, evict, inspect, lock,
+    place, state_directory, unopenable, write_ahead_logs,
 };
 #[cfg(feature = "rocks")]
 use crate::engine::rocks::{RocksDisk, RocksEngine};
@@ -63,6 +63,7 @@ fn open_locked<D: Disk>(
 ) -> Result<Pair<D::Engine>, StoreError> {
     let dir = || place(disk);
     let failed = || StoreError::file(format!("reading {}", place(disk)));
+    evict(disk)?;
     let (identity, state) = inspect(disk)?;
     check_expected(disk, &identity, expected)?;
     // Opening turns the write-ahead logs into tables, so list them first for error messages.

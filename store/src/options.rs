@@ -1,10 +1,11 @@
 //! The options of a store, and their defaults.
 
+use std::io::Write as _;
 use std::sync::Arc;
 
 use crate::clock::LogClock;
 
-/// Called with the error when the disk fails. Must not return: the default logs one line and aborts.
+/// Called with the error when the disk fails. Must not return: the default prints one line and exits.
 pub type Fatal = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// Selects the thread that runs flushes.
@@ -64,19 +65,19 @@ impl Default for Options {
             segment_bytes: Some(SEGMENT_BYTES_DEFAULT),
             memory: StateMemory::default(),
             flusher: Flusher::Thread,
-            fatal: Arc::new(abort),
+            fatal: Arc::new(|what| {
+                drop(writeln!(std::io::stderr(), "rakit: the disk failed: {what}"));
+                exit_after_disk_failure();
+            }),
             pace: LogClock::default(),
             levels: tally::Levels::KNOWN,
         }
     }
 }
 
-/// Aborts the process. A failed flush may have dropped its dirty pages, and the next flush would then falsely succeed.
-fn abort(what: &str) {
-    tracing::error!(what, "the disk failed; this process ends now so that no lost write is acknowledged");
-    #[allow(
-        clippy::disallowed_methods,
-        reason = "the first failed flush ends the process, without any clean-up"
-    )]
-    std::process::abort();
+/// Ends the process with exit code 5, after which the shipped units do not restart it.
+///
+/// Runs no exit handlers: RocksDB's wait for its threads, which may wait for the disk.
+pub fn exit_after_disk_failure() -> ! {
+    signal_hook::low_level::exit(5)
 }

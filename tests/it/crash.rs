@@ -42,6 +42,16 @@ async fn a_hanging_disk_does_not_keep_the_lead() {
 }
 
 #[tokio::test]
+async fn a_restart_after_a_failed_flush_trusts_only_the_disk() {
+    // One round with the log in its database, one with segments.
+    let ended = crash(&["--rounds", "2", "--fault", "fail-flush"]).await;
+    if !skipped(&ended) {
+        let ended = ended.expect_code(0);
+        assert!(ended.stdout.contains("2 rounds"), "{ended:?}");
+    }
+}
+
+#[tokio::test]
 async fn nodes_that_do_not_flush_are_caught() {
     let ended = crash(&["--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
     if !skipped(&ended) {

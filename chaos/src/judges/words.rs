@@ -13,7 +13,7 @@ struct Cause {
 }
 
 /// All allowed errors. Kills, pauses, leadership transfers and network faults are routine and must not log errors.
-const CAUSES: [Cause; 14] = [
+const CAUSES: [Cause; 15] = [
     // The disk fails before the process dies: the first failed flush must end the process, which logs it.
     Cause { words: "the disk failed; this process ends now", fault: "power loss" },
     Cause { words: "the state could not be flushed", fault: "power loss" },
@@ -33,6 +33,7 @@ const CAUSES: [Cause; 14] = [
     Cause { words: "the attachment store failed", fault: "full disk" },
     Cause { words: "an attachment could not be read to its end", fault: "power loss" },
     // A disk that blocks writes without returning an error.
+    Cause { words: "the disk failed; this process ends now", fault: "hangs" },
     Cause { words: "a write waited too long for the disk; this node ends", fault: "hangs" },
     // Certificate files read in the middle of a copy do not match yet. The next poll finds them complete.
     Cause { words: "new certificates are not used", fault: "new authority" },

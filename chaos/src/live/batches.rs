@@ -3,6 +3,8 @@
 //! Invariant: each form of a batch is recorded as a separate write, with its own key and outcome. A retry must return
 //! the same outcome.
 
+use std::ops::Range;
+
 use api_contract::client::{Client, ClientError};
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
 use uuid::Uuid;
@@ -29,6 +31,13 @@ struct Form {
     fate: Option<Fate>,
 }
 
+impl Form {
+    fn new(record: &Record, client: &str, station: u64, seen: u32) -> Self {
+        let call = Call { client: client.to_owned(), station, called_us: record.now_us() };
+        Self { call, seen, value: record.next_form(), key: Uuid::new_v4(), fate: None }
+    }
+}
+
 /// Sends a batch for the officer's own stations, from `first` on, until every form is answered or the retries run out.
 pub(super) async fn write(
     client: &Client<HttpTransport>,
@@ -37,7 +46,27 @@ pub(super) async fn write(
     (first, count): (u64, u64),
     chance: &mut Chance,
 ) -> Result<(), Trouble> {
-    let mut forms = draw(record, name, (first, count), chance);
+    let forms = draw(record, name, (first, count), chance);
+    send(client, record, forms, || chance.percent(AGAIN_PERCENT)).await
+}
+
+/// Sends one batch with a form for each of `stations`.
+pub(super) async fn write_all(
+    client: &Client<HttpTransport>,
+    record: &Record,
+    stations: Range<u64>,
+) -> Result<(), Trouble> {
+    let forms = stations.map(|station| Form::new(record, "batch", station, record.revision(station)));
+    send(client, record, forms.collect(), || false).await
+}
+
+/// `again` says whether to repeat a batch that is answered.
+async fn send(
+    client: &Client<HttpTransport>,
+    record: &Record,
+    mut forms: Vec<Form>,
+    mut again: impl FnMut() -> bool,
+) -> Result<(), Trouble> {
     let items: Result<Vec<BatchItem>, Trouble> = forms.iter().map(item).collect();
     let body = BatchBody { items: items? };
     for _ in 0..PATIENCE {
@@ -49,7 +78,7 @@ pub(super) async fn write(
                 break;
             }
         }
-        if forms.iter().all(|form| form.fate.is_some()) && !chance.percent(AGAIN_PERCENT) {
+        if forms.iter().all(|form| form.fate.is_some()) && !again() {
             break;
         }
     }
@@ -63,14 +92,7 @@ fn draw(record: &Record, name: &str, (first, count): (u64, u64), chance: &mut Ch
     let mut stations: Vec<u64> = (first..first.saturating_add(count)).collect();
     chance.shuffle(&mut stations);
     stations.truncate(usize::try_from(chance.between(FORMS.0, FORMS.1)).unwrap_or(usize::MAX));
-    let called_us = record.now_us();
-    let form = |station: u64, seen: u32| Form {
-        call: Call { client: name.to_owned(), station, called_us },
-        seen,
-        value: record.next_form(),
-        key: Uuid::new_v4(),
-        fate: None,
-    };
+    let form = |station: u64, seen: u32| Form::new(record, name, station, seen);
     let mut forms: Vec<Form> =
         stations.iter().map(|station| form(*station, record.revision(*station))).collect();
     if let Some(station) = stations.first().filter(|_| chance.percent(TWICE_PERCENT)) {

@@ -6,6 +6,8 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{IFlags, ioctl_getflags, ioctl_setflags};
+
 use crate::doctor::{Mount, without_flush};
 
 /// Size of a disk. The image is sparse.
@@ -62,6 +64,17 @@ impl PowerDisk {
         std::fs::remove_file(self.target.join(FILLER)).map_err(|error| error.to_string())
     }
 
+    /// Makes the device fail every write, or work again. The image of a loop device takes no write while it is
+    /// immutable.
+    pub(super) fn set_failing(&self, failing: bool) -> Result<(), String> {
+        let change = |image: File| {
+            let mut flags = ioctl_getflags(&image)?;
+            flags.set(IFlags::IMMUTABLE, failing);
+            Ok(ioctl_setflags(&image, flags)?)
+        };
+        File::open(&self.image).and_then(change).map_err(|error| format!("{}: {error}", self.image.display()))
+    }
+
     /// Cuts the power: no further write reaches the image.
     pub(super) fn cut(&self) -> Result<(), String> {
         let root = File::open(&self.target).map_err(|error| error.to_string())?;
@@ -81,5 +94,12 @@ impl PowerDisk {
                 self.target.display()
             )
         })
+    }
+}
+
+impl Drop for PowerDisk {
+    fn drop(&mut self) {
+        // An immutable image could not be removed.
+        drop(self.set_failing(false));
     }
 }

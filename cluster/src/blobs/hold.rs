@@ -186,12 +186,13 @@ fn wanted<F: store::blobs::BlobFiles>(
     at: LogTime,
 ) -> Result<bool, store::StoreError> {
     match blobs.record(id) {
-        Ok(Some(record)) if at.0.saturating_sub(record.stored_at.0) > ATTACHMENT_RENEW_MS => {
-            blobs.renew(id, at)
+        Ok(Some(record)) => {
+            blobs.flush_directory(id)?;
+            let is_old = at.0.saturating_sub(record.stored_at.0) > ATTACHMENT_RENEW_MS;
+            if is_old { blobs.renew(id, at) } else { Ok(true) }
         }
-        Ok(found) => Ok(found.is_some()),
-        // The fetch replaces the damaged copy.
-        Err(store::StoreError::BlobDamaged(_)) => Ok(false),
+        // The fetch replaces a damaged copy.
+        Ok(None) | Err(store::StoreError::BlobDamaged(_)) => Ok(false),
         Err(error) => Err(error),
     }
 }

@@ -4,8 +4,9 @@
 //! anything is written.
 
 use std::path::Path;
+use std::sync::Arc;
 
-use store::{ExpectedIdentity, Identity, Log, Machine, RocksEngine, StoreError};
+use store::{ExpectedIdentity, Identity, Log, Machine, Options, RocksDisk, RocksEngine, StoreError};
 
 use crate::failure::{Failure, Obstacle};
 use crate::text;
@@ -58,10 +59,17 @@ pub fn present(directory: &Path) -> Result<(), Obstacle> {
 /// Opens the data of the node that the certificate names.
 pub fn open(directory: &Path, name: NodeName) -> Result<(Log<RocksEngine>, Machine<RocksEngine>), Obstacle> {
     let expected = ExpectedIdentity { cluster: name.cluster, node: name.node.0 };
-    store::open(directory, Some(&expected)).map_err(|error| {
+    let options = Options { fatal: Arc::new(exit_after_disk_failure), ..Options::default() };
+    store::open_on(&RocksDisk::new(directory), Some(&expected), options).map_err(|error| {
         let failure = refused(&error);
         if matches!(error, StoreError::Locked { .. }) { Obstacle::Brief(failure) } else { failure.into() }
     })
+}
+
+/// A failed flush may have dropped its dirty pages, and the next flush would then falsely succeed.
+fn exit_after_disk_failure(what: &str) {
+    tracing::error!(what, "the disk failed; this process ends now so that no lost write is acknowledged");
+    store::exit_after_disk_failure();
 }
 
 /// Turns a store error into a message for the operator.

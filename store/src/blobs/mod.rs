@@ -329,8 +329,10 @@ impl<F: BlobFiles> Blobs<F> {
         Ok(())
     }
 
-    /// Creates an attachment's directory once per process: an existing one may not be durable yet.
-    fn make_shard(&self, shard: usize) -> Result<(), StoreError> {
+    /// Creates and flushes an attachment's directory, once per process. A killed process may have left names there
+    /// that are not durable, so call it before confirming a stored attachment.
+    pub fn flush_directory(&self, id: AttachmentId) -> Result<(), StoreError> {
+        let shard = shard_of(id);
         let Some(made) = self.shared.made.get(shard) else { return Ok(()) };
         if !made.load(Ordering::Acquire) {
             let directory = directory(shard);

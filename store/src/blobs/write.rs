@@ -109,12 +109,12 @@ impl<F: BlobFiles> BlobWriter<F> {
     fn give_name(&mut self, record: &BlobRecord) -> Result<BlobRecord, StoreError> {
         let blobs = self.blobs.clone();
         let (id, path) = (record.id, path_of(record.id));
+        blobs.flush_directory(id)?;
         if blobs.check(id)? == Condition::Whole && blobs.renew(id, record.stored_at)? {
             return blobs.record(id)?.ok_or_else(|| StoreError::BlobRefused("it was removed".to_owned()));
         }
         let shard = shard_of(id);
         let _held = blobs.shard(shard);
-        blobs.make_shard(shard)?;
         // Another writer of the same bytes may have finished first; either file is good. A file of another length is
         // damaged, and its share of the totals is unknown.
         let replaced = if blobs.contains(id)? { Some(blobs.size(&path)?) } else { None };

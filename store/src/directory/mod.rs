@@ -19,6 +19,8 @@ pub(crate) use marker::check as check_format;
 
 /// The log database.
 pub(crate) const LOG: &str = "log";
+/// The directory of the log's segments.
+pub(crate) const SEGMENTS: &str = "segments";
 /// The directory of snapshots.
 pub(crate) const SNAPSHOTS: &str = "snapshots";
 /// The file that names the state database.
@@ -49,6 +51,17 @@ pub(crate) fn place<D: Disk>(disk: &D) -> String {
 pub(crate) fn lock<D: Disk>(disk: &D) -> Result<Arc<D::Lock>, StoreError> {
     let lock = disk.lock().map_err(StoreError::file(format!("locking {}", place(disk))))?;
     lock.map(Arc::new).ok_or_else(|| StoreError::Locked { dir: place(disk) })
+}
+
+/// Makes later reads show the disk instead of the page cache; see [`Disk::evict`]. Call it with the lock, before any
+/// file counts as durable.
+///
+/// Photos and finished snapshots need none of it: they get their names after their flush. Nor do the databases: opening
+/// one turns its write-ahead log into tables and writes a new manifest, both flushed.
+pub(crate) fn evict<D: Disk>(disk: &D) -> Result<(), StoreError> {
+    ["", SEGMENTS, SNAPSHOTS].into_iter().try_for_each(|name| {
+        disk.evict(name).map_err(StoreError::file(format!("flushing {}", disk.root().join(name).display())))
+    })
 }
 
 /// The directory's entries, except the lock file.

@@ -72,7 +72,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn size(&self, path: &str) -> io::Result<u64>;
     /// Up to `length` bytes of a file from an offset; fewer only at its end.
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
-    /// Makes a directory and what is above it.
+    /// Makes a directory and what is above it. The names that it already holds become durable too.
     fn make_directory(&self, path: &str) -> io::Result<()>;
     /// Replaces a whole file atomically.
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()>;
@@ -96,6 +96,14 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Opens a file that exists.
     fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
         Ok(Box::new(NamedFile(self.clone(), path.to_owned())))
+    }
+
+    /// Flushes a file and drops it from the page cache, so that the next read shows what the disk holds. For a
+    /// directory, does that for its names and its files. Does nothing if the path is not there.
+    ///
+    /// Linux marks pages clean when their write fails. They stay readable, and a later flush skips them.
+    fn evict(&self, _path: &str) -> io::Result<()> {
+        Ok(())
     }
 
     /// The first read error of any database on this disk; `None` if there was none.

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use rustix::fs::{FallocateFlags, FlockOperation, fallocate, flock, statvfs};
+use rustix::fs::{Advice, FallocateFlags, FlockOperation, fadvise, fallocate, flock, statvfs};
 
 use crate::engine::disk::{DataFile, Space};
 
@@ -62,9 +62,26 @@ impl Files {
 
     /// Flushes an open file or directory, and records the first failure.
     fn sync(&self, file: &File, path: &Path) -> io::Result<()> {
-        file.sync_all().inspect_err(|error| {
-            self.failed_flush.get_or_init(|| format!("flushing {} failed: {error}", path.display()));
-        })
+        file.sync_all().inspect_err(|error| self.note_failed_flush(path, error))
+    }
+
+    pub(super) fn note_failed_flush(&self, path: &Path, error: &dyn std::fmt::Display) {
+        self.failed_flush.get_or_init(|| format!("flushing {} failed: {error}", path.display()));
+    }
+
+    pub(super) fn evict(&self, path: &str) -> io::Result<()> {
+        let target = self.path(path);
+        let Some(file) = found(File::open(&target))? else { return Ok(()) };
+        self.sync(&file, &target)?;
+        if file.metadata()?.is_file() {
+            return Ok(fadvise(&file, 0, None, Advice::DontNeed)?);
+        }
+        for name in self.list(path)? {
+            if target.join(&name).is_file() {
+                self.evict(&Path::new(path).join(name).to_string_lossy())?;
+            }
+        }
+        Ok(())
     }
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
@@ -126,6 +143,7 @@ impl Files {
 
     pub(super) fn make_directory(&self, path: &str) -> io::Result<()> {
         fs::create_dir_all(self.path(path))?;
+        self.sync_directory(&self.path(path))?;
         self.sync_parent(path)
     }
 

@@ -13,31 +13,11 @@ use bytes::Bytes;
 use crate::engine::disk::Space;
 use crate::engine::memory::{MemoryEngine, locked};
 use crate::engine::memory_faults::InjectedFault;
+use crate::engine::memory_file::File;
 use crate::engine::{Direction, Disk, EngineError, OpenMode, Purpose, Reader};
 
 /// The only file of a checkpoint in memory; its name ends as those of shared table files do.
 const ROWS_FILE: &str = "rows.sst";
-
-#[derive(Clone, Debug, Default)]
-struct File {
-    content: Vec<u8>,
-    durable: Option<Vec<u8>>,
-}
-
-impl File {
-    /// The file after a crash in which `bytes` bytes of the newest content reached the disk.
-    fn torn(&self, bytes: usize) -> Option<Vec<u8>> {
-        let mut left = self.durable.clone();
-        if bytes > 0 {
-            let newest = self.content.get(..bytes.min(self.content.len())).unwrap_or_default();
-            let left = left.get_or_insert_default();
-            let kept = left.len().max(newest.len());
-            left.resize(kept, 0);
-            left.iter_mut().zip(newest).for_each(|(old, new)| *old = *new);
-        }
-        left
-    }
-}
 
 #[derive(Debug, Default)]
 struct Contents {
@@ -116,7 +96,7 @@ impl MemoryDisk {
         let mut contents = locked(&self.contents);
         contents.files.retain(|_, file| file.durable.is_some());
         for file in contents.files.values_mut() {
-            file.content = file.durable.clone().unwrap_or_default();
+            *file = File::flushed(file.durable.take().unwrap_or_default());
         }
         contents.databases.values().for_each(MemoryEngine::crash);
     }
@@ -147,7 +127,7 @@ impl MemoryDisk {
                 luck(path, file.content.len())
             };
             let Some(content) = file.torn(lucky) else { continue };
-            copy.files.insert(path.clone(), File { content: content.clone(), durable: Some(content) });
+            copy.files.insert(path.clone(), File::flushed(content));
         }
         for (path, engine) in &contents.databases {
             let pending = engine.pending();
@@ -260,22 +240,13 @@ impl Disk for MemoryDisk {
     }
 
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
-        let file = File { content: bytes.to_vec(), durable: Some(bytes.to_vec()) };
-        locked(&self.contents).files.insert(path.to_owned(), file);
+        locked(&self.contents).files.insert(path.to_owned(), File::flushed(bytes.to_vec()));
         Ok(())
     }
 
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let mut contents = locked(&self.contents);
-        let file = contents.files.entry(path.to_owned()).or_default();
         let first = usize::try_from(offset).map_err(io::Error::other)?;
-        let end = first.checked_add(bytes.len()).ok_or_else(|| io::Error::other("file too large"))?;
-        if file.content.len() < end {
-            file.content.resize(end, 0);
-        }
-        if let Some(part) = file.content.get_mut(first..end) {
-            part.copy_from_slice(bytes);
-        }
+        locked(&self.contents).files.entry(path.to_owned()).or_default().write(first, bytes);
         Ok(())
     }
 
@@ -283,12 +254,13 @@ impl Disk for MemoryDisk {
         let mut contents = locked(&self.contents);
         if contents.failing.take_if(|begin| path.starts_with(begin.as_str())).is_some() {
             contents.failed_flush = Some(format!("flushing {path} failed: injected"));
+            contents.files.entry(path.to_owned()).and_modify(|file| file.dirty.clear());
             return Err(io::Error::other("injected"));
         }
         let lies = contents.lying.iter().any(|lying| lying == path);
         let file = contents.files.get_mut(path).ok_or_else(|| missing(path))?;
         if !lies || file.durable.is_none() {
-            file.durable = Some(file.content.clone());
+            file.flush();
         }
         Ok(())
     }
@@ -323,8 +295,7 @@ impl Disk for MemoryDisk {
             .filter_map(|(path, file)| Some((format!("{to}/{}", inside(path, from)?), file.clone())))
             .collect();
         for (path, file) in copies {
-            let durable = Some(file.content.clone());
-            contents.files.insert(path, File { content: file.content, durable });
+            contents.files.insert(path, File::flushed(file.content));
         }
         Ok(())
     }

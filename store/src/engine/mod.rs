@@ -11,6 +11,7 @@ pub mod files;
 pub mod memory;
 pub mod memory_disk;
 pub mod memory_faults;
+mod memory_file;
 #[cfg(feature = "rocks")]
 pub mod rocks;
 #[cfg(feature = "rocks")]

@@ -293,6 +293,10 @@ impl Disk for RocksDisk {
         Ok(Box::new(self.files.open_file(path)?))
     }
 
+    fn evict(&self, path: &str) -> io::Result<()> {
+        self.files.evict(path)
+    }
+
     fn damage(&self) -> Option<String> {
         self.damage.0.get().cloned()
     }
@@ -319,6 +323,11 @@ impl Disk for RocksDisk {
 
     fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {
         let checkpoint = Checkpoint::new(&engine.database).map_err(failed("checkpoint"))?;
-        checkpoint.create_checkpoint(self.path(path)).map_err(failed("checkpoint"))
+        checkpoint.create_checkpoint(self.path(path)).map_err(failed("checkpoint")).inspect_err(|error| {
+            // The library tells a failed flush from other I/O errors only in its text.
+            if ["While fsync", "While fdatasync"].iter().any(|call| error.message.contains(call)) {
+                self.files.note_failed_flush(&self.path(path), error);
+            }
+        })
     }
 }

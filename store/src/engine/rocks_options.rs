@@ -92,7 +92,9 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     // The default, point in time, silently drops acknowledged entries after a damaged one. This mode refuses to open
     // instead. It accepts a torn tail, which is then checked against the SYNCED mark.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
-    // Required by that recovery mode.
+    // Opening writes the entries again, so none rests on a write-ahead log whose flush has failed.
+    options.set_avoid_flush_during_recovery(false);
+    // Required by the recovery mode.
     options.set_recycle_log_file_num(0);
     options.set_wal_bytes_per_sync(0);
     // The log never stalls: own buffers (not the state's), no stop at any number of files or bytes.

@@ -26,6 +26,7 @@ use crate::{codec, keys, machine};
 pub fn fsck_on<D: Disk>(disk: &D) -> Result<Report, StoreError> {
     directory::check_format(disk)?;
     let _lock = directory::lock(disk)?;
+    directory::evict(disk)?;
     let mut report = Report::default();
     let identity = identity(disk, &mut report);
     let log = open(disk, LOG, Purpose::Log);

@@ -245,6 +245,12 @@ impl<E: Engine> Log<E> {
         self.statistics().oldest_unsynced_ms
     }
 
+    /// Treats the disk as failed: calls [`Options::fatal`](crate::Options::fatal), and acknowledges no further write.
+    /// Takes no lock.
+    pub fn fail(&self, what: &str) {
+        self.shared.worker.fail(what);
+    }
+
     /// With [`Flusher::Driven`]: one flush, its callbacks, and the chores that are due.
     pub fn drive(&self) {
         sync::flush_once(&self.shared);

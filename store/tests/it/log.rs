@@ -286,6 +286,24 @@ fn the_first_failed_flush_is_fatal_and_nothing_is_acknowledged_after_it() {
 }
 
 #[test]
+fn a_group_whose_flush_failed_is_durable_once_a_restart_has_read_it() {
+    let disk = MemoryDisk::new();
+    let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
+    let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();
+    log.use_segments().unwrap();
+    log.drive();
+    disk.fail_next_file_sync("segments/log-");
+    log.append(vec![entry(0, 1, 10_000)], flushed().0).unwrap();
+    log.drive();
+    drop((log, machine));
+
+    let (log, _machine) = open_on(&disk, None, options()).unwrap();
+    assert_eq!(log.state().last.map(|last| last.index), Some(0), "the page cache holds it");
+    let (after_power_loss, _machine) = open_on(&disk.copy(), None, options()).unwrap();
+    assert_eq!(after_power_loss.state().last, log.state().last);
+}
+
+#[test]
 fn a_gap_is_refused_and_a_damaged_entry_is_found_out() {
     let (disk, (log, machine)) = memory();
     append(&log, vec![entry(0, 1, 10), entry(1, 1, 10)]);

@@ -3,6 +3,7 @@
 //! Invariant: each round ends with all nodes up, writes stopped and every changed station checked on
 //! every node. The report lists skipped rounds.
 
+mod failed_flush;
 mod report;
 
 use std::path::PathBuf;
@@ -89,7 +90,10 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         }
         let Some(fault) = deck.pop() else { break };
         if number.checked_sub(1) == Some(plan.database_rounds) {
-            stage.fleet.raise_level(tally::LEVEL_NEWEST).await?;
+            // The program under test may be of an older release.
+            let cluster = stage.fleet.operator(0)?.cluster().await.map_err(super::harness)?.value;
+            let known = cluster.own().and_then(|own| own.levels.as_ref()).map(|levels| levels.newest);
+            stage.fleet.raise_level(known.unwrap_or(tally::LEVEL_NEWEST)).await?;
             (stage.say)("the level is raised: the log moves to segments");
         }
         if number.is_multiple_of(SNAPSHOT_ROUNDS) {
@@ -132,20 +136,27 @@ impl Choices {
 /// Injects one fault under load, then checks the stations that changed.
 async fn round(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, Trouble> {
     let (load, first_index) = ((Load::Narrow, choices.load_seed), stage.record.index());
-    let round = stage.under_load(load, async |stage| conduct(stage, fault, choices).await).await?;
+    let failed = if fault == Fault::FailFlush { Some(failed_flush::strike(stage).await?) } else { None };
+    let round = stage.under_load(load, async |stage| conduct(stage, fault, failed, choices).await).await?;
     checks::exact_writes(&stage.fleet, stage.record, (first_index, stage.record.index())).await?;
     checks::equal_states(&stage.fleet).await?;
     Ok(round)
 }
 
-async fn conduct(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, Trouble> {
+async fn conduct(
+    stage: &mut Stage<'_>,
+    fault: Fault,
+    target: Option<usize>,
+    choices: &Choices,
+) -> Result<Round, Trouble> {
     let (record, begin) = (stage.record, stage.record.writes());
     progress(record, choices.before).await?;
     let leader = stage.fleet.leader().await;
     let targets: Vec<usize> = if fault.is_total() {
         (0..NODES).collect()
     } else {
-        vec![leader.filter(|_| choices.leader || fault.is_for_leader()).unwrap_or(choices.other)]
+        let leader = leader.filter(|_| choices.leader || fault.is_for_leader());
+        vec![target.or(leader).unwrap_or(choices.other)]
     };
     let led = leader.is_some_and(|leader| targets.contains(&leader));
     sleep(choices.jitter).await;

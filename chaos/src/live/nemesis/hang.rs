@@ -53,5 +53,5 @@ async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Durat
             return Err(Trouble::Violation(format!("a node whose disk hangs for {seconds} s has not ended")));
         }
     }
-    Ok(takeover)
+    super::require_exit_code(&fleet.how_ended(target).unwrap_or_default()).map(|()| takeover)
 }

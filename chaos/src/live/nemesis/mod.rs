@@ -33,11 +33,13 @@ pub enum Fault {
     PauseLeader,
     /// One node's disk is completely full for a while.
     FillOne,
+    /// A follower's flush fails. It restarts on the same mount, then on a new one, and then loses power.
+    FailFlush,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::KillOne,
         Self::KillAll,
         Self::CutOne,
@@ -45,6 +47,7 @@ impl Fault {
         Self::HangLeader,
         Self::PauseLeader,
         Self::FillOne,
+        Self::FailFlush,
     ];
     /// The default faults; half of them are power losses.
     pub const CRASHES: [Self; 4] = [Self::KillOne, Self::KillAll, Self::CutOne, Self::CutAll];
@@ -60,6 +63,7 @@ impl Fault {
             Self::HangLeader => "hang of the leader",
             Self::PauseLeader => "pause of the leader",
             Self::FillOne => "full disk of one",
+            Self::FailFlush => "failed flush of one",
         }
     }
 
@@ -72,7 +76,7 @@ impl Fault {
     /// Whether it needs a separate disk for each node.
     #[must_use]
     pub const fn needs_disks(self) -> bool {
-        self.is_power_loss() || matches!(self, Self::FillOne)
+        self.is_power_loss() || matches!(self, Self::FillOne | Self::FailFlush)
     }
 
     /// Whether it targets the leader.
@@ -97,11 +101,21 @@ impl Fault {
     ) -> Result<Option<Duration>, Trouble> {
         match self {
             Self::KillOne | Self::KillAll => targets.iter().for_each(|target| fleet.kill(*target)),
-            Self::CutOne | Self::CutAll => power::strike(fleet, targets, disk_first).await?,
+            Self::CutOne | Self::CutAll | Self::FailFlush => {
+                power::strike(fleet, targets, disk_first).await?;
+            }
             Self::HangLeader => return hang::strike(fleet, targets).await.map(Some),
             Self::PauseLeader => pause::strike(fleet, targets, PAUSE).await?,
             Self::FillOne => fill::strike(fleet, targets).await?,
         }
         Ok(None)
     }
+}
+
+/// A service manager restarts a node that a signal ended, and leaves one alone that exited with 5.
+pub(super) fn require_exit_code(end: &str) -> Result<(), Trouble> {
+    if end == "exit status: 5" {
+        return Ok(());
+    }
+    Err(Trouble::Violation(format!("a node whose disk failed ended with {end}, not with exit code 5")))
 }

@@ -15,10 +15,8 @@ pub(super) use recovery::{Recovered, recover};
 
 use crate::codec::LogPositions;
 use crate::codec::group::{OpenGroup, SEQUENCE_BEFORE_FIRST, Salt};
+pub(super) use crate::directory::SEGMENTS as DIRECTORY;
 use crate::entry::LogEntry;
-
-/// The directory of the segments.
-pub(super) const DIRECTORY: &str = "segments";
 
 /// The path of a segment.
 fn path(segment: u64) -> String {

@@ -18,6 +18,8 @@ pub(in crate::log) struct Recovered {
     pub(in crate::log) index: SegmentIndex,
     pub(in crate::log) positions: LogPositions,
     pub(in crate::log) sequence: u64,
+    /// Where that group begins, and its length.
+    last_group: (Place, usize),
     /// Where that group ends.
     pub(super) end: Place,
     /// The segment of the first group found.
@@ -30,9 +32,13 @@ impl Recovered {
         path(self.end.segment)
     }
 
-    /// Flushes the last group. A killed process may have left it in the page cache, and Raft takes it for durable.
+    /// Writes and flushes the last group again, because Raft takes it for durable. After a kill or a failed flush it may
+    /// be only in the page cache, and a file system may ignore the advice of [`Disk::evict`].
     pub(in crate::log) fn make_durable<D: Disk>(&self, disk: &D) -> io::Result<()> {
-        disk.open_file(&self.last_file())?.sync()
+        let (name, (Place { offset, .. }, bytes)) = (self.last_file(), self.last_group);
+        let file = disk.open_file(&name)?;
+        file.write_at(offset, &disk.read_at(&name, offset, bytes)?)?;
+        file.sync()
     }
 
     fn after(before: Option<Self>, place: Place, group: Group) -> Self {
@@ -46,7 +52,14 @@ impl Recovered {
         if let Some(purged) = positions.purged {
             index.cut_through(purged.index);
         }
-        Self { index, positions, sequence, end: place.after(bytes), first_segment }
+        Self {
+            index,
+            positions,
+            sequence,
+            last_group: (place, bytes),
+            end: place.after(bytes),
+            first_segment,
+        }
     }
 }
 

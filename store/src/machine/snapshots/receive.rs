@@ -169,6 +169,8 @@ impl<E: Engine> IncomingSnapshot<E> {
                 return refused(format!("{} did not arrive", file.name));
             }
             self.flush(&path)?;
+            // An earlier process may have received the file, and died of its failed flush.
+            disk.evict(&path).map_err(failed())?;
             if digest(disk, &path, &file.name)? != *file {
                 disk.remove_tree(&path).map_err(failed())?;
                 return refused(format!("{} is not what was sent", file.name));

@@ -1,0 +1,69 @@
+//! A disk error that passes: a flush fails, the node restarts on the same mount, and later on a new one.
+//!
+//! Invariant: the failed flush covers several pages, and the node's answer is needed for a majority. So a node that
+//! takes its page cache for its disk acknowledges forms that only the leader's disk holds.
+
+use std::fs::DirEntry;
+
+use futures_util::future::try_join;
+use kit::wait::{PATIENCE, poll};
+
+use crate::live::fleet::{Fleet, NODES};
+use crate::live::nemesis::require_exit_code;
+use crate::live::officers::{OFFICERS, first_own};
+use crate::live::runner::Stage;
+use crate::live::{Trouble, batches, harness};
+
+/// Fails a flush of a follower, while no officer writes. Returns with all nodes up.
+pub(super) async fn strike(stage: &mut Stage<'_>) -> Result<usize, Trouble> {
+    let Stage { fleet, officers, record, say, .. } = stage;
+    wait_for_segments(fleet).await?;
+    let leader = fleet.require_leader().await?;
+    let (target, absent) = ((leader + 1) % NODES, (leader + 2) % NODES);
+    fleet.kill(absent);
+    fleet.disk(target)?.settle().map_err(harness)?;
+    fleet.disk(target)?.set_failing(true).map_err(harness)?;
+    officers.begin_at(leader);
+    let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
+    let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
+
+    // Only the target's disk can now pass the batch on.
+    fleet.kill(leader);
+    fleet.kill(target);
+    fleet.disk(target)?.restore().map_err(harness)?;
+    fleet.start(&[target, absent]).await?;
+    fleet.start(&[leader]).await?;
+    require_exit_code(&end).map(|()| target)
+}
+
+/// After a raise of the level, the nodes take a moment to move their logs.
+async fn wait_for_segments(fleet: &Fleet) -> Result<(), Trouble> {
+    if fleet.operator(0)?.cluster().await.map_err(harness)?.value.level < store::SEGMENTS_LEVEL {
+        return Ok(());
+    }
+    for place in 0..NODES {
+        let segments = fleet.data_of(place)?.join("segments");
+        let is_segment = |file: DirEntry| file.file_name().to_string_lossy().starts_with("log-");
+        let has_moved = async || std::fs::read_dir(&segments).ok()?.flatten().any(is_segment).then_some(());
+        poll(PATIENCE, has_moved).await.ok_or_else(|| harness("a log does not move to segments"))?;
+    }
+    Ok(())
+}
+
+/// Waits until the node has ended, repairs its disk and starts it at once. Returns how it ended.
+async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, Trouble> {
+    let end = poll(PATIENCE, async || fleet.how_ended(target)).await;
+    fleet.disk(target)?.set_failing(false).map_err(harness)?;
+    let end = end.ok_or_else(|| Trouble::Violation("a node runs on after a failed flush".to_owned()))?;
+    if let Err(trouble) = fleet.start(&[target]).await {
+        // ext4 may have lost its journal, or refuse to read the file, until the next mount.
+        let refusal = fleet.last_lines(target, 1);
+        if !["Input/output error", "Read-only file system"].iter().any(|error| refusal.contains(error)) {
+            return Err(trouble);
+        }
+        say("the node refuses its old mount");
+        fleet.disk(target)?.restore().map_err(harness)?;
+        fleet.start(&[target]).await?;
+    }
+    Ok(end)
+}

@@ -1,0 +1,49 @@
+//! A file of a disk in memory: its page cache and what the disk holds.
+//!
+//! Invariant: as on Linux, a flush writes only what was written since the flush before it, even if that one failed.
+
+use std::ops::Range;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct File {
+    pub(super) content: Vec<u8>,
+    pub(super) durable: Option<Vec<u8>>,
+    /// The parts of `content` that the next flush writes.
+    pub(super) dirty: Vec<Range<usize>>,
+}
+
+impl File {
+    pub(super) fn flushed(content: Vec<u8>) -> Self {
+        Self { durable: Some(content.clone()), content, dirty: Vec::new() }
+    }
+
+    pub(super) fn write(&mut self, first: usize, bytes: &[u8]) {
+        let part = first..first + bytes.len();
+        self.content.resize(self.content.len().max(part.end), 0);
+        self.content.splice(part.clone(), bytes.iter().copied());
+        self.dirty.push(part);
+    }
+
+    pub(super) fn flush(&mut self) {
+        let durable = self.durable.get_or_insert_default();
+        durable.resize(self.content.len(), 0);
+        for part in self.dirty.drain(..) {
+            if let (Some(old), Some(new)) = (durable.get_mut(part.clone()), self.content.get(part)) {
+                old.copy_from_slice(new);
+            }
+        }
+    }
+
+    /// The file after a crash in which `bytes` bytes of the newest content reached the disk.
+    pub(super) fn torn(&self, bytes: usize) -> Option<Vec<u8>> {
+        let mut left = self.durable.clone();
+        if bytes > 0 {
+            let newest = self.content.get(..bytes.min(self.content.len())).unwrap_or_default();
+            let left = left.get_or_insert_default();
+            let kept = left.len().max(newest.len());
+            left.resize(kept, 0);
+            left.iter_mut().zip(newest).for_each(|(old, new)| *old = *new);
+        }
+        left
+    }
+}
