@@ -1,4 +1,4 @@
-//! Health checks and metrics. They never wait, and health checks do not touch the disk.
+//! Health checks and metrics. Only `/livez` waits, for Raft. Health checks do not touch the disk.
 
 use std::fmt::Write as _;
 
@@ -36,8 +36,13 @@ fn report(checks: &[HealthCheck]) -> Response {
 }
 
 /// `GET /livez`.
-pub(super) async fn live() -> Response {
-    plain(StatusCode::OK, "ok\n".to_owned())
+pub(super) async fn live(State(state): State<HandlerState>) -> Response {
+    match state.ports().operations.live().await {
+        HealthCheck { failure: None, .. } => plain(StatusCode::OK, "ok\n".to_owned()),
+        HealthCheck { name, failure: Some(failure) } => {
+            plain(StatusCode::SERVICE_UNAVAILABLE, format!("[-]{name} {failure}\n"))
+        }
+    }
 }
 
 /// `GET /readyz`: ready for the public and, where they are served, for officers.

@@ -238,6 +238,12 @@ impl Operations for ModelNode {
         vec![HealthCheck { name: "state", failure: None }]
     }
 
+    fn live(&self) -> BoxFuture<'_, HealthCheck> {
+        let failing = self.failing_check.load(Ordering::Relaxed);
+        let check = HealthCheck { name: "raft", failure: failing.then(|| "does not respond".to_owned()) };
+        async { check }.boxed()
+    }
+
     fn ready_officer(&self) -> Vec<HealthCheck> {
         let failing = self.failing_check.load(Ordering::Relaxed);
         vec![HealthCheck { name: "leader", failure: failing.then(|| "no leader was heard".to_owned()) }]

@@ -15,6 +15,8 @@ async fn health_says_which_check_fails() {
     world.node.failing_check.store(true, Ordering::Relaxed);
     let ready = call(&world.ops, "GET", "/readyz/officer", &[], None).await;
     assert_eq!((ready.status, ready.text.as_str()), (503, "[-]leader no leader was heard\nnot ready\n"));
+    let live = call(&world.ops, "GET", "/livez", &[], None).await;
+    assert_eq!((live.status, live.text.as_str()), (503, "[-]raft does not respond\n"));
     assert_eq!(call(&world.ops, "GET", "/readyz", &[], None).await.status, 503);
     assert_eq!(call(&world.ops, "GET", "/readyz/public", &[], None).await.status, 200);
 }

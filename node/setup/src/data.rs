@@ -9,8 +9,8 @@ use std::sync::Arc;
 use store::{ExpectedIdentity, Identity, Log, Machine, Options, RocksDisk, RocksEngine, StoreError};
 
 use crate::failure::{Failure, Obstacle};
-use crate::text;
 use crate::tls::identity::NodeName;
+use crate::{stderr, text};
 
 /// The epoch of a history that was never restored.
 const FIRST_EPOCH: u64 = 1;
@@ -69,6 +69,7 @@ pub fn open(directory: &Path, name: NodeName) -> Result<(Log<RocksEngine>, Machi
 /// A failed flush may have dropped its dirty pages, and the next flush would then falsely succeed.
 fn exit_after_disk_failure(what: &str) {
     tracing::error!(what, "the disk failed; this process ends now so that no lost write is acknowledged");
+    stderr::drain();
     store::exit_after_disk_failure();
 }
 

@@ -15,4 +15,5 @@ pub mod messages;
 pub mod preflight;
 pub mod settings;
 pub mod shutdown;
+pub mod stderr;
 pub mod tls;

@@ -3,7 +3,6 @@
 //! Invariant: the language is chosen once per process. Each message has both languages in one place, in
 //! [`text!`](crate::text).
 
-use std::io::Write as _;
 use std::sync::OnceLock;
 
 /// A language the command speaks.
@@ -46,7 +45,7 @@ macro_rules! text {
 
 /// Prints one line on standard error.
 pub fn complain(text: &str) {
-    drop(writeln!(std::io::stderr(), "rakit: {text}"));
+    crate::stderr::write(format!("rakit: {text}\n").as_bytes());
 }
 
 #[cfg(test)]

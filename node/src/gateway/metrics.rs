@@ -88,6 +88,9 @@ impl Gateway {
         self.export_upkeep(figures);
         self.export_transparency(figures);
         self.process.export(figures);
+        figures
+            .counter("rakit_stderr_dropped_lines_total", "Log lines dropped because standard error was too slow")
+            .is(node_setup::stderr::dropped());
     }
 
     fn export_identity(&self, status: &Status, figures: &mut Exposition) {

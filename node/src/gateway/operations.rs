@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use api_contract::dto;
 use api_contract::dto::cluster::{
@@ -22,6 +23,8 @@ use super::Gateway;
 
 /// After this many milliseconds without a leader, the node reports not ready to officers.
 const LEADER_AGE_MS_MAX: i64 = 5_000;
+/// Half the time that the shipped probe waits for `/livez`.
+const RAFT_ANSWER_MAX: Duration = Duration::from_secs(1);
 
 impl Gateway {
     fn check(name: &'static str, fine: bool, failure: impl FnOnce() -> String) -> HealthCheck {
@@ -157,6 +160,13 @@ impl Operations for Gateway {
 
     fn serves_officers(&self) -> bool {
         !self.cluster.settings().edge
+    }
+
+    fn live(&self) -> BoxFuture<'_, HealthCheck> {
+        Box::pin(async {
+            let answers = self.cluster.answers(RAFT_ANSWER_MAX).await;
+            Self::check("raft", answers, || "the main loop does not respond; restart this node".to_owned())
+        })
     }
 
     fn ready_public(&self) -> Vec<HealthCheck> {

@@ -13,6 +13,7 @@ use futures_util::future::BoxFuture;
 use node_setup::failure::Failure;
 use node_setup::settings::Telemetry;
 use node_setup::settings::log_filter::{check_filter, parse};
+use node_setup::stderr;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 const FORMATS: [&str; 2] = ["text", "json"];
@@ -39,8 +40,9 @@ impl LogControl {
     pub(super) fn new(telemetry: &Telemetry) -> Result<(Self, Lines), Failure> {
         check_filter(&telemetry.filter)?;
         let plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-        let lines =
-            || fmt::layer().with_writer(std::io::stderr).with_ansi(!plain && std::io::stderr().is_terminal());
+        let lines = || {
+            fmt::layer().with_writer(|| stderr::Writer).with_ansi(!plain && std::io::stderr().is_terminal())
+        };
         let [text, json] =
             FORMATS.map(|own| filter_of(own, &telemetry.filter, &telemetry.format).map_err(Failure::usage));
         let ((text, text_handle), (json, json_handle)) =

@@ -18,5 +18,8 @@ pub fn install(settings: &Settings) -> Result<(Traces, LogControl), Failure> {
     let (traces, layer) = Traces::start(&settings.telemetry, &settings.node.name)?;
     let installed = tracing_subscriber::registry().with(lines).with(layer).try_init();
     installed.map_err(|error| Failure::failed(error.to_string()))?;
+    node_setup::stderr::start_queue(|lines| {
+        tracing::warn!(lines, "log lines were dropped; check the program that reads standard error");
+    })?;
     Ok((traces, control))
 }

@@ -1,15 +1,22 @@
-//! Log lines and command output about a lost peer and a cloned machine.
+//! Log lines and command output about a lost peer and a cloned machine, and a log that is not read.
 
 use std::fs;
+use std::process::Stdio;
 use std::time::Duration;
 
 use kit::country::stations;
 use kit::form;
+use rustix::process::Signal;
+use serde_json::json;
+use tests::client::{send, trusting};
 use tests::cluster::Cluster;
+use tests::process::signal;
 use tests::program::{rakit, run};
+use tests::wait::until;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-use super::logged;
+use super::{Workplace, logged};
 
 #[tokio::test]
 async fn a_minute_without_a_peer_is_at_most_ten_lines() {
@@ -39,7 +46,7 @@ async fn a_minute_without_a_peer_is_at_most_ten_lines() {
     cluster.start(lost);
     cluster.ready(lost).await;
     for (log, before) in logs.iter().zip(before) {
-        let written = tests::wait::until("the peer's return", async || {
+        let written = until("the peer's return", async || {
             Some(fs::read_to_string(log).unwrap().split_off(before))
                 .filter(|lines| lines.contains("a peer is back"))
         })
@@ -76,4 +83,48 @@ async fn a_clone_ends_and_the_original_goes_on() {
         _ = logged(&logs[1], "two machines run as node") => {}
     }
     cluster.ready(original).await;
+}
+
+#[tokio::test]
+async fn a_full_log_pipe_stops_neither_writes_nor_a_shutdown() {
+    let place = Workplace::init(1).await;
+    let mut node = place.serving("--set telemetry.filter=debug").stderr(Stdio::piped()).spawn().unwrap();
+    let http = trusting(&fs::read(place.path("c/ca/ca.pem")).unwrap());
+    let ops = format!("http://127.0.0.1:{}", place.port + 3);
+    let get = async |path: &str| send(http.get(format!("{ops}{path}"))).await.ok();
+    until("the node", async || get("/readyz").await.filter(|answer| answer.status == 200)).await;
+
+    // Each change of the filter logs a line of a kilobyte.
+    let fill = async || {
+        let dropped = async || {
+            let metrics = get("/metrics").await.unwrap().text;
+            metrics
+                .lines()
+                .find_map(|line| line.strip_prefix("rakit_stderr_dropped_lines_total ")?.parse().ok())
+        };
+        let before: Option<u64> = dropped().await;
+        until("a dropped line", async || {
+            for number in 0..500 {
+                let filter = json!({"filter": format!("debug,{}{number}=off", "x".repeat(1_000))});
+                drop(
+                    send(http.put(format!("{ops}/api/v1/log")).json(&filter))
+                        .await
+                        .unwrap()
+                        .expect_status(200),
+                );
+            }
+            (dropped().await > before).then_some(())
+        })
+        .await;
+    };
+    fill().await;
+    let write = http.post(format!("{ops}/api/v1/cluster/node-numbers"));
+    drop(send(write).await.unwrap().expect_status(201));
+    drop(get("/livez").await.unwrap().expect_status(200));
+
+    let mut lines = BufReader::new(node.stderr.take().unwrap()).lines();
+    while !lines.next_line().await.unwrap().unwrap().contains("log lines were dropped") {}
+    fill().await;
+    signal(node.id().unwrap().try_into().unwrap(), Signal::TERM);
+    assert_eq!(until("the node's end", async || node.try_wait().unwrap()).await.code(), Some(0));
 }

@@ -57,11 +57,9 @@ async fn a_modem_carries_a_typed_form_and_answers_an_unknown_sender_once() {
     assert_eq!((counters, modem.sent(stranger).len()), ([1, 1, 3, 3], 1), "{report}");
     let metrics = cluster.ops(0, "/metrics").await.unwrap().text;
     assert!(metrics.contains(&format!("rakit_sms_rejected_total{{gateway=\"{USERNAME}\"}} 1")), "{metrics}");
-    let (log, secret) = (gateway.log(), &text[7..15]);
-    assert!(
-        log.contains("cause=sum") && !log.contains(secret) && !report.to_string().contains(secret),
-        "{log}"
-    );
+    let logged = async || Some(gateway.log()).filter(|log| log.contains("cause=sum"));
+    let (log, secret) = (wait::until("the rejection in the log", logged).await, &text[7..15]);
+    assert!(!log.contains(secret) && !report.to_string().contains(secret), "{log}");
     assert_eq!(gateway.end(Signal::TERM).await, Some(0));
 }
 

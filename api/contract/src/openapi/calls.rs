@@ -260,7 +260,7 @@ pub(super) fn operations() -> Vec<Call> {
     let post = |path, summary, body, answers| Call { listeners: OPS, ..write(path, summary, body, answers) };
     let nothing: &'static [(&str, Option<&str>)] = &[("204", None)];
     vec![
-        get("/livez", "Hidup", &[("200", None)]),
+        get("/livez", "Hidup", &[("200", None), ("503", None)]),
         get("/readyz", "Siap", &[("200", None), ("503", None)]),
         get("/readyz/public", "Siap bagi publik", &[("200", None), ("503", None)]),
         get("/readyz/officer", "Siap bagi petugas", &[("200", None), ("503", None)]),

@@ -208,6 +208,8 @@ pub trait Operations: Send + Sync + 'static {
     fn status(&self) -> Cluster;
     /// Whether this node serves officers. An edge is read-only and does not.
     fn serves_officers(&self) -> bool;
+    /// Whether Raft's main loop responds. Waits at most a second, and needs no leader.
+    fn live(&self) -> BoxFuture<'_, HealthCheck>;
     /// Checks of public readiness: state open, pages rendered. Never blocks.
     fn ready_public(&self) -> Vec<HealthCheck>;
     /// Checks of officer readiness: recovered, leader heard, disk. Never blocks.

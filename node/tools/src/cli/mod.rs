@@ -196,7 +196,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Man(arguments) => manual::man(&arguments, help::localised(Cli::command()), &output),
         Verb::Config(arguments) => config::run(&arguments, &output),
     };
-    finish(result)
+    let code = finish(result);
+    node_setup::stderr::drain();
+    code
 }
 
 /// Prints a failure as one line and returns the exit code.

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use clap::{ArgGroup, Args};
 use node_setup::failure::Failure;
+use node_setup::messages::complain;
 use node_setup::shutdown::Signals;
+use node_setup::stderr;
 use serde_json::json;
 
 use crate::operator::block_on;
@@ -61,6 +63,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let send_url = arguments.send_url.as_deref().map(SendUrl::parse).transpose()?;
     let listener = arguments.listen.zip(arguments.token_file.as_deref());
     let listener = listener.map(|(address, token_file)| Listener::bind(address, token_file)).transpose()?;
+    stderr::start_queue(|lines| complain(&format!("dropped lines={lines} cause=slow-stderr")))?;
     let rate = usize::try_from(arguments.rate).unwrap_or(usize::MAX);
     block_on(async {
         let mut signals = Signals::listen()?;

@@ -1,0 +1,133 @@
+//! Standard error. A service writes it through a queue, so that a full pipe or a hung disk stops only one thread.
+//!
+//! Invariant: after [`start_queue`], [`write()`] never waits for I/O. Lines keep their order, and each is written whole
+//! or dropped and counted.
+
+use std::io::{self, Write};
+use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use crate::failure::Failure;
+
+/// Limit for the lines that wait: about 20,000.
+const QUEUED_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Longest wait for the last lines of a process.
+const DRAIN_MAX: Duration = Duration::from_secs(2);
+
+static QUEUE: OnceLock<Queue> = OnceLock::new();
+
+#[derive(Default)]
+struct Queue {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+#[derive(Default)]
+struct State {
+    lines: Vec<Vec<u8>>,
+    /// Bytes of `lines`, and of those that are being written.
+    bytes: usize,
+    dropped: u64,
+}
+
+impl Queue {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn push(&self, line: &[u8]) {
+        let mut state = self.state();
+        if state.bytes + line.len() > QUEUED_BYTES_MAX {
+            state.dropped += 1;
+            return;
+        }
+        state.bytes += line.len();
+        state.lines.push(line.to_vec());
+        self.changed.notify_all();
+    }
+
+    /// Waits for lines and writes them. Returns how many were dropped since the start.
+    fn write_next(&self, sink: &mut impl Write) -> u64 {
+        let state = self.changed.wait_while(self.state(), |state| state.lines.is_empty());
+        let lines = std::mem::take(&mut state.unwrap_or_else(PoisonError::into_inner).lines);
+        for line in &lines {
+            // A closed or full sink has no other place to be reported.
+            drop(sink.write_all(line));
+        }
+        let mut state = self.state();
+        state.bytes -= lines.iter().map(Vec::len).sum::<usize>();
+        self.changed.notify_all();
+        state.dropped
+    }
+}
+
+/// Starts the thread that writes. Once standard error takes lines again, it calls `report` with the number it dropped.
+pub fn start_queue(report: fn(u64)) -> Result<(), Failure> {
+    let writer = move || {
+        let (queue, mut reported) = (QUEUE.wait(), 0);
+        loop {
+            let dropped = queue.write_next(&mut io::stderr());
+            if dropped > reported {
+                report(dropped - reported);
+                reported = dropped;
+            }
+        }
+    };
+    let thread = std::thread::Builder::new().name("rakit-stderr".into()).spawn(writer);
+    thread.map_err(|error| Failure::failed(error.to_string()))?;
+    QUEUE.get_or_init(Queue::default);
+    Ok(())
+}
+
+/// Writes whole lines.
+pub fn write(lines: &[u8]) {
+    match QUEUE.get() {
+        Some(queue) => queue.push(lines),
+        None => drop(io::stderr().write_all(lines)),
+    }
+}
+
+/// Lines dropped since the start.
+pub fn dropped() -> u64 {
+    QUEUE.get().map_or(0, |queue| queue.state().dropped)
+}
+
+/// Waits a short time for the queued lines. Call it before the process ends.
+pub fn drain() {
+    if let Some(queue) = QUEUE.get() {
+        drop(queue.changed.wait_timeout_while(queue.state(), DRAIN_MAX, |state| state.bytes > 0));
+    }
+}
+
+/// Passes each call to [`write()`]. `tracing` writes an event in one call.
+#[derive(Clone, Copy, Debug)]
+pub struct Writer;
+
+impl Write for Writer {
+    fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
+        write(lines);
+        Ok(lines.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_queue_drops_whole_lines_and_takes_more_after_a_write() {
+        let (queue, mut written) = (Queue::default(), Vec::new());
+        let line = |letter: u8| vec![letter; QUEUED_BYTES_MAX / 2];
+        for letter in *b"abcd" {
+            queue.push(&line(letter));
+        }
+        assert_eq!(queue.write_next(&mut written), 2);
+        queue.push(&line(b'e'));
+        assert_eq!(queue.write_next(&mut written), 2);
+        assert!(written == [line(b'a'), line(b'b'), line(b'e')].concat());
+    }
+}
