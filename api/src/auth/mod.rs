@@ -4,6 +4,7 @@
 //! only allows an early refusal. The authoritative check runs when the command is applied.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+pub mod cursor;
 pub mod password;
 pub mod second_factor;
 pub mod token;

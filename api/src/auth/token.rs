@@ -28,6 +28,12 @@ pub fn session_of(token: &str) -> Option<SessionId> {
     digest.first_chunk().copied().map(SessionId)
 }
 
+/// Stands for a session where its id must not appear, as in a log line.
+#[must_use]
+pub fn public_name(session: SessionId) -> [u8; 16] {
+    Sha256::digest(session.0).first_chunk().copied().unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

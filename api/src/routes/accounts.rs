@@ -16,12 +16,13 @@ use axum::response::{IntoResponse as _, Response};
 use serde_json::Value;
 use tally::account::{Account, Role, SMS_LEVEL};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
-use tally::ids::{Fingerprint, RequestKey, SessionId};
+use tally::ids::{Fingerprint, RequestKey};
 use tally::outcome::{Answer, Outcome, Refusal};
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, json, listed, precheck, replayed};
 use crate::auth::Caller;
+use crate::auth::cursor::SessionCursor;
 
 /// Limit on rows that one request scans to fill its page.
 const WALKED_MAX: usize = 5_000;
@@ -85,14 +86,17 @@ pub(super) async fn sessions(
     let options = params.read_options()?;
     let limit = params.limit()?;
     let after = params.one("next")?.map(|text| {
-        parse_hex(text).map(SessionId).ok_or_else(|| Problem::wrong("next", "Penanda ini tidak sah."))
+        parse_hex(text).map(SessionCursor).ok_or_else(|| Problem::wrong("next", "Penanda ini tidak sah."))
     });
     let after = after.transpose()?;
     may_list(&caller)?;
     let now = state.ports().queries.now();
     let view = state.view(options).await?;
-    let walked = view.sessions(after, WALKED_MAX)?;
+    let mut walked = view.sessions(after.map(SessionCursor::scan_start), WALKED_MAX)?;
     let whole = walked.len() < WALKED_MAX;
+    if let Some(last) = walked.iter().position(|session| after.is_some_and(|after| after.names(session.id))) {
+        walked.drain(..=last);
+    }
     let (mut entries, mut next) = (Vec::new(), None);
     for (position, session) in walked.iter().enumerate() {
         let account = view.account(session.account)?.filter(|account| {
@@ -103,7 +107,7 @@ pub(super) async fn sessions(
         let last = position.saturating_add(1) == walked.len();
         let ended = last && whole;
         if !ended && (last || entries.len() >= limit) {
-            next = Some(tally::ids::hex(&session.id.0));
+            next = Some(tally::ids::hex(&SessionCursor::of(session.id).0));
             break;
         }
     }

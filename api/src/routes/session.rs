@@ -167,9 +167,10 @@ async fn opened(state: &HandlerState, opening: Opening) -> Result<Response, Open
     let Opening { account, proof, second_factor_step, address } = opening;
     let (token, id) = token::new()?;
     let (lifetime_ms, idle_ms) = session_ms(account.role);
+    // The cluster may retry the proposal, and it logs the key.
+    let key = token::public_name(id);
     let item = Item {
-        // The session id serves as idempotency key in case the cluster retries the proposal.
-        request: Some(RequestIdentity { key: RequestKey(id.0), fingerprint: Fingerprint(id.0) }),
+        request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }),
         command: Command::OpenSession {
             session: id,
             account: account.id,

@@ -1,0 +1,49 @@
+//! A position in the list of sessions that does not reveal a session's id.
+//!
+//! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. A cursor
+//! that held a whole position would give away the rest by bisection. Below feature level 9 the id is the key of an
+//! officer's SMS.
+
+use tally::ids::SessionId;
+
+use super::token::public_name;
+
+const PREFIX_BYTES: usize = 4;
+
+/// The first bytes of the last session of a page, and then a hash of its id.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct SessionCursor(pub [u8; 16]);
+
+impl SessionCursor {
+    /// The position after a session.
+    pub fn of(id: SessionId) -> Self {
+        let mut bytes = public_name(id);
+        bytes[..PREFIX_BYTES].copy_from_slice(&id.0[..PREFIX_BYTES]);
+        Self(bytes)
+    }
+
+    /// Whether the page ended with this session. If that session is gone, others with its prefix may be listed twice.
+    pub fn names(self, id: SessionId) -> bool {
+        self.0.starts_with(&id.0[..PREFIX_BYTES]) && self == Self::of(id)
+    }
+
+    /// Scan from here, and skip everything up to the session that the cursor names.
+    pub fn scan_start(mut self) -> SessionId {
+        self.0[PREFIX_BYTES..].fill(0);
+        SessionId(self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sessions_with_one_prefix_have_one_start_and_distinct_cursors() {
+        let [first, second] = [1, 2].map(|last| SessionId((u128::MAX - last).to_be_bytes()));
+        let cursor = SessionCursor::of(first);
+        assert_eq!(cursor.scan_start(), SessionCursor(second.0).scan_start());
+        assert!(cursor.names(first) && !cursor.names(second));
+        assert!(!SessionCursor(first.0).names(first), "an id is no cursor");
+    }
+}
