@@ -78,6 +78,7 @@ mod tests {
             second_factor: None,
             active: true,
             sessions_after: LogTime(0),
+            sms_key: None,
         }
     }
 

@@ -1,11 +1,11 @@
 //! The two credentials of an officer for SMS: the entry app's secret, and the code on the sheet.
 //!
-//! Invariant: both are derived from the account's row, so nothing more is stored, and a reset ends both.
+//! Invariant: both are derived from the account's row, and a reset ends both.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 use subtle::ConstantTimeEq as _;
-use tally::account::{Account, Role};
+use tally::account::{Account, Role, SMS_KEY_LEVEL};
 use tally::calendar::Day;
 use tally::ids::AccountId;
 
@@ -44,12 +44,20 @@ const fn may_send(account: &Account) -> bool {
     account.active && matches!(account.role, Role::Officer)
 }
 
-/// The entry app's secret until a day. `None` unless the account is an active officer's and can have signed in.
-#[must_use]
-pub fn of_app(account: &Account, expires: Day) -> Option<[u8; 32]> {
+/// The key of an account's secrets at a feature level.
+fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
+    if level >= SMS_KEY_LEVEL {
+        return account.current_sms_key().map(Vec::from);
+    }
     // The code's digest would not do: the sheet reveals it. Only the state holds a password's salt and a session's id.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
-    let key = account.password_hash.clone().map(String::into_bytes).or(session)?;
+    account.password_hash.clone().map(String::into_bytes).or(session)
+}
+
+/// The entry app's secret until a day. `None` unless the account is an active officer's and has a key.
+#[must_use]
+pub fn of_app(account: &Account, expires: Day, level: u32) -> Option<[u8; 32]> {
+    let key = key_of(account, level)?;
     let numbers = [account.id.0, account.sessions_after.0, expires.0.into()].map(u64::to_be_bytes);
     hmac(&key, &[b"rakit sms secret 1", numbers.as_flattened()]).filter(|_| may_send(account))
 }

@@ -8,14 +8,19 @@ use tally::ids::SessionId;
 
 const TOKEN_BYTES: usize = 32;
 
-/// A new token and the session it opens.
-pub fn new() -> Result<(String, SessionId), Problem> {
-    let mut bytes = [0; TOKEN_BYTES];
+/// Random bytes for a token or a key.
+pub fn random<const N: usize>() -> Result<[u8; N], Problem> {
+    let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|error| {
-        tracing::error!(%error, "could not generate a random token");
+        tracing::error!(%error, "could not generate random bytes");
         Problem::new(Code::Internal)
     })?;
-    let token = URL_SAFE_NO_PAD.encode(bytes);
+    Ok(bytes)
+}
+
+/// A new token and the session it opens.
+pub fn new() -> Result<(String, SessionId), Problem> {
+    let token = URL_SAFE_NO_PAD.encode(random::<TOKEN_BYTES>()?);
     let session = session_of(&token).ok_or_else(|| Problem::new(Code::Internal))?;
     Ok((token, session))
 }

@@ -96,12 +96,7 @@ fn attempt(headers: &HeaderMap) -> Result<RequestKey, Problem> {
     if headers.contains_key("idempotency-key") {
         return precheck::key(headers);
     }
-    let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).map_err(|error| {
-        tracing::error!(%error, "could not generate a random sign-in key");
-        Problem::new(Code::Internal)
-    })?;
-    Ok(RequestKey(bytes))
+    token::random().map(RequestKey)
 }
 
 /// Verifies the credential against the account. Does the same work if the account does not exist.

@@ -1,4 +1,4 @@
-//! Rows that have an extra field from feature level 4 on: ledger, region, station and contest.
+//! Rows that have an extra field from feature level 4 on (ledger, region, station, contest) or 9 on (account).
 //!
 //! Invariant: a row whose new field has its default is written as format 1, so that earlier releases read it and hash
 //! it alike. Any other is format 2: the fields of format 1, then the new one.

@@ -16,6 +16,7 @@ mod meta;
 mod v1;
 
 use bytes::Bytes;
+use tally::account::Account;
 use tally::command::Proposal;
 use tally::contest::Contest;
 use tally::outcome::Answer;
@@ -74,7 +75,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Contest(row) => {
             seal_extended::<_, _, v1::ContestStatusV1>(v1::ContestV1::of(&**row), &row.status)
         }
-        Row::Account(row) => seal(Format::RowV1, &v1::AccountV1::of(row)),
+        Row::Account(row) => seal_extended::<_, _, Option<v1::SmsKeyV1>>(v1::AccountV1::of(row), &row.sms_key),
         Row::Username(row) => seal(Format::RowV1, &row.0),
         Row::Session(row) => seal(Format::RowV1, &v1::SessionV1::of(row)),
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
@@ -126,7 +127,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
             unseal_extended::<Contest, v1::ContestV1, _, v1::ContestStatusV1>(bytes, |row| &mut row.status)?
                 .into(),
         ),
-        RowKey::Account(_) => Row::Account(unseal::<v1::AccountV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::Account(_) => Row::Account(unseal_extended::<Account, v1::AccountV1, _, Option<v1::SmsKeyV1>>(bytes, |row| &mut row.sms_key)?),
         RowKey::Username(_) => Row::Username(unseal::<u64>(Format::RowV1, bytes)?.restore()?),
         RowKey::Session(_) => Row::Session(unseal::<v1::SessionV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Tally(..) => Row::Tally(unseal::<v1::TallyV1>(Format::RowV1, bytes)?.restore()?),

@@ -28,6 +28,8 @@ pub enum Role {
 
 /// The feature level from which forms can come by SMS.
 pub const SMS_LEVEL: u32 = 8;
+/// The feature level from which the entry app's SMS secret comes from [`Account::sms_key`].
+pub const SMS_KEY_LEVEL: u32 = 9;
 
 impl Role {
     /// All roles, in the order of their stored numbers.
@@ -227,6 +229,17 @@ pub struct Account {
     pub active: bool,
     /// Sessions opened at or before this log time are invalid (password changed or account disabled).
     pub sessions_after: LogTime,
+    /// Read it with [`Self::current_sms_key`]. From [`SMS_KEY_LEVEL`] on.
+    pub sms_key: Option<SmsKey>,
+}
+
+/// The random key from which an officer's SMS secrets are derived. No route returns it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct SmsKey {
+    /// The key.
+    pub bytes: [u8; 32],
+    /// The account's `sessions_after` when the key was set.
+    pub sessions_after: LogTime,
 }
 
 impl Account {
@@ -234,6 +247,12 @@ impl Account {
     #[must_use]
     pub fn ending_sessions(&self, now: LogTime) -> LogTime {
         LogTime(now.0.max(self.sessions_after.0.saturating_add(1)))
+    }
+
+    /// The SMS key, unless it has ended with the account's sessions.
+    #[must_use]
+    pub fn current_sms_key(&self) -> Option<[u8; 32]> {
+        self.sms_key.filter(|key| key.sessions_after == self.sessions_after).map(|key| key.bytes)
     }
 }
 

@@ -188,6 +188,8 @@ pub enum Command {
     },
     /// Removes the caller's second factor, or sets one after the gateway has checked a code made with it.
     SetSecondFactor(Option<SecondFactor>),
+    /// Gives the calling officer this random SMS key, unless it has one. From level 9 on.
+    SetSmsKey([u8; 32]),
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
     /// Records in the state and the audit log which release a node started with. From level 2 on.

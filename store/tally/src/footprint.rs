@@ -56,6 +56,7 @@ fn command_rows(command: &Command, keys: &mut Vec<RowKey>) {
         | Command::TouchSession
         | Command::SetPassword { .. }
         | Command::SetSecondFactor(_)
+        | Command::SetSmsKey(_)
         | Command::Amend { .. }
         | Command::Observe(_) => {}
         Command::Log(_) => keys.extend([RowKey::Log, RowKey::Signatures]),

@@ -68,7 +68,7 @@ pub use footprint::{footprint, footprint_more};
 pub use loading::{RowSource, load};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
-pub const LEVEL_NEWEST: u32 = 8;
+pub const LEVEL_NEWEST: u32 = 9;
 
 /// The range of feature levels that a release supports, for its data and for the clusters it joins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -206,6 +206,7 @@ fn every_row() -> Vec<(RowKey, Row)> {
         second_factor: Some(SecondFactor { secret: vec![1, 2], last_step: 9 }),
         active: true,
         sessions_after: LogTime(1),
+        sms_key: None,
     };
     let (id, opened_at) = (SessionId([1; 16]), LogTime(2));
     let session = Session {

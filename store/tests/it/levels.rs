@@ -174,6 +174,27 @@ fn the_bytes_of_forms_by_sms_do_not_change() {
 }
 
 #[test]
+fn the_bytes_of_sms_keys_do_not_change() {
+    let proposed = proposal(1, vec![Item { request: None, command: Command::SetSmsKey([7; 32]) }]);
+    let row = Row::Account(tally::account::Account {
+        id: tally::ids::AccountId(42),
+        username: "kpps".to_owned(),
+        role: tally::account::Role::Officer,
+        scope: tally::account::Scope::Region(tally::region::RegionCode::NATION),
+        password_hash: None,
+        code: None,
+        second_factor: None,
+        active: true,
+        sessions_after: LogTime(5),
+        sms_key: Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: LogTime(4) }),
+    });
+    let frames = [encode_proposal(&proposed).to_vec(), encode_row(&row)];
+    golden("sms-key-v1", &frames);
+    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
+    assert_eq!(decode_row(&RowKey::Account(tally::ids::AccountId(42)), &frames[1]).unwrap(), row);
+}
+
+#[test]
 fn the_bytes_of_the_transparency_log_do_not_change() {
     let (name, last) = (LogName { id: [1; 16], rehearsal: Some(2) }, FeedPosition { index: 300, item: 4 });
     let signatures = vec![NodeSignature { node: NodeId(3), line: "line".to_owned() }];

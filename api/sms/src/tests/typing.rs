@@ -26,6 +26,7 @@ fn officer() -> Account {
         second_factor: None,
         active: true,
         sessions_after: LogTime(5),
+        sms_key: None,
     }
 }
 
@@ -46,7 +47,7 @@ fn credentials_do_not_change_and_end_with_the_account() {
     assert_eq!(printed_code(officer.id, &officer.code.as_ref().unwrap().digest).unwrap(), CODE);
     assert_eq!(printed_code(AccountId(10_000_000), &[0; 32]), None);
     let with_password = Account { password_hash: Some("$argon2id$kpps".into()), ..officer.clone() };
-    let secret = of_app(&with_password, Day(19_800)).unwrap();
+    let secret = of_app(&with_password, Day(19_800), 8).unwrap();
     assert_eq!(hex(&secret), "b171289e1518f20936a461c9b93b3f4ab1a1d95c487d3f7fe0f00da081909e84");
     assert!(is_code_of(&with_password, &digits));
     let factor = Some(SecondFactor { secret: vec![1; 16], last_step: 0 });
@@ -55,7 +56,7 @@ fn credentials_do_not_change_and_end_with_the_account() {
         Account { active: false, ..with_password.clone() },
         Account { role: Role::SuperAdmin, ..with_password },
     ] {
-        assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800)).is_none());
+        assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800), 8).is_none());
     }
     // The sheet alone gives no secret of the app.
     let signed_in = |session: u8| {
@@ -63,9 +64,20 @@ fn credentials_do_not_change_and_end_with_the_account() {
         let used =
             CodeUse { attempt: RequestKey([0; 16]), session: SessionId([session; 16]), at: LogTime(9) };
         account.code.as_mut().unwrap().used = Some(used);
-        of_app(&account, Day(19_800)).unwrap()
+        of_app(&account, Day(19_800), 8).unwrap()
     };
-    assert!(of_app(&officer, Day(19_800)).is_none() && signed_in(1) != signed_in(2));
+    assert!(of_app(&officer, Day(19_800), 8).is_none() && signed_in(1) != signed_in(2));
+}
+
+#[test]
+fn from_level_9_the_secret_comes_from_the_random_key_alone() {
+    let mut account = Account { password_hash: Some("$argon2id$kpps".into()), ..officer() };
+    assert_eq!(of_app(&account, Day(19_800), 9), None);
+    account.sms_key = Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: account.sessions_after });
+    let secret = of_app(&account, Day(19_800), 9).unwrap();
+    assert_eq!(hex(&secret), "a3e1d513976444a9299c3dba82fedb1fe9d20f73de9af74d899430142d6f93da");
+    account.sessions_after = account.ending_sessions(LogTime(9));
+    assert_eq!(of_app(&account, Day(19_800), 9), None);
 }
 
 #[test]

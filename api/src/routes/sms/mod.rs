@@ -19,13 +19,15 @@ use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
 use sms::answer::Rejection;
-use tally::account::{Role, SMS_LEVEL};
+use tally::account::{Account, Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use tally::calendar::Day;
+use tally::command::{Command, Item};
 use tally::ids::{LogTime, hex};
+use tally::outcome::Outcome;
 use tally::region::StationCode;
 
 use super::{HandlerState, json, precheck};
-use crate::auth::Caller;
+use crate::auth::{Caller, token};
 use crate::throttle::Windows;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -90,19 +92,35 @@ fn only_gateways(caller: &Caller) -> Result<(), Problem> {
     if caller.account.role == Role::SmsGateway { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
 }
 
+/// Stores a random key at the first request for a secret, so that existing accounts need no migration.
+async fn set_key(state: &HandlerState, caller: &Caller) -> Result<(), Problem> {
+    let item = Item { request: None, command: Command::SetSmsKey(token::random()?) };
+    let outcome = state.submit_one(caller.principal(), item).await?.outcome;
+    if let Outcome::Refused(refusal) = &outcome { Err(Problem::of_refusal(refusal)) } else { Ok(()) }
+}
+
 /// `GET /me/sms`.
 pub(super) async fn own(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Problem> {
-    let view = state.linearizable().await?;
+    let mut view = state.linearizable().await?;
     let numbers = state.api.0.sms.numbers(view.as_ref())?.to_vec();
+    let lacks_key = |account: Account| account.role == Role::Officer && account.current_sms_key().is_none();
+    if !numbers.is_empty()
+        && view.ledger()?.level >= SMS_KEY_LEVEL
+        && view.account(caller.account.id)?.is_some_and(lacks_key)
+    {
+        drop(view);
+        set_key(&state, &caller).await?;
+        view = state.linearizable().await?;
+    }
     // Both from one view, so that a session which a reset has just ended cannot get the new secret.
     let current = view.account(caller.account.id)?.zip(view.session(caller.session)?);
     let current = current.filter(|(account, session)| session.opened_at > account.sessions_after);
     let (account, session) = current.ok_or_else(|| Problem::new(Code::Unauthenticated))?;
     let expires = day_of(session.expires_at);
-    let secret = sms::secret::of_app(&account, expires).filter(|_| !numbers.is_empty());
+    let secret = sms::secret::of_app(&account, expires, view.ledger()?.level).filter(|_| !numbers.is_empty());
     let key =
         secret.map(|secret| SmsKey { account: account.id.0, expires_day: expires.0, secret: hex(&secret) });
     let mut response = json(StatusCode::OK, &OwnSms { numbers, key })?;

@@ -133,6 +133,8 @@ choice! {
         30 => DefineEarlier { contest: String, results: Vec<EarlierResultV1> },
         // From level 7 on.
         31 => Log(command: LogCommandV1),
+        // From level 9 on.
+        32 => SetSmsKey(key: [u8; 32]),
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

@@ -116,7 +116,12 @@ record! {
         second_factor: Option<SecondFactorV1>,
         active: bool,
         sessions_after: u64,
-    }
+    } without sms_key
+}
+
+record! {
+    /// See [`tally::account::SmsKey`].
+    SmsKeyV1 for tally::account::SmsKey { bytes: [u8; 32], sessions_after: u64 }
 }
 
 record! {

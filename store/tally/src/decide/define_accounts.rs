@@ -109,6 +109,7 @@ fn created(draft: &mut Draft, definition: &AccountDefinition) -> Result<Account,
         second_factor: None,
         active: definition.active,
         sessions_after: LogTime::default(),
+        sms_key: None,
     })
 }
 

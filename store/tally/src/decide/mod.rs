@@ -40,10 +40,11 @@ pub(crate) mod review;
 mod rights;
 mod set_password;
 mod set_second_factor;
+mod set_sms_key;
 mod sums;
 mod tallying;
 
-use crate::account::{Role, SMS_LEVEL};
+use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::{Command, Header, Item, Principal, log_time};
 use crate::log::LOG_LEVEL;
@@ -233,6 +234,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::Amend { .. } => AMENDMENTS_LEVEL,
         Command::DefineEarlier { .. } => crate::earlier::EARLIER_LEVEL,
         Command::Log(_) => LOG_LEVEL,
+        Command::SetSmsKey(_) => SMS_KEY_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -302,6 +304,7 @@ fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandResu
             set_password::decide(case, &caller, draft, (before.as_deref(), after))
         }
         Command::SetSecondFactor(factor) => set_second_factor::decide(&caller, draft, factor.as_ref()),
+        Command::SetSmsKey(key) => set_sms_key::decide(&caller, draft, *key),
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, (*node, release)),
         Command::Log(command) => log::decide(case, &caller, draft, command),

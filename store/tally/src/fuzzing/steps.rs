@@ -236,7 +236,8 @@ fn open_session(script: &mut Script<'_>) -> Option<Command> {
 }
 
 fn own_credential(script: &mut Script<'_>) -> Option<Command> {
-    Some(match script.byte()? % 4 {
+    Some(match script.byte()? % 5 {
+        4 => Command::SetSmsKey([script.byte()?; 32]),
         0 => Command::SetPassword { before: None, after: password_hash("lain") },
         1 => Command::SetPassword {
             before: Some(password_hash("lain")),

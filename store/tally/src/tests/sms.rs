@@ -1,11 +1,12 @@
 //! The principal and the role of forms by SMS.
 
-use crate::account::{Role, SMS_LEVEL};
+use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::command::Command;
 use crate::form::Form;
 use crate::ids::LogTime;
 use crate::outcome::Refusal;
 use crate::principal::Principal;
+use crate::row::{Row, RowKey};
 use crate::sample::{account_definition, signed_in};
 use crate::station::Submission;
 
@@ -28,6 +29,20 @@ fn sms_needs_level_8() {
     let mut world = at_level(SMS_LEVEL - 1);
     assert_eq!(world.refusal(BY_SMS, report_of(FIRST, whole())), Refusal::LevelTooLow { level: 7 });
     assert_eq!(world.refusal(ADMIN, gateway()), Refusal::LevelTooLow { level: 7 });
+}
+
+#[test]
+fn an_officer_sets_an_sms_key_once_from_level_9_on() {
+    let set = |byte| Command::SetSmsKey([byte; 32]);
+    assert_eq!(at_level(SMS_LEVEL).refusal(OFFICER, set(1)), Refusal::LevelTooLow { level: 8 });
+    let mut world = at_level(SMS_KEY_LEVEL);
+    for other in [ADMIN, BY_SMS, Principal::Operator] {
+        assert_eq!(world.refusal(other, set(1)), Refusal::Forbidden);
+    }
+    world.accept(OFFICER, set(2));
+    world.accept(OFFICER, set(3));
+    let row = world.model.rows().get(&RowKey::Account(OFFICER.account()));
+    assert!(matches!(row, Some(Row::Account(account)) if account.current_sms_key() == Some([2; 32])));
 }
 
 #[test]
