@@ -66,6 +66,8 @@ pub enum Rejection {
     RehearsalRuns,
     /// The message is marked for a rehearsal, and none runs.
     RehearsalOver,
+    /// A typed message without that mark was sent before the polling day.
+    BeforePoll,
     /// A typed correction meets no form.
     NothingToReplace,
     /// A typed form meets a partial one that it does not name.
@@ -135,7 +137,7 @@ impl Rejection {
             Self::Count { .. } => "count",
             Self::TooLarge { .. } => "too-large",
             Self::Sum { .. } => "sum",
-            Self::RehearsalRuns | Self::RehearsalOver => "rehearsal",
+            Self::RehearsalRuns | Self::RehearsalOver | Self::BeforePoll => "rehearsal",
             Self::NothingToReplace | Self::Replaceable { .. } | Self::WholeFormExists | Self::Stale => {
                 "exists"
             }
@@ -180,6 +182,7 @@ impl Rejection {
             Self::OtherGateway => "Nomor ini tidak melayani wilayah Anda. Kirim ke nomor lain di lembar petugas, atau hubungi PPK.",
             Self::Ballot(words) if words.is_empty() => "Tidak ada pemilihan di TPS ini yang bisa dikirim dengan SMS ketik. Hubungi PPK.",
             Self::RehearsalRuns => "Sekarang masa uji coba. Tambahkan kata UJI setelah kode, lalu kirim ulang.",
+            Self::BeforePoll => "SMS ini dikirim sebelum hari pemungutan suara, jadi tidak dihitung. Kirim hasil sebenarnya setelah penghitungan selesai.",
             Self::RehearsalOver => "Uji coba sudah selesai. Untuk hasil sebenarnya, kirim tanpa kata UJI, atau isi formulir baru di aplikasi.",
             Self::NothingToReplace => "TPS ini belum punya angka untuk diralat. Kirim ulang tanpa kata RALAT.",
             Self::WholeFormExists => "Formulir lengkap TPS ini sudah diterima, jadi SMS tidak diperlukan. Jika ada yang salah, koreksi lewat aplikasi atau PPK.",

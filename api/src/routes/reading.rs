@@ -145,6 +145,7 @@ async fn status(State(state): State<HandlerState>, params: Params) -> Result<Res
     let status = Status {
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
+        rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),
         public_url: for_officers.then(|| view.public_url().to_owned()),
         common_url: state.api.0.common_url.clone().filter(|_| for_officers),
         ..Status::from(state.ports().operations.status())

@@ -2,11 +2,11 @@
 
 use api_contract::credentials::code;
 use api_contract::dto::submission::TallyBody;
-use api_contract::dto::text::parse_hex;
+use api_contract::dto::text::{parse_hex, parse_time, time};
 use serde_json::{Value, json};
 use sms::packed::PackedWrite;
 use tally::calendar::Day;
-use tally::ids::{AccountId, RequestKey};
+use tally::ids::{AccountId, LogTime, RequestKey};
 use tally::sample;
 
 use super::world::{
@@ -212,6 +212,71 @@ async fn guesses_of_a_code_are_limited() {
         assert_eq!(network.send(&[format!("{code} 1 2 3 4 10")]).await.body["cause"], "code");
     }
     refused(&network.send(&[format!("{} 1 2 3 4 10", network.code)]).await, 429, "too-many-requests");
+}
+
+#[tokio::test]
+async fn wrong_codes_of_other_senders_delay_no_officer_up_to_a_thousand() {
+    let network = Network::new().await;
+    let account = AccountId(network.code.replace(' ', "")[..7].parse().unwrap());
+    let wrong = sms::secret::printed_code(account, &[0; 32]).unwrap();
+    let send = async |sender: &str, code: &str| {
+        let body = json!({"parts": [format!("{code} 1 2 3 4 10")]});
+        network
+            .world
+            .by(&network.gateway, "POST", "/api/v1/sms", &[("sms-sender", sender)], Some(&body))
+            .await
+    };
+    for _ in 0..10 {
+        assert_eq!(send("stranger", &wrong).await.body["cause"], "code");
+    }
+    refused(&send("stranger", &network.code).await, 429, "too-many-requests");
+    assert_eq!(send("officer", &network.code).await.body["outcome"], "accepted");
+    for sender in 0..990 {
+        assert_eq!(send(&sender.to_string(), &wrong).await.body["cause"], "code", "sender {sender}");
+    }
+    refused(&send("another", &wrong).await, 429, "too-many-requests");
+}
+
+#[tokio::test]
+async fn nothing_that_was_made_in_a_rehearsal_counts_after_it() {
+    let network = Network::new().await;
+    let (world, token) = (&network.world, network.world.token("petugas").await);
+    for action in ["begin_rehearsal", "end_rehearsal"] {
+        let body = json!({"reason": "uji", "amendments": [{"action": action}]});
+        network.as_admin("/api/v1/master/amendments", &body).await;
+    }
+    let ended_at = world.get("/api/v1/status").await.body["rehearsal_ended_at"].clone();
+    let earlier = time(LogTime(parse_time(ended_at.as_str().unwrap()).unwrap().0 - 1));
+    let mut unmarked = tally(&form());
+    unmarked["observed_at"] = earlier.clone().into();
+    refused(&world.put(&token, STATION, 0, &unmarked).await, 409, "invalid-state");
+    let packed = network.packed(&token, (STATION, 0), &uuid(), &unmarked).await;
+    assert_eq!(network.send(&packed).await.body["cause"], "rehearsal");
+    let typed = async |sent_at: Value| {
+        let body = json!({"parts": [format!("{} 1 2 3 4 10", network.code)], "sent_at": sent_at});
+        world.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await.body
+    };
+    assert_eq!(typed(earlier.into()).await["cause"], "rehearsal");
+    let body = json!({"parts": [format!("{} 1 2 3 4 10", network.code)]});
+    let waited =
+        world.by(&network.gateway, "POST", "/api/v1/sms", &[("sms-waited-ms", "60000")], Some(&body)).await;
+    assert_eq!(waited.body["cause"], "rehearsal");
+    assert_eq!(typed(ended_at).await["receipt"]["revision"], 1);
+}
+
+#[tokio::test]
+async fn a_typed_form_from_before_the_polling_day_is_rejected() {
+    let network = Network::new().await;
+    let mut governor = contest("gubernur", "31");
+    (governor["kind"], governor["poll_day"]) = ("pkwkp".into(), "2024-02-14".into());
+    network.world.define("contests", &json!({"contests": [governor]})).await;
+    for (sent_at, outcome) in
+        [("2024-02-13T23:59:59+07:00", "rejected"), ("2024-02-14T00:00:00+07:00", "accepted")]
+    {
+        let body = json!({"parts": [format!("{} gub 1 2 3 4 10", network.code)], "sent_at": sent_at});
+        let reply = network.world.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await;
+        assert_eq!(reply.body["outcome"], outcome, "{reply:?}");
+    }
 }
 
 #[tokio::test]

@@ -1,9 +1,14 @@
 //! Rows that have an extra field from feature level 4 on (ledger, region, station, contest) or 9 on (account).
 //!
 //! Invariant: a row whose new field has its default is written as format 1, so that earlier releases read it and hash
-//! it alike. Any other is format 2: the fields of format 1, then the new one.
+//! it alike. Any other is format 2: the fields of format 1, then the new one. A ledger that also has the
+//! field of level 9 is format 3.
+
+use tally::ids::LogTime;
+use tally::row::Ledger;
 
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
+use super::v1::{LedgerV1, MasterDataV1};
 
 /// Writes a row and its new field.
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
@@ -27,7 +32,26 @@ pub(super) fn unseal_extended<T, S: Decode<()> + Stored<T>, F, X: Decode<()> + S
     Ok(row)
 }
 
+pub(super) fn seal_ledger(row: &Ledger) -> Vec<u8> {
+    match row.master_data.rehearsal_ended_at {
+        None => seal_extended::<_, _, MasterDataV1>(LedgerV1::of(row), &row.master_data),
+        Some(at) => seal(Format::RowV3, &(LedgerV1::of(row), MasterDataV1::of(&row.master_data), at.0)),
+    }
+}
+
+pub(super) fn unseal_ledger(frame: &[u8]) -> Result<Ledger, CodecError> {
+    if row_format(frame) != Format::RowV3 {
+        return unseal_extended::<Ledger, LedgerV1, _, MasterDataV1>(frame, |row| &mut row.master_data);
+    }
+    let (row, master_data, at) = unseal::<(LedgerV1, MasterDataV1, u64)>(Format::RowV3, frame)?;
+    let mut row = Ledger { master_data: master_data.restore()?, ..row.restore()? };
+    row.master_data.rehearsal_ended_at = Some(LogTime(at));
+    Ok(row)
+}
+
 /// The format that the frame of a row is checked against.
 pub(super) fn row_format(frame: &[u8]) -> Format {
-    if frame.first() == Some(&Format::RowV2.byte()) { Format::RowV2 } else { Format::RowV1 }
+    let named =
+        [Format::RowV2, Format::RowV3].into_iter().find(|format| frame.first() == Some(&format.byte()));
+    named.unwrap_or(Format::RowV1)
 }

@@ -41,6 +41,7 @@ pub enum CodecError {
 pub(super) enum Format {
     RowV1,
     RowV2,
+    RowV3,
     ProposalV1,
     AnswersV1,
     EntryV1,
@@ -56,6 +57,7 @@ impl Format {
         match self {
             Self::RowV1 => 0x01,
             Self::RowV2 => 0x02,
+            Self::RowV3 => 0x03,
             Self::ProposalV1 => 0x11,
             Self::AnswersV1 => 0x21,
             Self::EntryV1 => 0x31,

@@ -21,7 +21,7 @@ use tally::command::Proposal;
 use tally::contest::Contest;
 use tally::outcome::Answer;
 use tally::region::Region;
-use tally::row::{Ledger, Row, RowKey};
+use tally::row::{Row, RowKey};
 use tally::station::Station;
 
 pub(crate) use entry::{decode_entry, encode_entry};
@@ -35,7 +35,7 @@ pub(crate) use meta::{
     encode_mark, encode_sums, encode_vote,
 };
 
-use extended::{row_format, seal_extended, unseal_extended};
+use extended::{row_format, seal_extended, seal_ledger, unseal_extended, unseal_ledger};
 use frame::{Format, Stored, seal, unseal};
 
 /// Encodes a proposal as the payload of a log entry.
@@ -65,7 +65,7 @@ pub fn decode_answers(bytes: &[u8]) -> Result<Vec<Answer>, CodecError> {
 #[must_use]
 pub fn encode_row(row: &Row) -> Vec<u8> {
     match row {
-        Row::Ledger(row) => seal_extended::<_, _, v1::MasterDataV1>(v1::LedgerV1::of(row), &row.master_data),
+        Row::Ledger(row) => seal_ledger(row),
         Row::Region(row) => {
             seal_extended::<_, _, Option<v1::RegionCodeV1>>(v1::RegionV1::of(row), &row.successor)
         }
@@ -75,7 +75,9 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Contest(row) => {
             seal_extended::<_, _, v1::ContestStatusV1>(v1::ContestV1::of(&**row), &row.status)
         }
-        Row::Account(row) => seal_extended::<_, _, Option<v1::SmsKeyV1>>(v1::AccountV1::of(row), &row.sms_key),
+        Row::Account(row) => {
+            seal_extended::<_, _, Option<v1::SmsKeyV1>>(v1::AccountV1::of(row), &row.sms_key)
+        }
         Row::Username(row) => seal(Format::RowV1, &row.0),
         Row::Session(row) => seal(Format::RowV1, &v1::SessionV1::of(row)),
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
@@ -107,11 +109,7 @@ pub(crate) fn check_row(bytes: &[u8]) -> Result<(), CodecError> {
 /// Decodes a row. The key determines its kind.
 pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
     Ok(match key {
-        RowKey::Ledger => {
-            Row::Ledger(unseal_extended::<Ledger, v1::LedgerV1, _, v1::MasterDataV1>(bytes, |row| {
-                &mut row.master_data
-            })?)
-        }
+        RowKey::Ledger => Row::Ledger(unseal_ledger(bytes)?),
         RowKey::Region(_) => {
             Row::Region(unseal_extended::<Region, v1::RegionV1, _, Option<v1::RegionCodeV1>>(bytes, |row| {
                 &mut row.successor
@@ -127,7 +125,11 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
             unseal_extended::<Contest, v1::ContestV1, _, v1::ContestStatusV1>(bytes, |row| &mut row.status)?
                 .into(),
         ),
-        RowKey::Account(_) => Row::Account(unseal_extended::<Account, v1::AccountV1, _, Option<v1::SmsKeyV1>>(bytes, |row| &mut row.sms_key)?),
+        RowKey::Account(_) => {
+            Row::Account(unseal_extended::<Account, v1::AccountV1, _, Option<v1::SmsKeyV1>>(bytes, |row| {
+                &mut row.sms_key
+            })?)
+        }
         RowKey::Username(_) => Row::Username(unseal::<u64>(Format::RowV1, bytes)?.restore()?),
         RowKey::Session(_) => Row::Session(unseal::<v1::SessionV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Tally(..) => Row::Tally(unseal::<v1::TallyV1>(Format::RowV1, bytes)?.restore()?),

@@ -13,6 +13,8 @@ pub use crate::contest::ContestStatus;
 
 /// The feature level that brings amendments.
 pub const AMENDMENTS_LEVEL: u32 = 4;
+/// The feature level from which the ledger has [`MasterData::rehearsal_ended_at`].
+pub const REHEARSAL_END_LEVEL: u32 = 9;
 
 /// One change of master data.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -129,6 +131,8 @@ pub struct MasterData {
     pub rehearsal: Option<Rehearsal>,
     /// Remembered requests before this sequence point to events of a rehearsal, which are gone.
     pub first_valid_request: u64,
+    /// When the last rehearsal ended. A form that was observed earlier is practice, even without the mark.
+    pub rehearsal_ended_at: Option<LogTime>,
 }
 
 /// A rehearsal.

@@ -206,7 +206,8 @@ fn every_row() -> Vec<(RowKey, Row)> {
     for (_, row) in &mut rows {
         if let Row::Ledger(ledger) = row {
             let rehearsal = Some(Rehearsal { index: 6, cleared_index: Some(7) });
-            ledger.master_data = MasterData { index: 8, rehearsal, first_valid_request: 9 };
+            ledger.master_data =
+                MasterData { index: 8, rehearsal, first_valid_request: 9, rehearsal_ended_at: None };
         } else if let Row::Region(region) = row {
             region.successor = Some(code(1).village());
         } else if let Row::Station(station) = row {

@@ -180,7 +180,7 @@ fn the_bytes_of_sms_keys_do_not_change() {
         id: tally::ids::AccountId(42),
         username: "kpps".to_owned(),
         role: tally::account::Role::Officer,
-        scope: tally::account::Scope::Region(tally::region::RegionCode::NATION),
+        scope: tally::account::Scope::Region(RegionCode::NATION),
         password_hash: None,
         code: None,
         second_factor: None,
@@ -192,6 +192,15 @@ fn the_bytes_of_sms_keys_do_not_change() {
     golden("sms-key-v1", &frames);
     assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
     assert_eq!(decode_row(&RowKey::Account(tally::ids::AccountId(42)), &frames[1]).unwrap(), row);
+}
+
+#[test]
+fn the_bytes_of_a_ledger_after_a_rehearsal_do_not_change() {
+    let mut ledger = tally::row::Ledger { level: 9, ..Default::default() };
+    ledger.master_data.rehearsal_ended_at = Some(LogTime(300));
+    let row = Row::Ledger(ledger);
+    golden("rehearsal-end-v1", &[encode_row(&row)]);
+    assert_eq!(decode_row(&RowKey::Ledger, &encode_row(&row)).unwrap(), row);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 import { numbers } from "../phone.mjs";
 import { equal, until } from "../stage.mjs";
+import { add, picture } from "./photos.mjs";
 
 async function amend(stage, action) {
   const [token, headers] = [await stage.token(0, stage.admin), { "idempotency-key": crypto.randomUUID() }];
@@ -10,9 +11,10 @@ async function amend(stage, action) {
   return answer.body.changed;
 }
 
-async function sent(phone, station) {
+async function sent(phone, station, withPhoto = false) {
   await phone.blankForm("ppwp", station);
   await phone.fillIn(numbers({ 100025: 41, 100026: 60, 100027: 40 }));
+  if (withPhoto) await add(phone, await picture(phone.page, 900, 700));
   await phone.readBack();
   await phone.send();
 }
@@ -47,4 +49,30 @@ async function aWaitingFormEndsWithItsRehearsal(stage) {
   await phone.close();
 }
 
-export const cases = { aWaitingFormEndsWithItsRehearsal };
+/** The phone gets no status while the rehearsal runs, so it marks nothing. It leaves the cluster without a form. */
+async function aPhoneThatMissedTheRehearsalBringsNothingOfIt(stage) {
+  const [first, second] = stage.stations;
+  const phone = await stage.phone();
+  await phone.open();
+  await phone.signIn(stage.officer);
+  await phone.prepared();
+  await until("the level", async () => (await phone.stored("meta")).some(({ id }) => id === "level"));
+  await phone.page.route("**/api/v1/status", (route) => route.abort());
+  await amend(stage, "begin_rehearsal");
+  await sent(phone, first, true);
+  await phone.receipt();
+  stage.door.shut();
+  await sent(phone, second);
+  await until("the waiting form", async () => (await phone.stored("queue")).length === 1);
+  equal((await phone.stored("photos")).length, 1, "the waiting photo");
+  while ((await amend(stage, "end_rehearsal")) > 0);
+  await phone.page.unroute("**/api/v1/status");
+  stage.door.reopen();
+  await phone.page.reload();
+  await until("the refusal", async () => (await phone.stored("queue"))[0].state === "refused");
+  await until("the end of the photo", async () => (await phone.stored("photos")).length === 0);
+  equal((await stage.station(0, stage.admin, "ppwp", second)).state, "absent", "the form that waited");
+  await phone.close();
+}
+
+export const cases = { aPhoneThatMissedTheRehearsalBringsNothingOfIt, aWaitingFormEndsWithItsRehearsal };

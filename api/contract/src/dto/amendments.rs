@@ -239,7 +239,9 @@ pub(crate) fn obstacle_words(obstacle: Obstacle) -> String {
         Obstacle::RehearsalEnding => {
             "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai."
         }
-        Obstacle::RehearsalOver => "Kiriman ini berasal dari latihan yang sudah selesai dan tidak dihitung.",
+        Obstacle::RehearsalOver => {
+            "Kiriman ini berasal dari latihan yang sudah selesai dan tidak dihitung. Jika ini hasil sebenarnya, periksa jam perangkat, lalu isi lagi."
+        }
     };
     fixed.to_owned()
 }

@@ -27,6 +27,9 @@ pub struct Status {
     /// Log index at which the rehearsal began, until its last form is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<u64>,
+    /// When the last rehearsal ended, from feature level 9 on. A form with an earlier `observed_at` is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rehearsal_ended_at: Option<String>,
     /// Where the public reads results; on the officers' listener only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
@@ -75,6 +78,7 @@ impl From<Cluster> for Status {
             index: status.index,
             master_data_index: None,
             rehearsal: None,
+            rehearsal_ended_at: None,
             public_url: None,
             common_url: None,
         }

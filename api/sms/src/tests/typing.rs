@@ -153,6 +153,7 @@ fn every_answer_is_one_message() {
         Rejection::Sum { votes: vec![999; 54], invalid: 1, total: 2 },
         Rejection::RehearsalRuns,
         Rejection::RehearsalOver,
+        Rejection::BeforePoll,
         Rejection::NothingToReplace,
         Rejection::Replaceable { revision: 1, votes: vec![999; 3], invalid: Some(999) },
         Rejection::Replaceable { revision: u32::MAX, votes: vec![999; 200], invalid: None },

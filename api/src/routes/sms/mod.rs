@@ -37,13 +37,15 @@ pub(super) struct SmsState {
     numbers: Vec<String>,
     /// Right and wrong messages, by account.
     rates: Mutex<Windows>,
+    /// Wrong messages, by account and sender. A table of its own, because forged senders would evict other counts.
+    senders: Mutex<Windows>,
     pub(super) reports: gateways::Reports,
 }
 
 impl SmsState {
     pub(super) fn new(numbers: Vec<String>) -> Self {
-        let rates = Mutex::new(Windows::new(uuid::Uuid::new_v4().into_bytes()));
-        Self { numbers, rates, reports: gateways::Reports::default() }
+        let windows = || Mutex::new(Windows::new(uuid::Uuid::new_v4().into_bytes()));
+        Self { numbers, rates: windows(), senders: windows(), reports: gateways::Reports::default() }
     }
 
     /// The gateways' numbers; none while SMS is off.
@@ -144,7 +146,11 @@ pub(super) async fn take(
         return Err(Problem::with_detail(Code::InvalidState, detail));
     }
     let (sms, now) = (&state.api.0.sms, state.ports().queries.now());
-    let write = reading::Reader { sms, view: view.as_ref(), now, sent_at }.read(&parts);
+    let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok());
+    let sender = header("sms-sender").unwrap_or_default();
+    let arrived_at = || Some(LogTime(now.0.checked_sub(header("sms-waited-ms")?.parse().ok()?)?));
+    let sent_at = sent_at.or_else(arrived_at);
+    let write = reading::Reader { sms, view: view.as_ref(), now, sent_at, sender }.read(&parts);
     let result = match write {
         Ok(write) => writing::write(&state, view, caller.account.scope, write).await,
         Err(error) => Err(error),

@@ -2,7 +2,7 @@
 //!
 //! Invariant: nothing about the state is revealed before the MAC or code is verified.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use api_contract::dto::form::Form;
 use api_contract::dto::submission::TallyBody;
@@ -14,6 +14,7 @@ use sms::packed::{PackedWrite, SealedWrite};
 use sms::part::{self, Part, PartError};
 use sms::typed::{TypedMessage, ballot_word};
 use tally::account::{Account, Scope};
+use tally::calendar::local_hour;
 use tally::command::RequestIdentity;
 use tally::contest::Contest;
 use tally::ids::{AccountId, LogTime};
@@ -23,11 +24,14 @@ use tally::station::{CountKind, Submission};
 
 use super::{MessageError, SmsState, day_of};
 use crate::routes::precheck::{self, Precondition};
+use crate::throttle::Windows;
 
 /// The window of the limits below, in milliseconds.
 const WINDOW_MS: u64 = 10 * 60 * 1_000;
-/// Wrong secrets for one account. At this rate a guess of its eight digits takes 95 years on average.
-const WRONG_CODES_MAX: u32 = 10;
+/// Wrong secrets for one account from one sender. At this rate a guess of its eight digits takes 95 years on average.
+const SENDER_WRONG_CODES_MAX: u32 = 10;
+/// The same from all senders, because a sender's number can be forged: a year on average.
+const WRONG_CODES_MAX: u32 = 1_000;
 /// Messages with a right code or MAC, from a station's account and from a region's.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
@@ -52,6 +56,8 @@ pub(super) struct Reader<'a> {
     pub(super) view: &'a dyn StateView,
     pub(super) now: LogTime,
     pub(super) sent_at: Option<LogTime>,
+    /// The sender's number; empty if the gateway does not name it.
+    pub(super) sender: &'a str,
 }
 
 /// The identity of the same write over HTTP.
@@ -110,8 +116,13 @@ impl Reader<'_> {
     }
 
     /// Counts a message of an account, or fails with 429 at the limit.
-    fn count(&self, kind: &str, account: AccountId, count_max: u32) -> Result<(), Problem> {
-        let mut rates = self.sms.rates.lock().unwrap_or_else(PoisonError::into_inner);
+    fn count(
+        &self,
+        (table, kind): (&Mutex<Windows>, &str),
+        account: AccountId,
+        count_max: u32,
+    ) -> Result<(), Problem> {
+        let mut rates = table.lock().unwrap_or_else(PoisonError::into_inner);
         let cell = rates.cell(&[kind, &account.0.to_string()]).ok_or_else(|| Problem::new(Code::Internal))?;
         let window = cell.at(self.now, WINDOW_MS);
         if window.count >= count_max {
@@ -127,17 +138,25 @@ impl Reader<'_> {
 
     fn count_right(&self, account: &Account) -> Result<(), Problem> {
         let of_station = matches!(account.scope, Scope::Station(_));
-        self.count("right", account.id, if of_station { STATION_MESSAGES_MAX } else { REGION_MESSAGES_MAX })
+        self.count(
+            (&self.sms.rates, "right"),
+            account.id,
+            if of_station { STATION_MESSAGES_MAX } else { REGION_MESSAGES_MAX },
+        )
     }
 
-    /// The account, if the code is its own. At the limit a right code waits too, or the limit would not slow a guess.
+    /// The account, if the code is its own. At a limit a right code waits too, or the limit would not slow a guess.
     fn account_with(&self, id: AccountId, code: &str) -> Result<Account, MessageError> {
         let account = self.view.account(id)?.filter(|account| sms::secret::is_code_of(account, code));
-        self.count("wrong", id, WRONG_CODES_MAX)?;
+        let (of_sender, of_all) = ((&self.sms.senders, self.sender), (&self.sms.rates, "wrong"));
+        self.count(of_sender, id, SENDER_WRONG_CODES_MAX)?;
+        self.count(of_all, id, WRONG_CODES_MAX)?;
         let account = account.ok_or(Rejection::Code)?;
-        let mut rates = self.sms.rates.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(cell) = rates.cell(&["wrong", &id.0.to_string()]) {
-            *cell = cell.less();
+        for (table, kind) in [of_sender, of_all] {
+            let mut rates = table.lock().unwrap_or_else(PoisonError::into_inner);
+            if let Some(cell) = rates.cell(&[kind, &id.0.to_string()]) {
+                *cell = cell.less();
+            }
         }
         Ok(account)
     }
@@ -198,6 +217,10 @@ impl Reader<'_> {
             return Err(rejected(Rejection::RehearsalRuns));
         }
         let contest = self.typed_contest(station.code, message.ballot).map_err(&rejected)?;
+        let poll_begins = contest.poll_day.and_then(|day| local_hour(station.code, day, 0));
+        if !message.rehearsal && poll_begins.is_some_and(|begin| self.sent_at.unwrap_or(self.now) < begin) {
+            return Err(rejected(Rejection::BeforePoll));
+        }
         let submission = Submission {
             form: message.form(&contest, station.kind.count_max()).map_err(&rejected)?,
             reason: Some(TYPED_REASON.to_owned()),

@@ -139,7 +139,7 @@ impl Sender<'_> {
             reason: None,
             attachments: Vec::new(),
             observed_at: None,
-            count_kind: None,
+            count_kind: rows.iter().any(Layout::is_of_rehearsal).then(|| "rehearsal".to_owned()),
         };
         let digest = hex(&form_digest(form, self.contest).0);
         self.keyed(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
@@ -151,8 +151,9 @@ impl Sender<'_> {
         if self.plan.correction_reason.is_some() {
             return submission.with_fresh_key();
         }
-        let BatchItem { contest, station, confirm, .. } = &submission.item;
-        let name = format!("{contest}/{station}/{}/{}", submission.digest, confirm.join("+"));
+        let BatchItem { contest, station, confirm, count_kind, .. } = &submission.item;
+        let kind = count_kind.as_deref().unwrap_or_default();
+        let name = format!("{contest}/{station}/{}{kind}/{}", submission.digest, confirm.join("+"));
         (submission.item.key, submission.fresh) =
             (Uuid::new_v5(&self.keys, name.as_bytes()).to_string(), false);
         submission

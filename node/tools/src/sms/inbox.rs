@@ -186,7 +186,7 @@ impl Inbox {
 
     /// `None` while a file may still change. The listing's time counts, because it may lack a later part.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
-        let mut texts = Vec::new();
+        let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {
             let (file, mut bytes) = (File::open(self.path.join(name))?, Vec::new());
             (&file).take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
@@ -197,6 +197,7 @@ impl Inbox {
                 return Ok(None);
             }
             texts.push(text);
+            arrived_at.get_or_insert(modified);
         }
         // Only the first file counts, because a crash can leave it without the others.
         let identity = |(name, text): (&String, &String)| Identity::of(&["gammu", name, text]);
@@ -205,7 +206,8 @@ impl Inbox {
             route: Route::Gammu,
             sender: files.sender.clone(),
             text: texts.concat(),
-            sent_at: None,
+            // The time in the file's name has no zone.
+            sent_at: arrived_at,
         }))
     }
 

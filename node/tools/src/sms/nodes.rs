@@ -18,12 +18,13 @@ use node_setup::failure::{Exit, Failure};
 use node_setup::messages::complain;
 use node_setup::text;
 use tally::account::Role;
-use tally::ids::LogTime;
+use tally::ids::{LogTime, hex};
 use tokio::sync::{Mutex, watch};
 
 use super::lanes::Attempt;
 use super::log::Warnings;
-use super::state::Submission;
+use super::now_ms;
+use super::state::{Route, Submission};
 use crate::audit::site;
 use crate::client::CallError;
 use crate::client_transport::HttpTransport;
@@ -165,9 +166,16 @@ impl Nodes {
     }
 
     async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
-        let body =
-            SmsBody { parts: submission.texts, sent_at: submission.sent_at.map(|at| time(LogTime(at))) };
+        // A message may wait here until a rehearsal has ended. The node gets the length of that wait and not a time of
+        // this machine, whose date may be wrong. Only a provider's time is sent as it is.
+        let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
+        let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
+        let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
         let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
+        // Not in the body, where nodes of 0.3.0 would refuse it. A sender's name may hold any character.
+        let call =
+            call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
+        let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
         let is_off = |response: &Response<Bytes>| matches!(response.status().as_u16(), 404 | 409);
         let response = self.send(&self.any, &call).await?;
         if is_off(&response) && self.each.len() > 1 {

@@ -83,5 +83,5 @@ record! {
 
 record! {
     /// See [`MasterData`].
-    MasterDataV1 for MasterData { index: u64, rehearsal: Option<RehearsalV1>, first_valid_request: u64 }
+    MasterDataV1 for MasterData { index: u64, rehearsal: Option<RehearsalV1>, first_valid_request: u64 } without rehearsal_ended_at
 }

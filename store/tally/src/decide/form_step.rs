@@ -37,6 +37,11 @@ fn rehearsal_allows(draft: &Draft, step: &FormStep) -> Result<(), Obstacle> {
     if is_rehearsal(step) && (master_data.rehearsal.is_none() || master_data.clearing()) {
         return Err(Obstacle::RehearsalOver);
     }
+    // A phone without a network does not know of the rehearsal, and a typed SMS may lack its mark.
+    let observed_at = step.submission().and_then(|submission| submission.observed_at);
+    if observed_at.zip(master_data.rehearsal_ended_at).is_some_and(|(observed, ended)| observed < ended) {
+        return Err(Obstacle::RehearsalOver);
+    }
     if master_data.clearing() { Err(Obstacle::RehearsalEnding) } else { Ok(()) }
 }
 

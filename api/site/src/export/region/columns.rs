@@ -1,6 +1,6 @@
 //! The columns of a station's row: location, form state and every box of the form.
 //!
-//! The columns depend only on the contest. An unknown value is empty, never zero.
+//! The columns depend only on the contest, but for a last one that marks a rehearsal. An unknown value is empty, never zero.
 
 use api_contract::dto::text::station_name;
 use api_contract::loading::boxes;
@@ -37,17 +37,19 @@ pub(super) enum Columns {
 }
 
 impl Columns {
-    pub(super) fn headings(self, contest: &Contest) -> Vec<Value> {
+    pub(super) fn headings(self, contest: &Contest, rehearsal: bool) -> Vec<Value> {
         let boxes = boxes::boxes(&contest.options).into_iter();
         let place = ["station"].into_iter().chain(Level::ALL.map(Level::name));
         match self {
             Self::Programs => {
                 let place = place.chain(["state", "revision"]).map(Value::from);
-                place.chain(boxes.map(|column| Value::Text(column.name))).collect()
+                let mark = rehearsal.then(|| Value::from("count_kind"));
+                place.chain(boxes.map(|column| Value::Text(column.name))).chain(mark).collect()
             }
             Self::People => {
                 let place = PLACE_HEADINGS.into_iter().map(|(heading, _)| Value::from(heading));
-                place.chain(boxes.map(|column| Value::Text(column.heading))).collect()
+                let mark = rehearsal.then(|| Value::from("Jenis penghitungan"));
+                place.chain(boxes.map(|column| Value::Text(column.heading))).chain(mark).collect()
             }
             Self::Register => place.chain(["kind", "name", "registered"]).map(Value::from).collect(),
         }
@@ -58,8 +60,8 @@ impl Columns {
         self,
         contest: &Contest,
         names: &[String],
-        station: &Station,
-        tally: Option<&Tally>,
+        (station, tally): (&Station, Option<&Tally>),
+        rehearsal: bool,
     ) -> Vec<Value> {
         let (code, for_people) = (station.code.to_string(), self == Self::People);
         let mut row =
@@ -84,6 +86,7 @@ impl Columns {
         }
         row.push(Value::Count(tally.map_or(0, |tally| u64::from(tally.revision))));
         counts(contest, tally.map(|tally| &tally.form), &mut row);
+        row.extend(rehearsal.then(|| Value::from(if for_people { "Latihan" } else { "rehearsal" })));
         row
     }
 }

@@ -41,6 +41,8 @@ pub(super) struct StationsWriter {
     villages: Villages,
     body: Body,
     begun: bool,
+    /// Whether each row gets the mark with which an import is refused after the rehearsal.
+    rehearsal: bool,
     packed: Option<GzEncoder<Vec<u8>>>,
 }
 
@@ -87,7 +89,7 @@ impl StationsWriter {
             Kind::Xlsx(columns) => Body::Xlsx(columns, Box::new(Workbook::begin(1, &[])?)),
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
-        Ok(Self { villages, body, begun: false, packed })
+        Ok(Self { villages, body, begun: false, packed, rehearsal: page.as_of.rehearsal })
     }
 
     /// The next chunk, and whether it is the last.
@@ -122,7 +124,9 @@ impl StationsWriter {
                     out.extend_from_slice(comma::BYTE_ORDER_MARK);
                 }
                 let mut records = records(*columns, out);
-                records.write_record(columns.headings(contest).iter().map(comma::cell)).map_err(failed)?;
+                records
+                    .write_record(columns.headings(contest, self.rehearsal).iter().map(comma::cell))
+                    .map_err(failed)?;
                 records.flush().map_err(failed)
             }
             Body::Json { head, .. } => {
@@ -131,7 +135,9 @@ impl StationsWriter {
                 out.extend_from_slice(b",\"stations\":[");
                 Ok(())
             }
-            Body::Xlsx(columns, workbook) => workbook.row(&columns.headings(contest), Style::Bold),
+            Body::Xlsx(columns, workbook) => {
+                workbook.row(&columns.headings(contest, self.rehearsal), Style::Bold)
+            }
         }
     }
 
@@ -142,7 +148,7 @@ impl StationsWriter {
             Body::Csv(columns) => {
                 let mut records = records(*columns, out);
                 for (station, tally) in rows {
-                    let row = columns.row(contest, &village.names, station, tally);
+                    let row = columns.row(contest, &village.names, (station, tally), self.rehearsal);
                     records.write_record(row.iter().map(comma::cell)).map_err(failed)?;
                 }
                 records.flush().map_err(failed)
@@ -153,14 +159,18 @@ impl StationsWriter {
                         out.push(b',');
                     }
                     out.push(b'\n');
-                    let entry = entry(contest, &village.names, station, tally).map_err(failed)?;
+                    let mut entry = entry(contest, &village.names, station, tally).map_err(failed)?;
+                    entry.extend(self.rehearsal.then(|| ("count_kind".to_owned(), "rehearsal".into())));
                     serde_json::to_writer(&mut *out, &entry).map_err(failed)?;
                 }
                 Ok(())
             }
             Body::Xlsx(columns, workbook) => {
                 for (station, tally) in rows {
-                    workbook.row(&columns.row(contest, &village.names, station, tally), Style::Plain)?;
+                    workbook.row(
+                        &columns.row(contest, &village.names, (station, tally), self.rehearsal),
+                        Style::Plain,
+                    )?;
                 }
                 out.extend(workbook.take());
                 Ok(())

@@ -2,7 +2,7 @@
 
 import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed, onChange } from "./bus.js";
-import { hurryPhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
+import { hurryPhotos, postponePhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
 import { named, uploaded } from "./photos.js";
 import { fetchProof, waitingProofs } from "./proofs.js";
 import { accept, queueOf, sealed, update } from "./queue.js";
@@ -135,10 +135,13 @@ async function drainForms(forced, uploads) {
 async function drainPhotos(forced) {
   const now = await session();
   if (!now?.token || !(forced || navigator.onLine)) return;
-  // Photos of a rehearsal have no mark either.
-  const unsure = (await waitingPhotos(now.username)).length > 0 && (await rehearsal()).since && !(await askRehearsal(now.token));
-  for (const record of unsure ? [] : await waitingPhotos(now.username)) {
-    if (record.photos.not_before <= Date.now() && (await sendPhotos(record, now.token)) === "sign-in") return signedOut(now.token);
+  const due = async () => (await waitingPhotos(now.username)).filter((record) => record.photos.not_before <= Date.now());
+  if ((await due()).length === 0) return;
+  // Photos have no mark either, and their form may have entered a rehearsal that this phone has not heard of.
+  const answered = await askRehearsal(now.token);
+  for (const record of await due()) {
+    const end = answered ? await sendPhotos(record, now.token) : await postponePhotos(record);
+    if (end === "sign-in") return signedOut(now.token);
   }
 }
 

@@ -34,6 +34,11 @@ function later(record, retryAfterMs, problem) {
   return note(record, { failures, asked_until: now + retryAfterMs, not_before: now + waitMs(failures, retryAfterMs), why: problem?.code ?? "silence" });
 }
 
+/** Counts a failure for photos that could not be tried. */
+export function postponePhotos(record) {
+  return later(record, 0);
+}
+
 function attached(record, state) {
   return note(record, { state: "attached" }, { state, flags: record.flags.filter((flag) => flag.rule !== PHOTOS_FOLLOW) });
 }

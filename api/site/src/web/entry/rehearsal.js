@@ -22,13 +22,30 @@ export async function site() {
   return (await read("meta", "site"))?.url;
 }
 
+/** Forgets receipts from before the end of a rehearsal that this phone never heard of, and the photos that wait for them. */
+async function forgetReceipts(endedAt) {
+  const isPractice = (record) => Date.parse(record.receipt.at) < Date.parse(endedAt);
+  const any = await transact(["receipts", "photos"], async ({ receipts, photos }) => {
+    const practice = (await receipts.all()).filter(isPractice);
+    for (const record of practice) {
+      for (const id of record.photos?.ids ?? []) await photos.remove(id);
+      await receipts.remove(record.id);
+    }
+    return practice.length > 0;
+  });
+  if (any) changed();
+}
+
 /** Asks the server, and forgets the work of a rehearsal that is over. Answers whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
+  // Nothing can be sent with a dead token, and the next request leads to the sign-in.
+  if (answer?.status === 401) return true;
   if (answer?.status !== 200 || !answer.body?.index) return false;
   const { rehearsal: since, index } = answer.body;
   if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
   if (answer.body.public_url !== (await site())) await write("meta", { id: "site", url: answer.body.public_url });
+  if (answer.body.rehearsal_ended_at) await forgetReceipts(answer.body.rehearsal_ended_at);
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");

@@ -18,6 +18,8 @@ const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOX
 
 /// The column in which exports mark a form as held.
 const STATE_COLUMN: &str = "state";
+/// The column in which exports mark a rehearsal.
+const KIND_COLUMN: &str = "count_kind";
 
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
 #[derive(Debug)]
@@ -55,6 +57,7 @@ impl Layout {
         let boxes = boxes::boxes(&contest.options);
         let mut shape = boxes::shape(&contest.options);
         shape.columns.push(Column::optional(&[STATE_COLUMN, "status"]));
+        shape.columns.push(Column::optional(&[KIND_COLUMN, "jenis_penghitungan"]));
         Self {
             shape,
             sources: (1..=boxes.len()).map(|column| vec![column]).collect(),
@@ -183,6 +186,11 @@ impl Layout {
                 "means that its source does not count this form; empty this cell to load it all the same"
             ),
         ))
+    }
+
+    /// Whether the row was exported during a rehearsal.
+    pub(in crate::import) fn is_of_rehearsal(row: &Row) -> bool {
+        ["rehearsal", "latihan"].contains(&normalised(row.cell(KIND_COLUMN)).as_str())
     }
 
     /// Whether the row is of an export that counts its form.

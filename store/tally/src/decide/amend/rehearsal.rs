@@ -5,7 +5,7 @@
 
 use alloc::collections::BTreeSet;
 
-use crate::amendment::{Obstacle, Rehearsal};
+use crate::amendment::{Obstacle, REHEARSAL_END_LEVEL, Rehearsal};
 use crate::audit::AuditEvent;
 use crate::decide::draft::Draft;
 use crate::decide::tallying::Target;
@@ -49,6 +49,9 @@ pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
     let feed = edit.case.rows.feed();
     let Some((cleared, _)) = feed.last() else {
         draft.ledger.master_data.rehearsal = None;
+        if draft.ledger.level >= REHEARSAL_END_LEVEL {
+            draft.ledger.master_data.rehearsal_ended_at = Some(edit.case.now);
+        }
         draft.ledger.leaves = 0;
         return Ok(Outcome::Defined { created: 0, changed: 0, unchanged: 0 });
     };
