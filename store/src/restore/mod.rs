@@ -1,7 +1,7 @@
 //! Creates the data of a new epoch, from a backup or from a node that survived the loss of its majority.
 //!
 //! Invariant: the source is only read. The rows of the count are copied unchanged. The ledger's names and counters are
-//! replaced, sessions are dropped, and an epoch record names the origin. Index, term and node numbers jump ahead, so
+//! replaced, and an epoch record names the origin. Sessions stay, unless the plan ends them. Index, term and node numbers jump ahead, so
 //! old numbers never refer to anything new. The format marker is written last, so no node serves a directory left by a
 //! crash.
 
@@ -10,7 +10,7 @@ mod survivor;
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use tally::epoch::EpochRecord;
-use tally::ids::NodeId;
+use tally::ids::{AccountId, NodeId};
 use tally::row::{Ledger, Row, RowKey};
 use tally::units;
 
@@ -45,6 +45,8 @@ pub struct EpochPlan {
     pub membership: Bytes,
     /// Where the history comes from.
     pub record: EpochRecord,
+    /// Whether to end every session, and with them the SMS secrets of the entry app.
+    pub end_sessions: bool,
 }
 
 /// The result of a restore or recovery.
@@ -52,7 +54,7 @@ pub struct EpochPlan {
 pub struct NewEpoch {
     /// Where the new log begins: all up to here is in the state.
     pub position: LogId,
-    /// Hashes and counts of the resulting rows.
+    /// Hashes and counts of the resulting rows. The content hash is that from before any session was ended.
     pub sums: Sums,
 }
 
@@ -111,11 +113,14 @@ fn establish<D: Disk>(
     let record = EpochRecord { hash: before.state, ..succession.record.clone() };
     let position = leap(LogId { term: record.term, index: record.index });
     let engine = disk.open(&state, Purpose::State, OpenMode::Open)?;
-    let sums = rewrite(&engine, succession, record, position)?;
-    if sums.content != before.content || sums.forms != before.forms {
+    let copied = rewrite(&engine, succession, record)?;
+    if copied.content != before.content || copied.forms != before.forms {
         let why = "the rows of the count changed while they were copied".to_owned();
         return Err(StoreError::BackupRefused(why));
     }
+    let state_hash = if succession.end_sessions { end_sessions(&engine)? } else { copied.state };
+    let sums = Sums { state: state_hash, ..copied };
+    set_applied(&engine, succession, position, state_hash)?;
     let vote = Vote { term: position.term, node: succession.identity.node, committed: false };
     let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::Create)?;
     log::create_at(&log_engine, disk, &succession.identity, (vote, position))?;
@@ -128,9 +133,8 @@ fn rewrite<E: Engine>(
     engine: &E,
     succession: &EpochPlan,
     record: EpochRecord,
-    position: LogId,
 ) -> Result<Sums, StoreError> {
-    let EpochPlan { identity, name, next_node, membership, .. } = succession;
+    let EpochPlan { identity, name, next_node, .. } = succession;
     let ledger = Ledger {
         cluster: identity.cluster,
         epoch: identity.epoch,
@@ -142,23 +146,40 @@ fn rewrite<E: Engine>(
     let mut put = |key: &RowKey, row: &Row| batch.put(keys::row(key), codec::encode_row(row));
     put(&RowKey::Ledger, &Row::Ledger(ledger));
     put(&RowKey::Epoch(identity.epoch), &Row::Epoch(record));
-    batch.delete_range(keys::SESSIONS_FIRST, keys::SESSIONS_END);
     batch.delete_range(keys::HASH_POINT, keys::HASH_POINT_END);
     batch.put(keys::IDENTITY, codec::encode_identity(identity));
     engine.write(&batch)?;
-    let sums = sums(engine)?;
-    let applied = AppliedRecord {
-        id: Some(position),
-        membership_id: Some(position),
-        membership: Some(membership.clone()),
-        hash: sums.state,
-    };
+    sums(engine)
+}
+
+/// Does for every account what `EndSessions` does for one. Returns the state hash afterwards.
+fn end_sessions<E: Engine>(engine: &E) -> Result<u128, StoreError> {
+    let ledger = founded_ledger(engine)?;
+    let mut batch = Batch::new();
+    batch.delete_range(keys::SESSIONS_FIRST, keys::SESSIONS_END);
+    engine.write(&batch)?;
+    for key in (1..=ledger.accounts).map(|id| RowKey::Account(AccountId(id))) {
+        let Some(bytes) = engine.get(&keys::row(&key))? else { continue };
+        let damaged = |source| StoreError::Damaged { what: format!("{key:?}"), source };
+        if let Row::Account(mut account) = codec::decode_row(&key, &bytes).map_err(damaged)? {
+            account.sessions_after = account.ending_sessions(ledger.log_time);
+            let mut batch = Batch::new();
+            batch.put(keys::row(&key), codec::encode_row(&Row::Account(account)));
+            engine.write(&batch)?;
+        }
+    }
+    Ok(sums(engine)?.state)
+}
+
+/// Records where the new log begins, and flushes the state.
+fn set_applied<E: Engine>(engine: &E, plan: &EpochPlan, position: LogId, hash: u128) -> Result<(), StoreError> {
+    let membership = Some(plan.membership.clone());
+    let applied = AppliedRecord { id: Some(position), membership_id: Some(position), membership, hash };
     let mut batch = Batch::new();
     batch.put(keys::APPLIED, codec::encode_applied(&applied));
     batch.put(keys::SUMS, codec::encode_sums(&recompute(engine)?));
     engine.write(&batch)?;
-    engine.flush()?;
-    Ok(sums)
+    Ok(engine.flush()?)
 }
 
 /// Copies a file from one disk to another, durably, and returns its SHA-256.

@@ -33,7 +33,14 @@ fn succession(cause: EpochCause, last: LogId) -> EpochPlan {
         given_up: vec![NodeId(1)],
     };
     let membership = Bytes::from_static(b"members");
-    EpochPlan { identity: NEXT, name: "pulih".to_owned(), next_node: NodeId(1_005), membership, record }
+    EpochPlan {
+        identity: NEXT,
+        name: "pulih".to_owned(),
+        next_node: NodeId(1_005),
+        membership,
+        record,
+        end_sessions: false,
+    }
 }
 
 /// Fetches the missing bytes in small chunks and returns their number.
@@ -60,7 +67,7 @@ fn rows_and_epoch<E: Engine>(machine: &Machine<E>, last: LogId) {
     assert_eq!(ledger.next_node, NodeId(1_005));
     assert!(view.tally(&ppwp(), station(3)).unwrap().is_some());
     assert!(view.account_named("admin").unwrap().is_some(), "accounts are kept");
-    assert!(view.session(SessionId([1; 16])).unwrap().is_none(), "sessions are not");
+    assert!(view.session(SessionId([1; 16])).unwrap().is_some(), "sessions are kept");
     let epochs = view.epochs().unwrap();
     assert_eq!(epochs.len(), 1);
     assert_eq!((epochs[0].0, epochs[0].1.index, epochs[0].1.cluster), (2, last.index, IDENTITY.cluster));
@@ -102,6 +109,27 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
     assert_eq!(log.vote().unwrap().map(|vote| (vote.term, vote.committed)), Some((leap(last).term, false)));
     assert_eq!(log.committed().unwrap(), Some(leap(last)));
     rows_and_epoch(&machine, last);
+}
+
+#[test]
+fn a_restore_ends_sessions_and_sms_keys_when_asked() {
+    let (_disk, (_log, source)) = memory();
+    apply(&source, 1, &founding());
+    let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
+    let backup = source.build_backup().unwrap();
+    fetch(&backup, &mut directory);
+    let verified = directory.verify_rows(backup.manifest(), &MemoryDisk::new()).unwrap();
+    let plan = succession(EpochCause::Restored, backup.manifest().meta.applied.unwrap());
+    let target = MemoryDisk::new();
+    let made = restore(&target, &directory, &verified, &EpochPlan { end_sessions: true, ..plan }).unwrap();
+    assert_eq!(made.sums.content, verified.sums.content);
+
+    let (_log, machine) = open_on(&target, None, Options::default()).unwrap();
+    assert_eq!(machine.recompute_hash().unwrap(), machine.state_hash());
+    assert!(machine.view().session(SessionId([1; 16])).unwrap().is_none());
+    let [before, after] =
+        [&source, &machine].map(|state| state.view().account_named("admin").unwrap().unwrap());
+    assert!(after.sessions_after > before.sessions_after && after.password_hash == before.password_hash);
 }
 
 #[test]

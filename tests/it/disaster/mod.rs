@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use kit::form;
-use kit::node::{ADMIN, PASSWORD};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tests::client::{self, Officer};
@@ -116,14 +115,16 @@ async fn level(http: &reqwest::Client, ops: &str) -> u64 {
 }
 
 async fn drill(cluster: Cluster) {
+    // This session must outlast both disasters.
+    let officer = cluster.admin(0).await;
     let (kept, verified, mut receipts) = backed_up_under_load(&cluster).await;
     damage_is_named(&cluster, &kept).await;
-    restored(&cluster, &kept, &verified, &receipts).await;
+    restored(&cluster, &officer, &kept, &verified, &receipts).await;
     let officer = cluster.admin(0).await;
     for station in &stations()[150..155] {
         receipts.push(report(&officer, station).await);
     }
-    majority_lost(&cluster, receipts).await;
+    majority_lost(&cluster, &officer, receipts).await;
 }
 
 /// Takes a backup while forms arrive, then an incremental one after a simulated interruption.
@@ -200,8 +201,7 @@ async fn same_content(cluster: &Cluster, ops: &str, verified: &Value, made: &Val
     assert_eq!((&now["epoch"], &now["cluster"]), (&json!(2), &made["cluster"]));
 }
 
-async fn restored(cluster: &Cluster, kept: &Path, verified: &Value, receipts: &[Receipt]) {
-    let old = cluster.admin(0).await;
+async fn restored(cluster: &Cluster, old: &Officer, kept: &Path, verified: &Value, receipts: &[Receipt]) {
     let target = cluster.folder().join("restored");
     let base_port = kit::ports::free(3).unwrap();
     let made = restore(kept, &target, base_port).await.expect_code(0).json();
@@ -215,9 +215,7 @@ async fn restored(cluster: &Cluster, kept: &Path, verified: &Value, receipts: &[
     same_content(cluster, &served[1].ops, verified, &made).await;
 
     let http = client::trusting(&fs::read(target.join("ca/ca.pem")).unwrap());
-    let ended = old.over(http.clone()).at(&served[0].officer).get("/api/v1/me").await;
-    ended.expect_problem(401, "unauthenticated");
-    let officer = Officer::login(&http, &served[2].officer, ADMIN, PASSWORD).await;
+    let officer = old.over(http.clone()).at(&served[2].officer);
     let (_, index) = report(&officer, &stations()[159]).await;
     assert!(index > LEAP, "{index} names no entry of before");
     let epochs = client::send(http.get(format!("{}/api/v1/cluster/epochs", served[0].ops))).await.unwrap();
@@ -270,7 +268,7 @@ async fn apply(old: &Path, config: &str, name: &str, unreachable: &[u64]) -> Com
     rakit(words).await
 }
 
-async fn majority_lost(cluster: &Cluster, mut receipts: Vec<Receipt>) {
+async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec<Receipt>) {
     let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
     let survivor = lose_majority(cluster, &mut receipts).await;
     let node = &cluster.nodes()[survivor];
@@ -296,7 +294,7 @@ async fn majority_lost(cluster: &Cluster, mut receipts: Vec<Receipt>) {
     let found = shown(cluster.http(), &node.public, &receipts).await;
     assert_eq!(found, up_to(&receipts, kept), "the loss that was announced is the loss there is");
     assert!(found.len() < receipts.len(), "something was lost at all");
-    let officer = cluster.admin(survivor).await;
+    let officer = signed_in.at(&node.officer);
     let (_, index) = report(&officer, &stations()[159]).await;
     assert!(index > LEAP);
     let epochs = client::send(cluster.http().get(format!("{}/api/v1/cluster/epochs", node.ops))).await;

@@ -45,6 +45,9 @@ pub struct Arguments {
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
     #[arg(long, value_name = "P", default_value_t = 8080)]
     base_port: u16,
+    /// End every session and SMS secret, after a break-in; officers then need new codes
+    #[arg(long)]
+    end_sessions: bool,
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
     names_from_zero: bool,
@@ -70,7 +73,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let epoch = manifest.meta.epoch.saturating_add(1);
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
-    let sums = make(&checked, &name, &planned, &identities)?;
+    let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
     let photos = planned.first().map(|node| photos::copy(&arguments.dir, &node.data, output)).transpose()?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
@@ -83,9 +86,10 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         "forms": sums.forms, "content_hash": content_hash, "context": context, "photos": photos,
     });
     output.answer(&value, || {
-        let mut lines = text!(
-            "klaster baru {cluster}, epoch {epoch}; semua sesi berakhir, akun tetap; sekarang jalankan:",
-            "new cluster {cluster}, epoch {epoch}; all sessions ended, accounts stay; now run:"
+        let mut lines = sessions_line(arguments.end_sessions);
+        lines += &text!(
+            "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
+            "new cluster {cluster}, epoch {epoch}; now run:"
         );
         for node in &made {
             lines.push_str("\n  rakit serve --config ");
@@ -94,6 +98,20 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         lines + &finding_hint(&context, false, &tunnels)
     });
     Ok(())
+}
+
+/// What becomes of sign-ins, with its line break.
+pub(super) fn sessions_line(ended: bool) -> String {
+    if ended {
+        return text!(
+            "semua sesi berakhir; petugas yang masuk dengan kode perlu kode baru\n",
+            "all sessions ended; officers who signed in by code need a new one\n"
+        );
+    }
+    text!(
+        "sesi tetap berlaku; ulangi setiap reset akun yang lebih baru daripada data ini\n",
+        "sessions stay valid; repeat every reset of an account that is newer than this data\n"
+    )
 }
 
 /// Refuses a directory that is not empty, before the backup is read.
@@ -117,8 +135,8 @@ fn refuse_what_is_there(arguments: &Arguments) -> Result<(), Failure> {
 fn make(
     checked: &BackupCheck,
     name: &str,
-    planned: &[PlannedNode],
-    identities: &[Identity],
+    (planned, identities): (&[PlannedNode], &[Identity]),
+    end_sessions: bool,
 ) -> Result<store::Sums, Failure> {
     let nodes = planned.iter().zip(identities);
     let members: Vec<Member> =
@@ -147,6 +165,7 @@ fn make(
             next_node: NodeId(highest.saturating_add(1)),
             membership: membership.clone(),
             record: record.clone(),
+            end_sessions,
         };
         let disk = RocksDisk::new(&node.data);
         let made = store::restore::restore(&disk, &checked.directory, &checked.verified, &succession);

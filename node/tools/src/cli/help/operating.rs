@@ -40,6 +40,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0",
         "Name directories and nodes from node-0, as releases before 0.3.0 did",
     ),
+    (
+        "Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru",
+        "End every session and SMS secret, after a break-in; officers then need new codes",
+    ),
     ("Menampilkan anggota beserta alamatnya", "List the members with their addresses"),
     (
         "Menampilkan, mengundang, menaikkan, dan mengeluarkan simpul; menyerahkan kepemimpinan",

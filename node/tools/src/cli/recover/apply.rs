@@ -23,7 +23,7 @@ use tally::ids::{NodeId, hex};
 use super::photos::take_along;
 use super::plan::{cost, majority_lives, none_is_sound};
 use super::{RecoveryAssessment, judge, known, shown};
-use crate::cli::restore::member;
+use crate::cli::restore::{member, sessions_line};
 use crate::output::Output;
 
 /// Arguments of `rakit recover apply`.
@@ -44,6 +44,9 @@ pub(super) struct Arguments {
     /// Settings of the node; its data directory must be empty
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
+    /// End every session and SMS secret, after a break-in; officers then need new codes
+    #[arg(long)]
+    end_sessions: bool,
 }
 
 /// Runs the command.
@@ -57,7 +60,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let settings = settings::load(&arguments.config, &[])?;
     let name = NodeTls::load(&settings.tls)?.name;
     fitting(&name, report)?;
-    let succession = succession(&settings, name, report, &judged)?;
+    let succession = succession(&settings, name, report, &judged, arguments.end_sessions)?;
     let made = store::restore::recover(&RocksDisk::new(&settings.node.data), survivor, &succession);
     let made = made.map_err(|error| data::refused(&error))?;
     let photos = photos_of(&directories, &settings.node.data)?;
@@ -76,6 +79,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let config = shown(&arguments.config);
         let mut lines = cost(&judged);
         lines.push('\n');
+        lines += &sessions_line(arguments.end_sessions);
         lines.push_str(&text!(
             "klaster dengan satu simpul, epoch {epoch}, mulai dari indeks {index}; sekarang jalankan: rakit serve --config {config}",
             "a cluster of one node, epoch {epoch}, from index {index} on; now run: rakit serve --config {config}"
@@ -177,6 +181,7 @@ fn succession(
     name: NodeName,
     report: &SurvivorReport,
     judged: &RecoveryAssessment,
+    end_sessions: bool,
 ) -> Result<EpochPlan, Failure> {
     let identity = data::identity(name, report.identity.epoch.saturating_add(1))?;
     let membership = cluster::recovery::first_membership(&[member(settings, &identity)]);
@@ -184,6 +189,7 @@ fn succession(
     let highest = members.keys().max().copied().unwrap_or_default().max(name.node.0).saturating_add(1);
     Ok(EpochPlan {
         identity,
+        end_sessions,
         name: report.name.clone(),
         next_node: NodeId(report.next_node.0.max(highest).saturating_add(NODE_LEAP)),
         membership: membership.map_err(Failure::failed)?,
