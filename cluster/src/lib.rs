@@ -56,7 +56,7 @@ mod timers;
 mod types;
 mod watchdog;
 
-pub use blobs::{BlobError, BlobStatus, BlobUpload, MissingBlobs, StoredBlob};
+pub use blobs::{BlobError, BlobStatus, BlobUpload, LostBlobs, MissingBlobs, StoredBlob};
 pub use clock::{Clock, SharedClock, SystemClock};
 pub use dial::{BoxedIo, Dial, PeerIdentity, PeerIo, Purpose};
 pub use equality::EqualityStatus;

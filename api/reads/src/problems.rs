@@ -66,8 +66,8 @@ impl From<AttachmentError> for Problem {
     fn from(error: AttachmentError) -> Self {
         match error {
             AttachmentError::Unknown => Self::with_detail(
-                Code::Overloaded,
-                "Tidak ada simpul yang dapat memberikan lampiran ini sekarang; ulangi sebentar lagi.",
+                Code::NotFound,
+                "Lampiran ini hilang: tidak ada simpul yang memilikinya. Formulirnya tetap berlaku.",
             ),
             AttachmentError::Refused(reason) => {
                 tracing::info!(reason, "the store refused an attachment");

@@ -11,14 +11,14 @@ use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
 use api_desk::intake::{self, UploadHeaders};
 use api_http::address::ClientAddress;
-use api_reads::ports::{AttachmentInfo, Content};
+use api_reads::ports::{AttachmentError, AttachmentInfo, Content};
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
+    ACCEPT, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use tally::account::Role;
 use tally::ids::{AttachmentId, hex};
 
@@ -67,12 +67,25 @@ fn withdrawn() -> Problem {
     )
 }
 
+/// Pages are rendered from the state, which does not know what is lost. Browsers show a picture whatever its status.
+fn lost_picture() -> Response {
+    const PICTURE: &str = concat!(
+        r##"<svg xmlns="http://www.w3.org/2000/svg" width="600" height="200" font-family="sans-serif" "##,
+        r##"text-anchor="middle"><rect width="600" height="200" fill="#eee"/>"##,
+        r##"<text x="300" y="90" font-size="36">Foto ini hilang</text>"##,
+        r##"<text x="300" y="135" font-size="24">Angka formulirnya tetap berlaku.</text></svg>"##,
+    );
+    let headers = [(CONTENT_TYPE, "image/svg+xml"), (CACHE_CONTROL, "no-store")];
+    (StatusCode::NOT_FOUND, headers, PICTURE).into_response()
+}
+
 /// `GET /attachments/{sha256}`.
 pub(super) async fn download(
     State(state): State<HandlerState>,
     Path(sha256): Path<String>,
     ClientAddress(address): ClientAddress,
     params: Params,
+    request_headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let id = parse_hex::<32>(&sha256).map(AttachmentId).ok_or_else(absent)?;
     let view = state.view(params.read_options()?).await?;
@@ -83,7 +96,12 @@ pub(super) async fn download(
         return Err(absent());
     }
     let place = state.downloads().take(address)?;
-    let reader = state.ports().attachments.open(id).await?;
+    let wants_picture =
+        request_headers.get(ACCEPT).is_some_and(|kinds| kinds.as_bytes().starts_with(b"image/"));
+    let reader = match state.ports().attachments.open(id).await {
+        Err(AttachmentError::Unknown) if wants_picture => return Ok(lost_picture()),
+        opened => opened?,
+    };
     let info = reader.info();
     if info.scan.as_ref().is_some_and(|scan| !scan.clean) {
         return Err(withdrawn());
@@ -122,6 +140,13 @@ pub(super) async fn describe(state: &HandlerState, attachments: &mut [Attachment
         attachment.media_type = info.as_ref().map(|info| info.media_type.name().to_owned());
         attachment.size = info.as_ref().map(|info| info.size);
     }
+}
+
+/// `GET /attachments/lost`.
+pub(super) async fn lost(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
+    let parse = |text| parse_hex(text).ok_or_else(|| Problem::wrong("next", "Penanda ini tidak sah."));
+    let after = params.one("next")?.map(parse).transpose()?.map(AttachmentId);
+    json(StatusCode::OK, &state.ports().attachments.lost(after).await?)
 }
 
 /// `POST /attachments/rescan`.

@@ -99,6 +99,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .route("/api/v1/backup/{id}/objects/{sha256}", get(backup::object))
         .route("/api/v1/state-hash", get(members::state_hash))
         .route("/api/v1/state-hash/points", get(members::hash_points))
+        .route("/api/v1/attachments/lost", get(attachments::lost))
         .route("/api/v1/attachments/rescan", get(attachments::progress).post(attachments::rescan))
         .route("/api/v1/log", get(diagnostics::log).put(diagnostics::change_log))
         .route("/api/v1/log-key", post(witnesses::replace_key))

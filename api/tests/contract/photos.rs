@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use api_contract::dto::attachments::LostAttachments;
 use api_contract::media::MediaType;
 use api_reads::ports::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, AttachmentUpload, Attachments,
@@ -134,6 +135,10 @@ impl Scanner for Photos {
 }
 
 impl Attachments for Photos {
+    fn lost(&self, _after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>> {
+        async { Ok(LostAttachments::default()) }.boxed()
+    }
+
     fn begin(&self) -> BoxFuture<'_, Result<Box<dyn AttachmentUpload>, AttachmentError>> {
         async {
             if self.disk_full.load(Ordering::Relaxed) {

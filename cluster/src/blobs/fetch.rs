@@ -140,7 +140,7 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// The peers to ask, in order: `first`, then all other members except edges.
-    fn sources(&self, first: Option<NodeId>) -> Vec<Member> {
+    pub(super) fn sources(&self, first: Option<NodeId>) -> Vec<Member> {
         let metrics = self.node.watch_server_metrics();
         let metrics = metrics.borrow_watched();
         let known = members(metrics.membership_config.membership());

@@ -1,11 +1,12 @@
-//! Checks attachments before a membership change. A new voter must store every referenced attachment, and a majority of
-//! the remaining voters must store each.
+//! Finds out which members store the referenced attachments, for membership changes and the list of lost ones.
 //!
-//! Invariant: an attachment counts as missing on a node unless the node confirms it.
+//! Invariant: an attachment counts as missing on a node unless the node confirms it. One that no member confirms cannot
+//! be fetched, so no membership change waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use store::Engine;
 use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
@@ -21,7 +22,7 @@ use crate::settings::ATTACHMENT_NAMES_MAX;
 /// Timeout for a peer to check one page of ids.
 const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 
-/// The attachments that a set of voters lacks.
+/// The attachments that a set of voters lacks and could fetch.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct MissingBlobs {
     /// Number of attachments that accepted forms reference.
@@ -30,56 +31,101 @@ pub struct MissingBlobs {
     pub lacking: BTreeMap<NodeId, u64>,
     /// How many of them are not on a majority of the voters.
     pub without_majority: u64,
+    /// How many of them are on none of the voters.
+    pub without_voter: u64,
+    /// Members that did not report their attachments.
+    pub silent: BTreeSet<NodeId>,
+}
+
+/// The lost attachments among one page of the referenced ones.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct LostBlobs {
+    /// No member that answered stores them.
+    pub lost: Vec<AttachmentId>,
+    /// Members that did not answer.
+    pub silent: BTreeSet<NodeId>,
+    /// Where the next page begins; `None` after the last.
+    pub next: Option<AttachmentId>,
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Asks each of `voters` which referenced attachments it lacks.
+    /// Counts the referenced attachments that `voters` lack and that some member stores.
     pub(crate) async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
-        let failed = |error: &dyn std::fmt::Display| OperateError::Failed(error.to_string());
         let mut missing = MissingBlobs::default();
         let mut after = None;
         loop {
             // Take a new view for each page: a view pins old row versions.
-            let view = self.node.machine().view();
-            let names = view.attachments(after, ATTACHMENT_NAMES_MAX).map_err(|error| failed(&error))?;
-            drop(view);
+            let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX);
+            let names = names.map_err(|error| OperateError::Failed(error.to_string()))?;
             let Some(last) = names.last() else { return Ok(missing) };
             after = Some(*last);
-            missing.named = missing.named.saturating_add(units::to_u64(names.len()));
-            let answers = voters.iter().map(|voter| self.present_on(*voter, &names));
-            let answers = futures_util::future::join_all(answers).await;
-            let mut held = vec![0_usize; names.len()];
-            for (voter, present) in voters.iter().zip(answers) {
-                let here = present.iter().filter(|present| **present).count();
-                if here < names.len() {
-                    let lacking = missing.lacking.entry(NodeId(*voter)).or_default();
-                    *lacking = lacking.saturating_add(units::to_u64(names.len().saturating_sub(here)));
+            missing.named += units::to_u64(names.len());
+            let located = self.locate(&names, &mut missing.silent).await;
+            for holders in located.iter().filter(|holders| !holders.is_empty()) {
+                for voter in voters.difference(holders) {
+                    *missing.lacking.entry(NodeId(*voter)).or_default() += 1;
                 }
-                for (held, present) in held.iter_mut().zip(present) {
-                    *held = held.saturating_add(usize::from(present));
-                }
+                let copies = voters.intersection(holders).count();
+                missing.without_majority += u64::from(copies <= voters.len() / 2);
+                missing.without_voter += u64::from(copies == 0);
             }
-            let few = held.iter().filter(|held| **held <= voters.len().div_euclid(2)).count();
-            missing.without_majority = missing.without_majority.saturating_add(units::to_u64(few));
         }
     }
 
-    /// Which of `names` a voter stores. All false if it does not answer.
-    async fn present_on(&self, voter: u64, names: &[AttachmentId]) -> Vec<bool> {
-        let present = if voter == self.node.id().0 {
-            self.present(names.to_vec()).await
-        } else {
-            self.ask_present(voter, names).await
-        };
-        let present = present.unwrap_or_else(|error| {
-            tracing::debug!(%error, voter, "a voter did not report its attachments");
-            Vec::new()
-        });
-        if present.len() == names.len() { present } else { vec![false; names.len()] }
+    /// Checks the next page of referenced attachments.
+    pub(crate) async fn lost(&self, after: Option<AttachmentId>) -> Result<LostBlobs, BlobError> {
+        let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX)?;
+        let next = names.last().copied().filter(|_| names.len() == ATTACHMENT_NAMES_MAX);
+        let (absent, mut silent) = (self.absent(names).await?, BTreeSet::new());
+        let located = absent.iter().zip(self.locate(&absent, &mut silent).await);
+        let lost = located.filter(|(_, holders)| holders.is_empty()).map(|(id, _)| *id).collect();
+        Ok(LostBlobs { lost, silent, next })
     }
 
-    async fn ask_present(&self, voter: u64, names: &[AttachmentId]) -> Result<Vec<bool>, BlobError> {
-        let member = self.node.member(NodeId(voter)).ok_or(BlobError::Unknown)?;
+    /// Those of `names` that are not stored here.
+    pub(super) async fn absent(&self, names: Vec<AttachmentId>) -> Result<Vec<AttachmentId>, BlobError> {
+        let present = self.present(names.clone()).await?;
+        Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())
+    }
+
+    /// The members, except edges, that store each of `names`. A member that does not answer is added to `silent`, and
+    /// those in `silent` are not asked: each costs a timeout.
+    pub(super) async fn locate(
+        &self,
+        names: &[AttachmentId],
+        silent: &mut BTreeSet<NodeId>,
+    ) -> Vec<BTreeSet<u64>> {
+        let mut located = vec![BTreeSet::new(); names.len()];
+        let members = self.sources(None).into_iter().map(|member| member.id).chain([self.node.id()]);
+        let members: Vec<NodeId> = members.filter(|id| !silent.contains(id) && !names.is_empty()).collect();
+        let answers = join_all(members.iter().map(|member| self.present_on(*member, names))).await;
+        for (member, present) in members.into_iter().zip(answers) {
+            let Some(present) = present else {
+                silent.insert(member);
+                continue;
+            };
+            for (holders, _) in located.iter_mut().zip(present).filter(|(_, present)| *present) {
+                holders.insert(member.0);
+            }
+        }
+        located
+    }
+
+    /// Which of `names` a member stores. `None` if it does not answer.
+    async fn present_on(&self, member: NodeId, names: &[AttachmentId]) -> Option<Vec<bool>> {
+        let present = if member == self.node.id() {
+            self.present(names.to_vec()).await
+        } else {
+            self.ask_present(member, names).await
+        };
+        let present = present.inspect_err(|error| {
+            tracing::debug!(%error, peer = member.0, "a member did not report its attachments");
+        });
+        present.ok().filter(|present| present.len() == names.len())
+    }
+
+    async fn ask_present(&self, member: NodeId, names: &[AttachmentId]) -> Result<Vec<bool>, BlobError> {
+        let member = self.node.member(member).ok_or(BlobError::Unknown)?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
         let answer =
             link.call(Route::BlobCheck, wire::blobs::encode_check_request(names), CHECK_DEADLINE).await;

@@ -36,7 +36,7 @@ use crate::settings::{
 };
 use crate::types::TypeConfig;
 
-pub use inventory::MissingBlobs;
+pub use inventory::{LostBlobs, MissingBlobs};
 pub use upload::{BlobUpload, StoredBlob};
 
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
@@ -82,6 +82,8 @@ pub struct BlobStatus {
     pub exact: bool,
     /// Referenced by accepted forms, but not stored here yet.
     pub missing: u64,
+    /// Those among them that no member stores, as of the last sweep.
+    pub lost: u64,
     /// Found damaged here and not replaced yet.
     pub damaged: u64,
     /// Verified by the scrubber since the start.
@@ -112,6 +114,9 @@ pub(crate) struct Attachments<E: Engine> {
     missing: Mutex<BTreeSet<AttachmentId>>,
     /// Set when `missing` may be incomplete, so that all referenced ids must be scanned.
     sweep: AtomicBool,
+    /// Attachments that the last sweep found on no peer, and those among them for which every peer answered.
+    unavailable: AtomicU64,
+    lost: AtomicU64,
     scrubbed: AtomicU64,
     damaged: AtomicU64,
     fetched: AtomicU64,
@@ -128,6 +133,8 @@ impl<E: Engine> Attachments<E> {
             flights: Mutex::default(),
             missing: Mutex::default(),
             sweep: AtomicBool::new(true),
+            unavailable: AtomicU64::new(0),
+            lost: AtomicU64::new(0),
             scrubbed: AtomicU64::new(0),
             damaged: AtomicU64::new(0),
             fetched: AtomicU64::new(0),
@@ -152,7 +159,8 @@ impl<E: Engine> Attachments<E> {
             count: totals.count,
             bytes: totals.bytes,
             exact: totals.exact,
-            missing: units::to_u64(self.missing().len()),
+            missing: units::to_u64(self.missing().len()) + self.unavailable.load(Ordering::Relaxed),
+            lost: self.lost.load(Ordering::Relaxed),
             damaged: blobs.set_aside_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),
             scrub_errors_total: self.damaged.load(Ordering::Relaxed),
@@ -192,6 +200,9 @@ impl<E: Engine> Attachments<E> {
     async fn set_aside(&self, id: AttachmentId) -> Result<(), BlobError> {
         if self.on_disk(move |blobs| blobs.set_aside(id)).await? {
             add(&self.damaged);
+            if !self.node.settings().edge {
+                self.note_missing(id);
+            }
             tracing::error!(
                 attachment = tally::ids::hex(&id.0),
                 "an attachment on this disk is damaged; it is quarantined and fetched again from \

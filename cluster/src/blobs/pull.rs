@@ -1,18 +1,20 @@
 //! Background replication: every member except edges eventually stores every referenced attachment.
 //!
 //! Invariant: a referenced attachment that is not stored here is in the missing set, or a sweep is pending that will
-//! find it.
+//! find it. Attachments that no peer can send stay out of that set, so that they displace no others.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use store::{Engine, NewAttachments};
-use tally::ids::AttachmentId;
+use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 
 use super::{Attachments, BlobError};
-use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX};
+use crate::runtime::{self, Instant};
+use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MISSING_MAX};
 
 /// Interval between checks for newly referenced attachments.
 const ROUND: Duration = Duration::from_millis(500);
@@ -22,6 +24,28 @@ const SWEEP_PAUSE: Duration = Duration::from_millis(20);
 const TRIED_MAX: usize = 64;
 /// Most rounds to back off when no fetch succeeds.
 const IDLE_ROUNDS_MAX: u32 = 20;
+/// Most pages of a sweep per round.
+const SWEEP_PAGES_MAX: usize = 64;
+/// Shortest pause between sweeps while attachments are unavailable. A long sweep is followed by a longer one.
+const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
+
+/// A pass over all referenced attachments.
+struct Sweep {
+    began: Instant,
+    after: Option<AttachmentId>,
+    /// Attachments that no peer offered, and those among them for which every peer answered.
+    unavailable: u64,
+    lost: u64,
+    /// Members that failed to answer. Each question would cost a timeout, so only the next sweep asks them again.
+    silent: BTreeSet<NodeId>,
+}
+
+/// The running sweep, and when the next one is due.
+#[derive(Default)]
+struct Sweeps {
+    running: Option<Sweep>,
+    repeat_at: Option<Instant>,
+}
 
 impl<E: Engine> Attachments<E> {
     pub(super) async fn pull_attachments(self: &Arc<Self>) {
@@ -29,11 +53,13 @@ impl<E: Engine> Attachments<E> {
             // An edge fetches attachments only on demand.
             return;
         }
-        let mut after = None;
+        let (mut after, mut sweeps) = (None, Sweeps::default());
         let (mut idle, mut wait) = (0_u32, 0_u32);
         while self.nap(ROUND).await {
-            if let Err(error) = self.note_named().await {
+            let named = self.note_named().await;
+            if let Err(error) = named.and(self.sweep(&mut sweeps).await) {
                 tracing::warn!(%error, "referenced attachments could not be checked");
+                self.sweep.store(true, Ordering::Relaxed);
             }
             if wait > 0 {
                 wait = wait.saturating_sub(1);
@@ -47,45 +73,75 @@ impl<E: Engine> Attachments<E> {
 
     /// Adds newly referenced attachments that are not stored here to the missing set.
     async fn note_named(&self) -> Result<(), BlobError> {
-        let sweep = match self.node.machine().take_named() {
-            NewAttachments::These(names) => {
-                for names in names.chunks(ATTACHMENT_NAMES_MAX) {
-                    self.note_absent(names.to_vec()).await?;
-                }
-                self.sweep.swap(false, Ordering::Relaxed)
-            }
-            NewAttachments::Any => true,
+        let NewAttachments::These(names) = self.node.machine().take_named() else {
+            self.sweep.store(true, Ordering::Relaxed);
+            return Ok(());
         };
-        if sweep {
-            let swept = self.sweep().await;
-            if swept.is_err() {
-                self.sweep.store(true, Ordering::Relaxed);
-            }
-            return swept;
+        for names in names.chunks(ATTACHMENT_NAMES_MAX) {
+            self.absent(names.to_vec()).await?.into_iter().for_each(|id| self.note_missing(id));
         }
         Ok(())
     }
 
-    async fn sweep(&self) -> Result<(), BlobError> {
-        let mut after = None;
-        loop {
+    /// Begins a sweep if one is due, and continues it while the missing set has space for a page.
+    async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), BlobError> {
+        let now = runtime::now();
+        if sweeps.running.is_none()
+            && (self.sweep.swap(false, Ordering::Relaxed) || sweeps.repeat_at.is_some_and(|at| at <= now))
+        {
+            sweeps.running =
+                Some(Sweep { began: now, after: None, unavailable: 0, lost: 0, silent: BTreeSet::new() });
+        }
+        for _ in 0..SWEEP_PAGES_MAX {
+            let has_space = self.missing().len() + ATTACHMENT_NAMES_MAX <= ATTACHMENTS_MISSING_MAX;
+            let Some(sweep) = sweeps.running.as_mut().filter(|_| has_space) else { break };
             // Take a new view for each page: a sweep can be long, and a view pins old row versions.
-            let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX)?;
-            let Some(last) = names.last() else { return Ok(()) };
-            after = Some(*last);
-            self.note_absent(names).await?;
+            let names = self.node.machine().view().attachments(sweep.after, ATTACHMENT_NAMES_MAX)?;
+            let Some(last) = names.last().copied() else {
+                self.unavailable.store(sweep.unavailable, Ordering::Relaxed);
+                self.lost.store(sweep.lost, Ordering::Relaxed);
+                let factor = if sweep.silent.is_empty() { 10 } else { 1 };
+                let pause = SWEEP_REPEAT_MIN.max(runtime::since(sweep.began) * factor);
+                let repeat_at = (sweep.unavailable > 0).then(|| runtime::after(runtime::now(), pause));
+                *sweeps = Sweeps { running: None, repeat_at };
+                break;
+            };
+            let unavailable = self.note_absent(names, &mut sweep.silent).await?;
+            sweep.after = Some(last);
+            sweep.unavailable += unavailable;
+            sweep.lost += if sweep.silent.is_empty() { unavailable } else { 0 };
             if !self.nap(SWEEP_PAUSE).await {
-                return Ok(());
+                break;
             }
         }
+        Ok(())
     }
 
-    async fn note_absent(&self, names: Vec<AttachmentId>) -> Result<(), BlobError> {
-        let present = self.present(names.clone()).await?;
-        for (id, _) in names.into_iter().zip(present).filter(|(_, present)| !present) {
-            self.note_missing(id);
+    /// Notes those of `names` that only peers store. Returns how many are on no node that answers.
+    async fn note_absent(
+        &self,
+        names: Vec<AttachmentId>,
+        silent: &mut BTreeSet<NodeId>,
+    ) -> Result<u64, BlobError> {
+        let (absent, mut unavailable) = (self.absent(names).await?, 0);
+        for (id, holders) in absent.iter().zip(self.locate(&absent, silent).await) {
+            if holders.is_empty() {
+                self.missing().remove(id);
+                unavailable += 1;
+            } else if !holders.contains(&self.node.id().0) {
+                self.note_missing(*id);
+            }
         }
-        Ok(())
+        Ok(unavailable)
+    }
+
+    /// Leaves an attachment to the next sweep if no peer has it any more, or if failures clog the missing set.
+    fn note_failed(&self, id: AttachmentId, error: &BlobError) {
+        let mut missing = self.missing();
+        if *error == BlobError::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {
+            missing.remove(&id);
+            self.sweep.store(true, Ordering::Relaxed);
+        }
     }
 
     /// Fetches the next missing attachments, round-robin. Returns the numbers of attempts and of successes.
@@ -100,7 +156,12 @@ impl<E: Engine> Attachments<E> {
         for few in some.chunks(ATTACHMENT_PULLS_MAX) {
             let fetched = few.iter().map(|id| self.fetch_in_background(*id));
             let fetched = futures_util::future::join_all(fetched).await;
-            came = came.saturating_add(fetched.iter().filter(|fetched| fetched.is_ok()).count());
+            for (id, fetched) in few.iter().zip(fetched) {
+                match fetched {
+                    Ok(()) => came += 1,
+                    Err(error) => self.note_failed(*id, &error),
+                }
+            }
             if self.node.is_over() {
                 break;
             }

@@ -77,9 +77,6 @@ impl<E: Engine> Attachments<E> {
         add(&self.scrubbed);
         if condition == Condition::Damaged {
             self.set_aside(id).await?;
-            if named {
-                self.note_missing(id);
-            }
             if let Err(error) = self.fetch_in_background(id).await {
                 tracing::warn!(%error, attachment = tally::ids::hex(&id.0), "a damaged attachment could not be fetched from a peer yet");
             }

@@ -26,6 +26,10 @@ impl<E: Engine> Attachments<E> {
         let _turn = turn
             .map_err(|_| BlobError::Unavailable("too many concurrent attachment requests".into()))?
             .map_err(|error| BlobError::Unavailable(error.to_string()))?;
+        // Otherwise a damaged last copy would count as available until the scrubber finds it.
+        if part.offset == 0 && self.open_here(part.id).await?.is_none() {
+            return Ok(None);
+        }
         let length = usize::try_from(part.length).unwrap_or(usize::MAX).min(ATTACHMENT_PART_BYTES);
         self.on_disk(move |blobs| match blobs.read_unchecked(part.id, part.offset, length) {
             Ok(found) => Ok(found.map(|(record, bytes)| PartResponse {

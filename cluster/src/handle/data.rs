@@ -10,7 +10,7 @@ use tally::ids::AttachmentId;
 use tally::outcome::Answer;
 
 use super::Cluster;
-use crate::blobs::{BlobError, BlobStatus, BlobUpload, MissingBlobs};
+use crate::blobs::{BlobError, BlobStatus, BlobUpload, LostBlobs, MissingBlobs};
 use crate::error::{OperateError, ProposeError, ReadError};
 use crate::read::ReadMode;
 
@@ -69,7 +69,12 @@ impl<E: Engine> Cluster<E> {
         self.features().attachments.set_about(id, about).await
     }
 
-    /// Asks each of `voters` which referenced attachments it lacks. Uses this node's applied state, so call it on the
+    /// Checks one page of the referenced attachments for lost ones.
+    pub async fn lost_blobs(&self, after: Option<AttachmentId>) -> Result<LostBlobs, BlobError> {
+        self.features().attachments.lost(after).await
+    }
+
+    /// Counts the attachments that `voters` lack and could fetch. Uses this node's applied state, so call it on the
     /// leader.
     pub async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
         self.features().attachments.missing_for(voters).await

@@ -8,6 +8,7 @@ use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
 use super::Membership;
+use crate::blobs::MissingBlobs;
 use crate::error::OperateError;
 use crate::types::RaftMetrics;
 use crate::{quorum, runtime};
@@ -77,17 +78,56 @@ impl<E: Engine> Membership<E> {
         }
     }
 
-    /// Waits until a new voter has almost the whole log and every referenced attachment.
+    /// Waits until a new voter has almost the whole log and every attachment that a member stores.
     pub(super) async fn wait_complete(&self, id: NodeId, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let deadline = runtime::after(runtime::now(), CATCH_UP_MAX);
         self.wait_caught_up(id).await?;
         loop {
-            let lacking = self.attachments.missing_for(target).await?.lacking.get(&id).copied();
+            let lacking = self.missing_for(target).await?.lacking.get(&id).copied();
             let Some(lacking) = lacking else { return Ok(()) };
             if runtime::now() >= deadline {
                 return Err(OperateError::Precondition(format!(
                     "node {} has not fetched {lacking} attachments yet; promote it later",
                     id.0
+                )));
+            }
+            runtime::sleep(ATTACHMENTS_PAUSE).await;
+        }
+    }
+
+    /// Refuses to remove a voter while the others could still fetch attachments. `forced` needs only one copy of each.
+    pub(super) async fn refuse_losing_copies(
+        &self,
+        target: &BTreeSet<u64>,
+        forced: bool,
+    ) -> Result<(), OperateError> {
+        let missing = self.missing_for(target).await?;
+        let (count, holders) = if forced {
+            (missing.without_voter, "no voter")
+        } else {
+            (missing.without_majority, "less than a majority")
+        };
+        if count == 0 {
+            return Ok(());
+        }
+        Err(OperateError::Precondition(format!(
+            "{count} attachments would be on {holders}; wait until the others have fetched them"
+        )))
+    }
+
+    /// Asks until every live member has reported: it may hold last copies. A node that has just died counts as live
+    /// for a moment.
+    async fn missing_for(&self, target: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
+        let deadline = runtime::after(runtime::now(), CATCH_UP_MAX / 2);
+        loop {
+            let missing = self.attachments.missing_for(target).await?;
+            let alive = self.node.alive();
+            let Some(&NodeId(id)) = missing.silent.iter().find(|id| alive.contains(&id.0)) else {
+                return Ok(missing);
+            };
+            if runtime::now() >= deadline {
+                return Err(OperateError::Precondition(format!(
+                    "node {id} runs but does not report its attachments; check its disk, or stop it"
                 )));
             }
             runtime::sleep(ATTACHMENTS_PAUSE).await;

@@ -212,13 +212,7 @@ impl<E: Engine> Membership<E> {
             )));
         }
         self.refuse_dead_quorum(&target).await?;
-        let missing = self.attachments.missing_for(&target).await?;
-        if missing.without_majority > 0 {
-            return Err(OperateError::Precondition(format!(
-                "{} attachments would be on less than a majority; wait until the others have fetched them",
-                missing.without_majority
-            )));
-        }
+        self.refuse_losing_copies(&target, forced).await?;
         if id == self.node.id() {
             return self.pass_on(Change::Remove { id, forced }).await;
         }

@@ -264,6 +264,43 @@ async fn what_is_missing_or_damaged_comes_from_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lost_attachments_are_counted_and_stop_no_membership_change() {
+    let mut world = World::of(3).await;
+    found(&world.node(1)).await;
+    let leader = world.node(world.leader().await);
+    let mut ids = Vec::new();
+    for number in 1..=3 {
+        let id = store(&leader, &content(number, 1_000), PATIENCE).await.unwrap().record.id;
+        name(&leader, number.into(), id).await;
+        ids.push(id);
+    }
+    until("all have them", || world.all().iter().all(|node| ids.iter().all(|id| holds(node, *id)))).await;
+    // The first is gone everywhere, and every copy of the second is damaged.
+    let path = |id: AttachmentId| format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0));
+    let dead = world.follower().await;
+    world.kill(dead).await;
+    for node in 1..=3 {
+        world.disk(node).remove_tree(&path(ids[0])).unwrap();
+        world.disk(node).write_at(&path(ids[1]), 0, b"rot").unwrap();
+    }
+    let mut added = Vec::new();
+    for _ in 0..2 {
+        let id = leader.allocate_node().await.unwrap();
+        world.add_disk(id.0, MemoryDisk::new());
+        added.push((id, world.start(settings(id.0)).await));
+        leader.add_member(member(id.0)).await.unwrap();
+    }
+    leader.replace(NodeId(dead), added[0].0).await.unwrap();
+    leader.promote(added[1].0).await.unwrap();
+    assert!(added.iter().all(|(_, node)| holds(node, ids[2])));
+    leader.remove(added[1].0, false).await.unwrap();
+    until("both are counted", || added[0].1.blob_status().lost == 2).await;
+    let listed = added[0].1.lost_blobs(None).await.unwrap();
+    ids[..2].sort();
+    assert_eq!((listed.lost.as_slice(), listed.silent.len(), listed.next), (&ids[..2], 0, None));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_flush_of_a_photo_stops_the_node() {
     let world = World::of(1).await;
     let node = world.node(1);

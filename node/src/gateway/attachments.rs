@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use api_contract::dto::attachments::{LostAttachment, LostAttachments};
 use api_contract::media::MediaType;
 use api_reads::ports::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, AttachmentUpload, Attachments, Content,
@@ -11,7 +12,8 @@ use cluster::{BlobError, BlobUpload, DiskLevel};
 use futures_util::future::BoxFuture;
 use store::blobs::BlobRecord;
 use store::{AttachmentMetadata, BlobReader, RocksDisk, RocksEngine, Scan, ScanResult};
-use tally::ids::AttachmentId;
+use tally::ids::{AttachmentId, hex};
+use tally::query::StateQueries as _;
 
 use super::Gateway;
 
@@ -66,6 +68,23 @@ impl Attachments for Gateway {
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>> {
         Box::pin(async move { self.cluster.list_blobs(after, limit).await.map_err(|error| failed(&error)) })
+    }
+
+    fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>> {
+        Box::pin(async move {
+            let page = self.cluster.lost_blobs(after).await.map_err(|error| failed(&error))?;
+            let (view, mut lost) = (self.cluster.view(), Vec::new());
+            for id in page.lost {
+                let form = view.attachment(id).map_err(|error| AttachmentError::Store(error.to_string()))?;
+                lost.extend(form.map(|form| LostAttachment {
+                    sha256: hex(&id.0),
+                    contest: form.contest.to_string(),
+                    station: form.station.to_string(),
+                }));
+            }
+            let unanswered = page.silent.iter().map(|node| node.0).collect();
+            Ok(LostAttachments { lost, unanswered, next: page.next.map(|id| hex(&id.0)) })
+        })
     }
 
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<bool, AttachmentError>> {

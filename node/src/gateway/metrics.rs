@@ -89,7 +89,10 @@ impl Gateway {
         self.export_transparency(figures);
         self.process.export(figures);
         figures
-            .counter("rakit_stderr_dropped_lines_total", "Log lines dropped because standard error was too slow")
+            .counter(
+                "rakit_stderr_dropped_lines_total",
+                "Log lines dropped because standard error was too slow",
+            )
             .is(node_setup::stderr::dropped());
     }
 
@@ -249,6 +252,7 @@ impl Gateway {
                 "Attachments of accepted forms that this node still lacks",
                 blobs.missing,
             ),
+            ("rakit_attachments_lost", "Attachments of accepted forms that no node has", blobs.lost),
             ("rakit_attachments_damaged", "Damaged attachments that are not replaced yet", blobs.damaged),
             (
                 "rakit_scanner_failing",

@@ -347,6 +347,7 @@ impl Operations for Gateway {
             free_bytes: self.cluster.free_bytes(),
             clock_deviation_ms: status.clock_deviation_ms,
             attachments_missing: self.cluster.blob_status().missing,
+            attachments_lost: self.cluster.blob_status().lost,
             scanner_failure: self.scanner.failure(),
         }
     }

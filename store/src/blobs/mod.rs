@@ -61,7 +61,7 @@ fn directory(shard: usize) -> String {
     format!("{ROOT}/{shard:03x}")
 }
 
-fn path_of(id: AttachmentId) -> String {
+pub(crate) fn path_of(id: AttachmentId) -> String {
     format!("{}/{}", directory(shard_of(id)), hex(&id.0))
 }
 

@@ -1,10 +1,12 @@
 //! Creates the data of a new epoch, from a backup or from a node that survived the loss of its majority.
 //!
 //! Invariant: the source is only read. The rows of the count are copied unchanged. The ledger's names and counters are
-//! replaced, and an epoch record names the origin. Sessions stay, unless the plan ends them. Index, term and node numbers jump ahead, so
+//! replaced, and an epoch record names the origin. Sessions stay, unless the plan ends them.
+//! Index, term and node numbers jump ahead, so
 //! old numbers never refer to anything new. The format marker is written last, so no node serves a directory left by a
 //! crash.
 
+mod attachments;
 mod survivor;
 
 use bytes::Bytes;
@@ -25,6 +27,7 @@ use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
 pub use crate::records::INDEX_LEAP;
+pub use attachments::lost_attachments;
 pub use survivor::{Survivor, SurvivorReport};
 
 /// Added to the term.
@@ -129,11 +132,7 @@ fn establish<D: Disk>(
 }
 
 /// Replaces the rows that a new epoch does not inherit.
-fn rewrite<E: Engine>(
-    engine: &E,
-    succession: &EpochPlan,
-    record: EpochRecord,
-) -> Result<Sums, StoreError> {
+fn rewrite<E: Engine>(engine: &E, succession: &EpochPlan, record: EpochRecord) -> Result<Sums, StoreError> {
     let EpochPlan { identity, name, next_node, .. } = succession;
     let ledger = Ledger {
         cluster: identity.cluster,
@@ -172,7 +171,12 @@ fn end_sessions<E: Engine>(engine: &E) -> Result<u128, StoreError> {
 }
 
 /// Records where the new log begins, and flushes the state.
-fn set_applied<E: Engine>(engine: &E, plan: &EpochPlan, position: LogId, hash: u128) -> Result<(), StoreError> {
+fn set_applied<E: Engine>(
+    engine: &E,
+    plan: &EpochPlan,
+    position: LogId,
+    hash: u128,
+) -> Result<(), StoreError> {
     let membership = Some(plan.membership.clone());
     let applied = AppliedRecord { id: Some(position), membership_id: Some(position), membership, hash };
     let mut batch = Batch::new();

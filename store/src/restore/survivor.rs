@@ -3,16 +3,18 @@
 //! Invariant: the directory is locked and only read. Every entry and row is checked, and recovery never uses a survivor
 //! with a fault.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tally::command::{Command, log_time};
-use tally::ids::{LogTime, NodeId};
-use tally::row::Ledger;
+use tally::command::{Command, FormStep, log_time};
+use tally::ids::{AttachmentId, LogTime, NodeId};
+use tally::row::{Ledger, RowKey};
 
+use super::attachments::{is_lost, lost_attachments};
 use super::copy;
-use crate::engine::{Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader as _};
 use crate::entry::{LogEntry, LogId, Payload, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
@@ -133,6 +135,22 @@ impl<D: Disk> Survivor<D> {
         &self.report
     }
 
+    /// Counts the attachments that its state or log names and that none of `holders` has. The log may also name those of
+    /// refused forms.
+    pub fn lost_attachments(&self, holders: &[D]) -> Result<u64, StoreError> {
+        let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
+        let mut only_in_log = BTreeSet::new();
+        walk(&self.log, self.first, self.report.last.index, |round| {
+            for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
+                if rows.get(&keys::row(&RowKey::Attachment(id)))?.is_none() {
+                    only_in_log.insert(id);
+                }
+            }
+            Ok(())
+        })?;
+        Ok(lost_attachments(&self.disk, holders)? + tally::units::to_u64(only_in_log.len()))
+    }
+
     /// Copies its state to a directory of another disk and applies its whole log.
     pub(super) fn bring(&self, disk: &D, state: &str, lock: &Arc<D::Lock>) -> Result<Sums, StoreError> {
         let failed = StoreError::file(format!("reading {}", self.state));
@@ -158,6 +176,20 @@ impl<D: Disk> Survivor<D> {
         }
         Ok(sums)
     }
+}
+
+fn attachments_of(entry: &LogEntry) -> Vec<AttachmentId> {
+    let Payload::Proposal(frame) = &entry.payload else { return Vec::new() };
+    let mut named = Vec::new();
+    // An entry that cannot be decoded is a fault in the report.
+    for item in codec::decode_proposal(frame).into_iter().flat_map(|proposal| proposal.items) {
+        if let Command::OnForm { step: FormStep::Attach { attachments, .. }, .. } = item.command {
+            named.extend(attachments);
+        } else if let Command::OnForm { step, .. } = item.command {
+            named.extend(step.submission().iter().flat_map(|submission| &submission.attachments));
+        }
+    }
+    named
 }
 
 /// Index of the first entry there is.

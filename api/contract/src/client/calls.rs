@@ -358,6 +358,15 @@ impl<T: Transport> Client<T> {
         self.read("/api/v1/attachments/rescan").await
     }
 
+    /// One page of the lost attachments.
+    pub async fn lost_attachments(
+        &self,
+        next: Option<&str>,
+    ) -> Answer<crate::dto::attachments::LostAttachments> {
+        let query = next.map_or_else(String::new, |next| format!("?next={next}"));
+        self.read(format!("/api/v1/attachments/lost{query}")).await
+    }
+
     /// The current state hash, or the one retained for an index.
     pub async fn state_hash(&self, index: Option<u64>) -> Answer<StateHash> {
         let query = index.map_or_else(String::new, |index| format!("?index={index}"));

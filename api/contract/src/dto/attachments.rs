@@ -44,3 +44,26 @@ pub struct Rescanned {
     #[schema(required)]
     pub failure: Option<String>,
 }
+
+/// Response of `GET /attachments/lost`: the lost ones among the next 4,096 attachments.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct LostAttachments {
+    /// Attachments that accepted forms name, and that no node which answered stores.
+    pub lost: Vec<LostAttachment>,
+    /// Nodes that did not answer. They may have copies.
+    pub unanswered: Vec<u64>,
+    /// The value of `next` for the next page; null after the last.
+    #[schema(required)]
+    pub next: Option<String>,
+}
+
+/// A lost attachment, and the first form that named it.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct LostAttachment {
+    /// SHA-256, hexadecimal.
+    pub sha256: String,
+    /// The form's contest.
+    pub contest: String,
+    /// The form's station.
+    pub station: String,
+}

@@ -372,6 +372,11 @@ pub(super) fn photos() -> Vec<Call> {
             ..read(RESCAN, "Kemajuan pemeriksaan ulang lampiran", &[("200", Some("Rescanned"))])
         },
         Call {
+            listeners: OPS,
+            query: &["next"],
+            ..read("/api/v1/attachments/lost", "Lampiran yang hilang", &[("200", Some("LostAttachments"))])
+        },
+        Call {
             listeners: OFFICER_AND_OPS,
             ..write(RESCAN, "Periksa ulang semua lampiran simpul ini", None, &[("202", Some("Rescanned"))])
         },

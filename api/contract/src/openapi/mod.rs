@@ -76,6 +76,7 @@ fn schemas() -> Vec<(String, RefOr<Schema>)> {
     register::<dto::accounts::SecondFactorBody>(&mut schemas);
     register::<dto::attachments::Uploaded>(&mut schemas);
     register::<dto::attachments::Rescanned>(&mut schemas);
+    register::<dto::attachments::LostAttachments>(&mut schemas);
     register::<dto::audit::AuditPage>(&mut schemas);
     register::<dto::forms::Forms>(&mut schemas);
     register::<dto::requests::RequestFound>(&mut schemas);

@@ -148,7 +148,12 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
 pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
     let named = (1_u32..).zip(&tally.attachments).map(|(number, attachment)| {
         let picture = attachment.media_type.as_deref().is_some_and(|kind| kind.starts_with("image/"));
-        (picture, Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}")))
+        let note =
+            if attachment.media_type.is_none() { " (hilang, atau simpulnya tidak menjawab)" } else { "" };
+        (
+            picture,
+            Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}{note}")),
+        )
     });
     let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
     let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();

@@ -3,6 +3,7 @@
 //! Invariant: bytes are streamed in chunks. An upload stays in quarantine until the scanner has read all of it, and is
 //! acknowledged once a majority has it on disk. A reader serves only bytes that were verified against their hash.
 
+use api_contract::dto::attachments::LostAttachments;
 use api_contract::media::MediaType;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -127,6 +128,8 @@ pub trait Attachments: Send + Sync + 'static {
         after: Option<AttachmentId>,
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>>;
+    /// Asks all nodes about the next page of the attachments that accepted forms name.
+    fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
     /// Replaces the stored scan result on this node. Returns whether the attachment is here.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<bool, AttachmentError>>;
 }

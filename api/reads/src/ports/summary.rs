@@ -44,6 +44,8 @@ pub struct NodeSummary {
     pub clock_deviation_ms: Option<i64>,
     /// Attachments that accepted forms refer to and that this node still lacks.
     pub attachments_missing: u64,
+    /// Those among them that no node has.
+    pub attachments_lost: u64,
     /// The virus scanner's error, if its last scan failed recently.
     pub scanner_failure: Option<String>,
 }

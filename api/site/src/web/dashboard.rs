@@ -197,9 +197,15 @@ fn alarms(status: &Cluster, summary: &NodeSummary) -> Vec<String> {
     if let Some(cause) = &summary.scanner_failure {
         alarms.push(format!("Pemeriksa virus tidak menjawab; foto tertahan di HP petugas ({cause})."));
     }
-    if summary.attachments_missing > 0 {
-        alarms.push(format!("{} foto belum ada di simpul ini.", grouped(summary.attachments_missing)));
-    }
+    let awaited = summary.attachments_missing.saturating_sub(summary.attachments_lost);
+    let photos =
+        [(awaited, "belum ada di simpul ini"), (summary.attachments_lost, "hilang dari semua simpul")];
+    alarms.extend(
+        photos
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!("{} foto {what}.", grouped(*count))),
+    );
     alarms
 }
 

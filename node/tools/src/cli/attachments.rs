@@ -32,11 +32,51 @@ enum Verb {
         #[command(flatten)]
         operator: Operator,
     },
+    /// List the attachments of accepted forms that no node has
+    Lost {
+        #[command(flatten)]
+        operator: Operator,
+    },
 }
 
-/// Runs the command. Exits 3 if the scanner found something, 4 if a node did not scan everything.
+/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let Verb::Rescan { operator } = &arguments.verb;
+    match &arguments.verb {
+        Verb::Rescan { operator } => rescan_all(operator, output),
+        Verb::Lost { operator } => block_on(list_lost(&operator.any(ANSWER_MAX)?, output)),
+    }
+}
+
+/// Prints a line for each. Exits 3 if there is one, or 4 if a silent node may have it.
+async fn list_lost(client: &OperatorClient, output: &Output) -> Result<(), Failure> {
+    let (mut next, mut count, mut unanswered) = (None, 0, None);
+    loop {
+        let page = client.lost_attachments(next.as_deref()).await;
+        let page = page.map_err(|error| Failure::unavailable(error.to_string()))?.value;
+        for lost in &page.lost {
+            output.line(lost, || format!("{} {} {}", lost.sha256, lost.contest, lost.station));
+            unanswered = unanswered.or(page.unanswered.first().copied());
+        }
+        (count, next) = (count + page.lost.len(), page.next);
+        if next.is_none() {
+            break;
+        }
+    }
+    match unanswered {
+        _ if count == 0 => Ok(()),
+        Some(node) => Err(Failure::unavailable(text!(
+            "lampiran tanpa salinan: {count}; simpul {node} tidak menjawab dan mungkin memilikinya",
+            "attachments without a copy: {count}; node {node} does not answer and may have them"
+        ))),
+        None => Err(Failure::unhealthy(text!(
+            "lampiran hilang: {count}; formulirnya tetap berlaku",
+            "lost attachments: {count}; their forms stay valid"
+        ))),
+    }
+}
+
+/// Exits 3 if the scanner found something, 4 if a node did not scan everything.
+fn rescan_all(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let clients = operator.each(ANSWER_MAX)?;
     let bar = progress(None);
     let ended = block_on(async {

@@ -3,7 +3,7 @@
 //! Invariant: nothing is created before every byte and row of the backup is verified. The new cluster has its own
 //! identifier, authority and epoch, so no node of the old one can join it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use cluster::{Clock as _, Member, MemberRole, SystemClock};
@@ -76,6 +76,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
     let photos = planned.first().map(|node| photos::copy(&arguments.dir, &node.data, output)).transpose()?;
+    let photos_lost = planned.first().map_or(Ok(0), |node| count_lost_photos(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let (context, tunnels) = blueprint.context(&made, ContextAccount::default());
     let context = context.save(&arguments.cluster_dir)?;
@@ -84,9 +85,10 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let value = json!({
         "nodes": made, "cluster": cluster, "name": name, "epoch": epoch, "backup": manifest.id,
         "forms": sums.forms, "content_hash": content_hash, "context": context, "photos": photos,
+        "photos_lost": photos_lost,
     });
     output.answer(&value, || {
-        let mut lines = sessions_line(arguments.end_sessions);
+        let mut lines = lost_photos_line(photos_lost) + &sessions_line(arguments.end_sessions);
         lines += &text!(
             "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
             "new cluster {cluster}, epoch {epoch}; now run:"
@@ -98,6 +100,24 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         lines + &finding_hint(&context, false, &tunnels)
     });
     Ok(())
+}
+
+/// Counts the photos that the new data names and lacks.
+pub(super) fn count_lost_photos(data: &Path) -> Result<u64, Failure> {
+    let disk = RocksDisk::new(data);
+    store::restore::lost_attachments(&disk, std::slice::from_ref(&disk))
+        .map_err(|error| data::refused(&error))
+}
+
+/// With its line break; empty if no photo is lost.
+pub(super) fn lost_photos_line(count: u64) -> String {
+    if count == 0 {
+        return String::new();
+    }
+    text!(
+        "foto tanpa salinan: {count}; formulirnya tetap berlaku, dan `rakit attachments lost` nanti menampilkannya\n",
+        "photos without a copy: {count}; their forms stay valid, and `rakit attachments lost` will list them\n"
+    )
 }
 
 /// What becomes of sign-ins, with its line break.

@@ -44,6 +44,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru",
         "End every session and SMS secret, after a break-in; officers then need new codes",
     ),
+    (
+        "Menampilkan lampiran formulir yang tidak ada di simpul mana pun",
+        "List the attachments of accepted forms that no node has",
+    ),
     ("Menampilkan anggota beserta alamatnya", "List the members with their addresses"),
     (
         "Menampilkan, mengundang, menaikkan, dan mengeluarkan simpul; menyerahkan kepemimpinan",

@@ -23,7 +23,7 @@ use tally::ids::{NodeId, hex};
 use super::photos::take_along;
 use super::plan::{cost, majority_lives, none_is_sound};
 use super::{RecoveryAssessment, judge, known, shown};
-use crate::cli::restore::{member, sessions_line};
+use crate::cli::restore::{count_lost_photos, lost_photos_line, member, sessions_line};
 use crate::output::Output;
 
 /// Arguments of `rakit recover apply`.
@@ -64,6 +64,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let made = store::restore::recover(&RocksDisk::new(&settings.node.data), survivor, &succession);
     let made = made.map_err(|error| data::refused(&error))?;
     let photos = photos_of(&directories, &settings.node.data)?;
+    let photos_lost = count_lost_photos(&settings.node.data)?;
     let rejoin: BTreeSet<u64> =
         judged.reports().map(|report| report.identity.node).filter(|node| *node != name.node.0).collect();
     let (epoch, index) = (succession.identity.epoch, made.position.index);
@@ -71,6 +72,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         "cluster": hex(&name.cluster), "name": succession.name, "epoch": epoch, "node": name.node.0,
         "index": index, "term": made.position.term, "forms": made.sums.forms,
         "content_hash": hex(&made.sums.content.to_be_bytes()), "photos": photos,
+        "photos_lost": photos_lost,
         "kept_through": judged.plan.kept.index,
         "may_be_lost_after": judged.plan.acknowledged_may_be_lost.then_some(judged.plan.kept.index),
         "given_up": judged.plan.missing, "must_rejoin": rejoin,
@@ -79,6 +81,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let config = shown(&arguments.config);
         let mut lines = cost(&judged);
         lines.push('\n');
+        lines += &lost_photos_line(photos_lost);
         lines += &sessions_line(arguments.end_sessions);
         lines.push_str(&text!(
             "klaster dengan satu simpul, epoch {epoch}, mulai dari indeks {index}; sekarang jalankan: rakit serve --config {config}",

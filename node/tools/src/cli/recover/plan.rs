@@ -3,19 +3,24 @@
 use std::path::PathBuf;
 
 use node_setup::failure::Failure;
-use node_setup::text;
+use node_setup::{data, text};
 use serde_json::{Value, json};
+use store::RocksDisk;
 use store::restore::SurvivorReport;
 use tally::ids::hex;
 
 use super::{RecoveryAssessment, judge, known, shown};
+use crate::cli::restore::lost_photos_line;
 use crate::output::Output;
 
 /// Runs the command. Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
 pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {
     let judged = judge(directories)?;
-    let value = describe(directories, &judged)?;
-    output.answer(&value, || assessment_text(directories, &judged));
+    let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();
+    let photos_lost = judged.best().map(|best| best.lost_attachments(&disks)).transpose();
+    let photos_lost = photos_lost.map_err(|error| data::refused(&error))?;
+    let value = describe(directories, &judged, photos_lost)?;
+    output.answer(&value, || assessment_text(directories, &judged, photos_lost.unwrap_or(0)));
     if judged.plan.majority_lives {
         return Err(majority_lives());
     }
@@ -56,7 +61,11 @@ fn survivor(directory: &PathBuf, report: &SurvivorReport) -> Value {
     })
 }
 
-fn describe(directories: &[PathBuf], judged: &RecoveryAssessment) -> Result<Value, Failure> {
+fn describe(
+    directories: &[PathBuf],
+    judged: &RecoveryAssessment,
+    photos_lost: Option<u64>,
+) -> Result<Value, Failure> {
     let plan = &judged.plan;
     let best = judged.best().map(store::restore::Survivor::report);
     let voters = best.map(known).transpose()?.map(|known| known.voters());
@@ -74,6 +83,7 @@ fn describe(directories: &[PathBuf], judged: &RecoveryAssessment) -> Result<Valu
         "unreachable": plan.missing,
         "best": plan.best.and_then(|place| directories.get(place)),
         "majority_lives": plan.majority_lives,
+        "photos_lost": photos_lost,
         "kept_through": plan.kept.index,
         "committed_through": plan.committed.index,
         "may_be_lost_after": plan.acknowledged_may_be_lost.then_some(plan.kept.index),
@@ -110,7 +120,7 @@ pub(super) fn cost(judged: &RecoveryAssessment) -> String {
     lines
 }
 
-fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment) -> String {
+fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_lost: u64) -> String {
     let mut lines = String::new();
     for (directory, report) in directories.iter().zip(judged.reports()) {
         let (directory, node, last) = (shown(directory), report.identity.node, report.last);
@@ -129,7 +139,7 @@ fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment) -> Stri
     let (best, name) = (shown(best), &report.name);
     lines.push_str(&text!("terbaik: {best}\n", "best: {best}\n"));
     lines.push_str(&cost(judged));
-    lines.extend(["\nrakit recover apply --from ", best.as_str()]);
+    lines.extend(["\n", &lost_photos_line(photos_lost), "rakit recover apply --from ", best.as_str()]);
     for other in directories.iter().map(|directory| shown(directory)).filter(|other| *other != best) {
         lines.extend([" --survivor ", other.as_str()]);
     }

@@ -1,0 +1,29 @@
+//! Counts the attachments that a history names and that no data directory holds.
+
+use std::ops::ControlFlow;
+
+use tally::ids::AttachmentId;
+use tally::row::RowKey;
+
+use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
+use crate::error::StoreError;
+use crate::{blobs, directory, keys};
+
+/// Counts the attachments that the state on `disk` names and that none of `holders` has. No node may run on `disk`.
+pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<u64, StoreError> {
+    let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;
+    let [lowest, highest] = [0, u8::MAX].map(|byte| keys::row(&RowKey::Attachment(AttachmentId([byte; 32]))));
+    let mut lost = 0;
+    rows.scan(&lowest, &keys::after(highest), Direction::Forward, &mut |key, _| {
+        lost +=
+            u64::from(matches!(keys::parse_row(key), Some(RowKey::Attachment(id)) if is_lost(id, holders)));
+        ControlFlow::Continue(())
+    })?;
+    Ok(lost)
+}
+
+/// A file that cannot be reached counts as lost.
+pub(super) fn is_lost<D: Disk>(id: AttachmentId, holders: &[D]) -> bool {
+    let path = blobs::path_of(id);
+    !holders.iter().any(|holder| holder.exists(&path).unwrap_or(false))
+}
