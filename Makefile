@@ -121,6 +121,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos log
 	$(bin)/rakit-chaos sms $(ARGS)
 	for plant in wiped-directory new-key swapped-numbers kept-outbox stolen-secret; do $(call noticed,$(bin)/rakit-chaos sms --messages 2000 --plant $$plant $(ARGS)) || exit 1; done
+	$(bin)/rakit-chaos flood
 	$(bin)/rakit-chaos gaps --beside-etcd
 	$(bin)/rakit-chaos soak --runs 11 --seconds 60 --simulated 0 --nodes 3 --other $(other) $(addprefix --scenario ,kills survivors pauses partitions hosts bad-lines hand-overs disks operators upgrades interruptions) || [ $$? = 4 ]
 	$(bin)/rakit-chaos soak --runs 2 --seconds 120 --simulated 0 --nodes 5 --other $(other) $(addprefix --scenario ,upgrades interruptions) || [ $$? = 4 ]

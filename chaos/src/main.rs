@@ -61,6 +61,8 @@ enum Verb {
     Soak(verbs::soak::Arguments),
     /// Measure how long writes stall after a leadership transfer or a leader kill.
     Gaps(verbs::gaps::Arguments),
+    /// Flood each listener without an account; forms may take at most three times as long.
+    Flood(verbs::flood::Arguments),
 }
 
 fn main() -> ExitCode {
@@ -76,6 +78,7 @@ fn main() -> ExitCode {
         Verb::Live(arguments) => verbs::live::run(&arguments),
         Verb::List { json } => list(json),
         Verb::Soak(arguments) => verbs::soak::run(&arguments),
+        Verb::Flood(arguments) => verbs::flood::run(&arguments),
         Verb::Gaps(arguments) => verbs::gaps::run(&arguments),
     }
 }

@@ -1,7 +1,7 @@
 //! Wires the parts of a serving node together.
 //!
-//! Invariant: three groups share no thread: Raft and peers, officers and operators, and the public. Public threads are
-//! niced, so that heavy read traffic does not slow down writes (P8 in `docs/promises.md`).
+//! Invariant: four groups share no thread: Raft and peers, officers, operators, and the public on any listener. Public
+//! threads are niced, so that heavy read traffic does not slow down writes (P8 in `docs/promises.md`).
 
 use std::io;
 use std::net::TcpListener;
@@ -36,10 +36,10 @@ const OPS_FIRST_MAX: Duration = Duration::from_millis(500);
 /// tasks remain. On few cores a second thread costs more in wake-ups than it gains (a fifth of a write's CPU time).
 const CORES_PER_RAFT_THREAD: usize = 4;
 const RAFT_THREADS_MAX: usize = 2;
-/// Cores per thread for officers and operators, and the thread limit.
+/// Cores per thread for officers, and the thread limit.
 const CORES_PER_OFFICER_THREAD: usize = 2;
 const OFFICER_THREADS_MAX: usize = 4;
-/// Niceness of officers' threads.
+/// Niceness of the threads of officers and operators.
 const OFFICER_NICENESS: i32 = 5;
 /// Niceness of the public's threads.
 const PUBLIC_NICENESS: i32 = 10;
@@ -48,6 +48,10 @@ const PUBLIC_NICENESS: i32 = 10;
 pub struct Runtimes {
     raft: Runtime,
     officer: Runtime,
+    /// Serves `ops`, and does the handshakes of the peer listener.
+    ops: Runtime,
+    /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
+    readers: Runtime,
     /// Renders pages and reads names.
     publisher: Runtime,
 }
@@ -91,6 +95,8 @@ impl Runtimes {
         Ok(Self {
             raft: start("raft", raft, 0)?,
             officer: start("officer", officer, OFFICER_NICENESS)?,
+            ops: start("ops", 1, OFFICER_NICENESS)?,
+            readers: start("readers", 1, PUBLIC_NICENESS)?,
             publisher: start("publisher", 1, PUBLIC_NICENESS)?,
         })
     }
@@ -104,9 +110,9 @@ impl Runtimes {
     /// Stops the threads after a short grace period for running tasks.
     pub fn stop(self) {
         const MOMENT: Duration = Duration::from_millis(50);
-        self.publisher.shutdown_timeout(MOMENT);
-        self.officer.shutdown_timeout(MOMENT);
-        self.raft.shutdown_timeout(MOMENT);
+        for runtime in [self.readers, self.publisher, self.ops, self.officer, self.raft] {
+            runtime.shutdown_timeout(MOMENT);
+        }
     }
 }
 
@@ -146,7 +152,7 @@ pub fn start(
     // The other half is left for the network round trip to the peers.
     let enough = configuration.timers.answer_max().checked_div(2).unwrap_or_default();
     let flush = store::slowest_flush(&settings.node.data, enough);
-    configuration.slowest_flush = flush.map_err(|error| Failure::failed(error.to_string()))?;
+    configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;
     configuration.log_retention.entries_kept = settings.log.entries_kept;
     configuration.log_retention.bytes_kept = settings.log.bytes_kept;
     configuration.scrub = cluster::Scrub {
@@ -165,7 +171,12 @@ pub fn start(
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (hanging_up, hung_up) = watch::channel(false);
-    let peers = runtimes.raft.spawn(serve_peers(bound.peer, Arc::clone(tls), cluster.clone(), hung_up));
+    let peers = runtimes.raft.spawn(serve_peers(
+        bound.peer,
+        (Arc::clone(tls), runtimes.ops.handle().clone()),
+        cluster.clone(),
+        hung_up,
+    ));
     runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
     runtimes.officer.spawn(gateway.clone().keep_pace());
     runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
@@ -185,7 +196,7 @@ pub fn start(
     };
     let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes);
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
-    let ops = runtimes.officer.spawn(listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops)));
+    let ops = runtimes.ops.spawn(listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops)));
     Ok(Running { cluster, gateway, stopping, api, servers, stopping_ops, ops, hanging_up, peers })
 }
 
@@ -226,6 +237,7 @@ impl Listeners<'_> {
             address_limits: self.settings.limits.of_address(),
             common_url,
             sms_numbers: self.settings.sms.numbers(),
+            readers: Some(runtimes.readers.handle().clone()),
         };
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));
@@ -312,7 +324,7 @@ impl Running {
         self.cluster.wait_quiet().await;
         let flushed = self.cluster.shutdown().await;
         tracing::info!("stopped");
-        flushed.map_err(|error| Failure::failed(error.to_string()))
+        flushed.map_err(|error| Failure::precondition(error.to_string()))
     }
 }
 

@@ -135,7 +135,7 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
 /// only once this node has received and applied it.
 pub async fn serve_peers<E: Engine>(
     listener: TcpListener,
-    tls: Arc<LiveTls>,
+    (tls, handshakes): (Arc<LiveTls>, tokio::runtime::Handle),
     cluster: Cluster<E>,
     mut stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
@@ -160,9 +160,12 @@ pub async fn serve_peers<E: Engine>(
         };
         let (configuration, cluster) = (Arc::clone(&tls.now().peer_server), cluster.clone());
         let reminders = Arc::clone(&reminders);
+        // Any client can start a handshake, so it must not take Raft's thread.
+        let handshake =
+            handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream)));
         connections.spawn(async move {
-            let handshake = tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream));
-            match handshake.await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
+            let Ok(handshake) = handshake.await else { return };
+            match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
                 Ok((io, identity)) => cluster.serve_peer(io, identity).await,
                 // The other side gave up, or was a port check.
                 Err(error)

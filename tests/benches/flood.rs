@@ -1,4 +1,4 @@
-//! Measures the latency of officers and readers while the public listener is flooded.
+//! Measures the latency of officers and readers while each listener is flooded.
 //!
 //! Invariant: the quiet run and the flooded run have the same officers, readers and duration. The flood runs in a
 //! separate process at the lowest priority, so that its own CPU use does not distort the result.
@@ -8,6 +8,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use kit::flood::{Flood, Listener};
 use reqwest::Client;
 use tests::process;
 use tokio::process::Command;
@@ -114,6 +115,25 @@ async fn term(rakit: &Rakit) -> u64 {
     term.and_then(|term| term.trim().parse().ok()).expect("a term")
 }
 
+/// Floods one listener after the other with its most expensive paths.
+async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: &mut Report) {
+    let authority = std::fs::read(rakit.cluster.authority_path()).expect("the authority");
+    for listener in Listener::ALL {
+        let flood = Flood::start(listener, rakit.cluster.nodes(), &authority).expect("a flood");
+        let mut flooded = forms(rakit, FORMS, OFFICERS, seconds).await;
+        let what = format!("officers, {listener:?} flooded");
+        report.note(format!("{what}: {} requests", flood.requests()));
+        drop(flood);
+        told("flood", &what, &mut flooded, report);
+        for (name, share) in [("median", 0.5), ("99 %", 0.99)] {
+            let [quiet, flooded] =
+                [&mut *quiet, &mut flooded].map(|sample| percentile(&mut sample.micros, share));
+            let ratio = f64::from(flooded) / f64::from(quiet.max(1));
+            report.add(Row::single("flood", &format!("{what}: {name} to quiet"), "x", ratio));
+        }
+    }
+}
+
 /// Measures a quiet period, then a flood of the same length.
 pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
     let part = "flood";
@@ -127,6 +147,7 @@ pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
     for (what, sample) in [("officers, quiet", &mut quiet), ("officers, flooded", &mut flooded)] {
         told(part, &format!("{what}: {FORMS} forms due a second by {OFFICERS}"), sample, report);
     }
+    each_listener(rakit, seconds, &mut quiet, report).await;
     let quiet = percentile(&mut quiet.micros, 0.99).max(1);
     let flooded = percentile(&mut flooded.micros, 0.99);
     report.add(single("officers, 99 %, flooded to quiet", "x", f64::from(flooded) / f64::from(quiet)));

@@ -99,3 +99,19 @@ async fn nothing_can_be_changed_from_outside() {
         assert_eq!(cluster.public(0, &path).await.status, status, "{path}");
     }
 }
+
+#[tokio::test]
+async fn public_pages_at_the_officers_port_are_not_rendered_on_the_officers_threads() {
+    let cluster = Cluster::with_register().await;
+    let used_us = |name: &str| -> u64 {
+        let threads = tests::process::threads_cpu_us(cluster.pid(0).unwrap());
+        threads.iter().filter(|(thread, _)| thread == name).map(|(_, us)| us).sum()
+    };
+    let before = ["officer", "readers"].map(used_us);
+    for _ in 0..30 {
+        let picture = format!("{}/gambar/{CONTEST}/0.png", cluster.nodes()[0].officer);
+        drop(send(cluster.http().get(picture)).await.unwrap().expect_status(200));
+    }
+    let (officer, readers) = (used_us("officer") - before[0], used_us("readers") - before[1]);
+    assert!(officer < readers, "microseconds: {officer} of officers, {readers} of readers");
+}

@@ -22,7 +22,7 @@ use tokio::sync::Mutex;
 use super::compression::TaggedBody;
 use super::params::Params;
 use super::reading::{contest_or_election, station_coded};
-use super::{HandlerState, ViewStamp, listed, page};
+use super::{HandlerState, ViewStamp, downloads, listed, page};
 
 /// The cached `/contests` body and its catalog version. It is 40 MB for a general election, so all clients share one
 /// copy.
@@ -40,9 +40,17 @@ fn one_by_one<S: Serializer>(contests: &[Arc<contest::Contest>], serializer: S) 
     serializer.collect_seq(contests.iter().map(|contest| Contest::of(contest)))
 }
 
-/// `GET /contests`.
-pub(super) async fn all(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
+/// `GET /contests`. A long list takes a download slot.
+pub(super) async fn all(
+    State(state): State<HandlerState>,
+    ClientAddress(address): ClientAddress,
+    params: Params,
+) -> Result<Response, Problem> {
     drop(state.view(params.read_options()?).await?);
+    downloads::in_slot(&state, address, full_list(&state).await?)
+}
+
+async fn full_list(state: &HandlerState) -> Result<Response, Problem> {
     let mut cache = Arc::clone(&state.api.0.contests.0).lock_owned().await;
     // Pinned under the lock, so that a waiting request never replaces the copy with an older one.
     let view = state.ports().queries.local()?;

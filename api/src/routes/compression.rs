@@ -11,6 +11,7 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
 use super::ViewStamp;
+use super::downloads::{DownloadSlot, held};
 
 /// A smaller body fits one packet anyway.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
@@ -59,6 +60,7 @@ impl TaggedBody {
 
 /// Compresses the answer if the client accepts gzip.
 pub(super) fn negotiate(response: &mut Response, accepts_gzip: bool) {
+    let slot = response.extensions_mut().remove::<DownloadSlot>().map(|slot| slot.0);
     let Some(body) = response.extensions_mut().remove::<TaggedBody>().filter(|_| accepts_gzip) else {
         return;
     };
@@ -70,5 +72,5 @@ pub(super) fn negotiate(response: &mut Response, accepts_gzip: bool) {
     body.tag(response, "-gz");
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(gzip.len()));
-    *response.body_mut() = gzip.into();
+    *response.body_mut() = held(gzip.into(), slot);
 }

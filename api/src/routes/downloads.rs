@@ -3,20 +3,25 @@
 //! Invariant: a download holds one chunk in memory and one slot until its last byte is read or it falls below the
 //! minimum rate. Its length therefore bounds its duration.
 
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use api_contract::error::Problem;
 use api_contract::limits::{DOWNLOAD_MS_MAX, DOWNLOAD_PART_BYTES, UPLOAD_BYTES_MAX};
 use api_reads::ports::Content;
 use api_reads::slots::SlotPermit;
 use axum::body::Body;
+use axum::response::Response;
 use bytes::Bytes;
 use futures_util::stream;
-use http_body::{Frame, SizeHint};
+use http_body::{Body as _, Frame, SizeHint};
 use tally::units;
 use tokio::time::Instant;
+
+use super::HandlerState;
 
 /// Minimum rate: the bytes that a client must read in each [`DOWNLOAD_MS_MAX`], about 1 Mbit/s.
 const PACE_BYTES: u64 = 32 * 1024 * 1024;
@@ -73,6 +78,25 @@ pub(super) fn body(content: Arc<dyn Content>, place: SlotPermit) -> Body {
         Ok(Some((part, download)))
     }))
 }
+
+/// Gives a long response a download slot, which bounds the memory and bandwidth that its readers take.
+pub(super) fn in_slot(
+    state: &HandlerState,
+    address: IpAddr,
+    response: Response,
+) -> Result<Response, Problem> {
+    if response.body().size_hint().lower() <= units::to_u64(DOWNLOAD_PART_BYTES) {
+        return Ok(response);
+    }
+    let slot = Arc::new(state.downloads().take(address)?);
+    let mut response = response.map(|body| held(body, Arc::clone(&slot)));
+    response.extensions_mut().insert(DownloadSlot(slot));
+    Ok(response)
+}
+
+/// The slot of a response, for a layer that replaces its body.
+#[derive(Clone)]
+pub(super) struct DownloadSlot(pub(super) Arc<SlotPermit>);
 
 /// Keeps `kept` alive until the client has read the last chunk. A body passed on in one piece would release it at once,
 /// however slowly the client reads.

@@ -8,12 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use api_contract::error::{Code, Problem};
-use api_contract::limits::{CHANGES_WAIT_MS_MAX, DOWNLOAD_PART_BYTES, FEED_READERS_MAX};
+use api_contract::limits::{CHANGES_WAIT_MS_MAX, FEED_READERS_MAX};
 use api_http::address::ClientAddress;
 use api_reads::ports::{Queries, ReadError, StateView};
 use axum::extract::State;
 use axum::response::Response;
-use http_body::Body as _;
 use tokio::sync::{Semaphore, watch};
 
 use super::params::{INTEGER_MAX, Params};
@@ -77,13 +76,8 @@ pub(super) async fn changes(
         }
     }
     let EncodedFeedPage { response, .. } = written;
-    let long = response.body().size_hint().lower() > u64::try_from(DOWNLOAD_PART_BYTES).unwrap_or(u64::MAX);
-    if !long {
-        return Ok(response);
-    }
-    // A thousand forms take a megabyte, so a download slot bounds the memory held for slow readers.
-    let place = state.downloads().take(address)?;
-    Ok(response.map(|body| downloads::held(body, place)))
+    // A thousand forms take a megabyte.
+    downloads::in_slot(&state, address, response)
 }
 
 /// The feed reader that all requests share.

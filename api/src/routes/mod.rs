@@ -5,6 +5,7 @@
 
 mod accounts;
 mod amendments;
+mod anonymous;
 mod attachments;
 mod audit;
 mod backup;
@@ -119,6 +120,8 @@ pub struct ApiSettings {
     pub common_url: Option<String>,
     /// The phone numbers of the SMS gateways. Without any, no SMS is accepted.
     pub sms_numbers: Vec<String>,
+    /// Where the `officer` listener renders public pages. Without it they run on the caller's thread.
+    pub readers: Option<tokio::runtime::Handle>,
 }
 
 /// What the routers of one node share: its ports, its counters, its limits.
@@ -127,6 +130,8 @@ pub struct Api(Arc<ApiState>);
 
 struct ApiState {
     ports: Ports,
+    readers: Option<tokio::runtime::Handle>,
+    anonymous: api_http::Pacer,
     common_url: Option<String>,
     trends: Arc<Trends>,
     passwords: PasswordQueue,
@@ -177,10 +182,12 @@ impl Api {
     /// Builds a node's HTTP layer from its ports and its page publisher.
     #[must_use]
     pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
-        let ApiSettings { address_limits, common_url, sms_numbers } = settings;
+        let ApiSettings { address_limits, common_url, sms_numbers, readers } = settings;
         Self(Arc::new(ApiState {
             ports,
             common_url,
+            readers,
+            anonymous: api_http::Pacer::default(),
             trends: Arc::default(),
             passwords: PasswordQueue::default(),
             failures: FailureTable::new(uuid::Uuid::new_v4().into_bytes(), address_limits),

@@ -16,9 +16,9 @@ use tally::command::{Command, Item};
 
 use super::envelope::envelope;
 use super::{
-    Api, HandlerState, Listener, accounts, amendments, attachments, audit, batches, complaints, forms,
-    joining, lapor, master, own, own_credentials, reading, requests, session, sms, steps, tallies, upkeep,
-    witnesses,
+    Api, HandlerState, Listener, accounts, amendments, anonymous, attachments, audit, batches, complaints,
+    forms, joining, lapor, master, own, own_credentials, reading, requests, session, sms, steps, tallies,
+    upkeep, witnesses,
 };
 use crate::auth::{self, Caller};
 
@@ -94,20 +94,29 @@ async fn authenticated(
     next: Next,
 ) -> Result<Response, Problem> {
     let path = request.uri().path();
-    let guarded = path == "/openapi.json" || path == "/api/v1" || path.starts_with("/api/v1/");
+    if anonymous::is_public(path) {
+        return super::public::share(State(state), request, next).await;
+    }
+    let guarded = anonymous::is_guarded(path);
     let signing_in = path == "/api/v1/session" && request.method() != Method::DELETE;
     // A joining node has no account. The join handler checks its invitation's secret.
     let joining = path == joining::JOIN;
     // Complaints are anonymous, so filing one needs no session.
     let complaining = complaints::is_open(path) && request.method() == Method::POST;
     if !guarded || signing_in || joining || complaining {
-        return Ok(next.run(request).await);
+        let mut response = next.run(request).await;
+        if signing_in && response.status().is_success() {
+            // A district may share its address with a flood.
+            response.extensions_mut().insert(anonymous::Authenticated);
+        }
+        return Ok(response);
     }
     let caller = authenticate(&state, request.headers()).await?;
     let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
     request.extensions_mut().insert(caller);
-    let response = next.run(request).await;
+    let mut response = next.run(request).await;
     audit_denial(&state, &response, &username, address);
+    response.extensions_mut().insert(anonymous::Authenticated);
     Ok(response)
 }
 

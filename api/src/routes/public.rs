@@ -34,7 +34,11 @@ pub(crate) fn router(api: &Api) -> Router {
 const WAITING: [&str; 2] = ["consistency", "min_index"];
 
 /// Limits concurrent requests per address, with a lower limit for those that wait for the cluster.
-async fn share(State(state): State<HandlerState>, request: Request, next: Next) -> Result<Response, Problem> {
+pub(super) async fn share(
+    State(state): State<HandlerState>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
     let (address, shared) = (client_address(request.extensions()), &state.api.0);
     let share = shared.reads_by_address.enter(address, READS_PER_ADDRESS_MAX).ok_or_else(crowded)?;
     let waits = request.uri().query().is_some_and(|query| has_parameter(query, &WAITING));

@@ -10,17 +10,16 @@ use api_contract::error::Problem;
 use api_http::address::client_address;
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::Request;
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::future::RouteFuture;
 use axum::{BoxError, Router};
-use futures_util::future::{BoxFuture, Either};
+use futures_util::future::BoxFuture;
 use tally::ids::ContestId;
 use tally::region::StationCode;
 use tower::Service;
 
 use super::precheck::Parser;
-use super::{Api, HandlerState, Listener, RequestId, batches, envelope, officer, tallies};
+use super::{Api, HandlerState, Listener, RequestId, anonymous, batches, envelope, officer, tallies};
 
 /// The service of the `officer` listener: its router, with a short path for forms in front of it.
 #[derive(Clone)]
@@ -81,7 +80,7 @@ where
 {
     type Response = Response;
     type Error = Infallible;
-    type Future = Either<BoxFuture<'static, Result<Response, Infallible>>, RouteFuture<Infallible>>;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
 
     fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
@@ -89,14 +88,26 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let call = Call::of(request.method(), request.uri().path());
-        let Some(call) = call.filter(|_| !tracing::enabled!(tracing::Level::DEBUG)) else {
-            return Either::Right(self.router.call(request));
-        };
         let (state, request) = (self.state.clone(), request.map(Body::new));
-        Either::Left(Box::pin(async move {
+        let address = client_address(request.extensions());
+        let Some(call) = call.filter(|_| !tracing::enabled!(tracing::Level::DEBUG)) else {
+            let is_public = anonymous::is_public(request.uri().path());
+            let mut router = self.router.clone();
+            let handler = async move { router.call(request).await.into_response() };
+            return Box::pin(async move {
+                let response =
+                    if is_public { anonymous::on_readers(&state.api, handler).await } else { handler.await };
+                Ok(anonymous::paced(&state.api, address, response).await)
+            });
+        };
+        Box::pin(async move {
             let (state, id) = (&state, &RequestId::new());
             let run = |request| async move { call.handle(state, id, request).await.into_response() };
-            Ok(envelope::around(state, &id.0, request, run).await)
-        }))
+            let response = envelope::around(state, &id.0, request, run).await;
+            if response.status() == StatusCode::UNAUTHORIZED {
+                state.api.0.anonymous.wait(address, 0).await;
+            }
+            Ok(response)
+        })
     }
 }

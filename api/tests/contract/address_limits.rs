@@ -130,3 +130,16 @@ async fn every_answer_says_the_pace_of_now() {
         assert_eq!(officer.body["next_poll_ms"], json!(60_000), "{path}");
     }
 }
+
+#[tokio::test]
+async fn a_long_list_of_contests_takes_a_download_slot() {
+    let world = World::new().await;
+    let mut long = super::world::contest("panjang", "0");
+    let option = |order: u32| json!({"id": format!("o{order}"), "name": "x".repeat(100), "order": order});
+    long["options"] = (1..=200).map(option).collect();
+    for id in ["a", "b", "c"] {
+        long["id"] = id.into();
+        world.define("contests", &json!({"contests": [long]})).await;
+    }
+    has_a_share(&world, "/api/v1/contests", 64).await;
+}

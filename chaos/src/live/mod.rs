@@ -14,6 +14,7 @@ mod country;
 pub mod crash;
 mod disk;
 mod fleet;
+pub mod flood;
 pub mod gaps;
 mod hosts;
 mod links;

@@ -93,7 +93,7 @@ pub(super) const fn first_own(officer: u64) -> u64 {
 }
 
 /// Sends one form and records its outcome. Returns the last error if the form was not accepted.
-async fn write(
+pub(super) async fn write(
     client: &Client<HttpTransport>,
     record: &Record,
     name: String,

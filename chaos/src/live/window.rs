@@ -26,7 +26,8 @@ pub(super) struct WriteFigures {
     pub(super) writes: usize,
     /// Attempts that failed before the write succeeded at another node.
     pub(super) retries: u64,
-    /// Latency from the first attempt to the answer: the 99th percentile and the maximum.
+    /// Latency from the first attempt to the answer: the median, the 99th percentile and the maximum.
+    pub(super) median: Duration,
     pub(super) percentile_99: Duration,
     pub(super) slowest: Duration,
     /// The longest gap.
@@ -49,6 +50,7 @@ impl<'r> Window<'r> {
         WriteFigures {
             writes: latencies.len(),
             retries: self.record.retries().saturating_sub(self.retries),
+            median: percentile(&latencies, 50),
             percentile_99: percentile(&latencies, 99),
             slowest: percentile(&latencies, 100),
             gap,

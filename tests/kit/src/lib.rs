@@ -14,6 +14,7 @@ pub mod clamd;
 pub mod command;
 pub mod country;
 pub mod etcd;
+pub mod flood;
 pub mod form;
 pub mod invitation;
 pub mod node;

@@ -1,0 +1,96 @@
+//! Limits the share of a thread that clients without an account can take, by delaying their responses.
+//!
+//! Invariant: each address has at most one response in the common queue, so addresses take turns and one flood delays
+//! others by one response. The per-address table has a fixed size; colliding addresses share an entry.
+
+use std::hash::RandomState;
+use std::net::IpAddr;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::per_address::cell_of;
+
+const CELLS: usize = 1 << 10;
+/// 2,000 responses or 50 MB a second. Either takes about a tenth of a core, with TLS.
+const RESPONSE_COST: Duration = Duration::from_micros(500);
+const BYTE_COST_NS: u64 = 20;
+/// Unused time that is saved up, so that the files of one page are not delayed.
+const BURST: Duration = Duration::from_millis(50);
+
+/// The queue of one listener.
+pub struct Pacer {
+    secret: RandomState,
+    by_address: Box<[tokio::sync::Mutex<()>]>,
+    /// The common queue.
+    front: tokio::sync::Mutex<()>,
+    /// When the responses so far are paid for.
+    paid_until: Mutex<Instant>,
+}
+
+impl Default for Pacer {
+    fn default() -> Self {
+        let by_address = std::iter::repeat_with(tokio::sync::Mutex::default).take(CELLS).collect();
+        Self {
+            secret: RandomState::new(),
+            by_address,
+            front: tokio::sync::Mutex::default(),
+            paid_until: Mutex::new(Instant::now()),
+        }
+    }
+}
+
+impl Pacer {
+    /// Waits until a response of this size may be sent.
+    pub async fn wait(&self, address: IpAddr, bytes: u64) {
+        let Some(queue) = self.by_address.get(cell_of(&self.secret, CELLS, address)) else { return };
+        let _turn = queue.lock().await;
+        // Charged after the wait, so that a client which cancels its requests leaves no debt for others.
+        let _front = self.front.lock().await;
+        let paid_until = || self.paid_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let debt = paid_until().duration_since(Instant::now());
+        if let Some(delay) = debt.checked_sub(BURST) {
+            tokio::time::sleep(delay).await;
+        }
+        let cost = RESPONSE_COST.saturating_add(Duration::from_nanos(bytes.saturating_mul(BYTE_COST_NS)));
+        let (now, mut paid_until) = (Instant::now(), paid_until());
+        *paid_until = now.max(*paid_until).checked_add(cost).unwrap_or(now);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+    use futures_util::future::join_all;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_flood_gets_its_rate_and_another_address_waits_for_one_response() {
+        let (pacer, began) = (Pacer::default(), Instant::now());
+        let cell = |address| cell_of(&pacer.secret, CELLS, address);
+        let flooder = IpAddr::from([10, 0, 0, 0]);
+        let other =
+            (1..=255).map(|last| IpAddr::from([10, 0, 0, last])).find(|other| cell(*other) != cell(flooder));
+        let flood = join_all((0..100).map(|_| pacer.wait(flooder, 975_000)));
+        let visit = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            pacer.wait(other.unwrap(), 0).await;
+            began.elapsed().as_millis()
+        };
+        let (_, visited_ms) = tokio::join!(flood, visit);
+        assert_eq!(began.elapsed().as_millis() / 10, 193, "99 responses of 20 ms, less the burst");
+        assert!(visited_ms <= 1_042, "{visited_ms}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn cancelled_requests_leave_no_debt() {
+        let (pacer, began) = (Pacer::default(), Instant::now());
+        for _ in 0..10_000 {
+            tokio::task::unconstrained(pacer.wait(IpAddr::from([10, 0, 0, 0]), 975_000)).now_or_never();
+        }
+        pacer.wait(IpAddr::from([10, 0, 0, 1]), 0).await;
+        assert!(began.elapsed() <= Duration::from_millis(21));
+    }
+}

@@ -1,0 +1,72 @@
+//! Keeps requests without an account from delaying forms on the `officer` listener (P8 in `docs/promises.md`).
+//!
+//! Invariant: a path runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
+//! response to a request without an account is paced.
+
+use std::net::IpAddr;
+
+use api_contract::error::{Code, Problem};
+use axum::response::{IntoResponse as _, Response};
+use http_body::Body as _;
+use tokio::task::JoinSet;
+
+use super::Api;
+
+/// Marks the response to a request that had a valid session, or has opened one.
+#[derive(Clone, Copy)]
+pub(super) struct Authenticated;
+
+fn is_below(path: &str, root: &str) -> bool {
+    path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// Whether a path belongs to the API, which checks the token before anything else.
+pub(super) fn is_guarded(path: &str) -> bool {
+    path == "/openapi.json" || is_below(path, "/api/v1")
+}
+
+/// Whether a path is neither of the API, nor of the entry app's files, nor of the back office.
+pub(super) fn is_public(path: &str) -> bool {
+    !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja")
+}
+
+/// Runs a handler on the readers' thread. Dropping the future cancels it.
+pub(super) async fn on_readers(
+    api: &Api,
+    handler: impl Future<Output = Response> + Send + 'static,
+) -> Response {
+    let Some(readers) = &api.0.readers else { return handler.await };
+    let mut task = JoinSet::new();
+    task.spawn_on(handler, readers);
+    // The thread has stopped, so the node is stopping.
+    task.join_next()
+        .await
+        .and_then(Result::ok)
+        .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
+}
+
+/// Delays a response unless its request had a valid session.
+pub(super) async fn paced(api: &Api, address: IpAddr, response: Response) -> Response {
+    if response.extensions().get::<Authenticated>().is_none() {
+        let bytes = response.body().size_hint().lower();
+        api.0.anonymous.wait(address, bytes).await;
+    }
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_contest_whose_name_begins_like_an_own_path_is_public() {
+        assert!(
+            ["/", "/entri2/0", "/mejaku/0", "/api/v10", "/log/keys", "/lapor/1/ppwp"]
+                .into_iter()
+                .all(is_public)
+        );
+        assert!(
+            !["/entri", "/entri/sw.js", "/meja/akun", "/api/v1", "/api/v1/me"].into_iter().any(is_public)
+        );
+    }
+}

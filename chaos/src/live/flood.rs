@@ -1,0 +1,83 @@
+//! The `flood` scenario: clients without an account must not delay forms, on whichever listener they ask (P8).
+//!
+//! Invariant: the check is a ratio within one run. The quiet figures are the worse of a period before and one after.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use kit::flood::{Flood, Listener};
+use tokio::time::{Instant, interval_at};
+
+use super::fleet::{Blueprint, NODES};
+use super::officers::{self, OFFICERS, OWN};
+use super::runner::{self, Stage};
+use super::window::{Window, WriteFigures};
+use super::{Trouble, harness, on_one_thread, violation};
+
+/// Time between two forms of all officers.
+const PACE: Duration = Duration::from_millis(20);
+/// The most that a flood may multiply the median and the 99th percentile by.
+const SLOWDOWN_MAX: u32 = 3;
+/// Requests a second below which a flood proves nothing.
+const REQUESTS_PER_S_MIN: u64 = 20;
+
+/// Floods each listener for `seconds`, and reports each period to `say`.
+///
+/// # Errors
+/// The first broken promise, or a harness failure.
+pub fn run(
+    rakit: PathBuf,
+    below: Option<PathBuf>,
+    seconds: u64,
+    say: &mut dyn FnMut(&str),
+) -> Result<(), Trouble> {
+    on_one_thread(runner::run(&Blueprint::new(rakit, below), say, async |stage| play(stage, seconds).await))
+}
+
+async fn play(stage: &mut Stage<'_>, seconds: u64) -> Result<(), Trouble> {
+    let nodes = (0..NODES).map(|place| stage.fleet.spec(place).cloned()).collect::<Result<Vec<_>, _>>()?;
+    let authority = std::fs::read(stage.fleet.folder().join("made/ca/ca.pem")).map_err(harness)?;
+    let before = period(stage, "quiet", seconds).await?;
+    let mut flooded = Vec::new();
+    for listener in Listener::ALL {
+        let flood = Flood::start(listener, &nodes, &authority).map_err(harness)?;
+        flooded.push((listener, period(stage, &format!("{listener:?} flooded"), seconds).await?));
+        let rate = flood.requests() / seconds;
+        (stage.say)(&format!("    by {rate} requests a second"));
+        if rate < REQUESTS_PER_S_MIN {
+            return Err(Trouble::TooLittle(format!("{listener:?} got {rate} requests a second")));
+        }
+    }
+    let after = period(stage, "quiet", seconds).await?;
+    stage.judge().await?;
+    let median_max = before.median.max(after.median) * SLOWDOWN_MAX;
+    let percentile_max = before.percentile_99.max(after.percentile_99) * SLOWDOWN_MAX;
+    let slow = flooded.iter().find(|(_, of)| of.median > median_max || of.percentile_99 > percentile_max);
+    slow.map_or(Ok(()), |(listener, _)| {
+        Err(violation(format!("a flood of {listener:?} slows forms more than {SLOWDOWN_MAX} times")))
+    })
+}
+
+/// Writes forms at a fixed rate, at all nodes.
+async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<WriteFigures, Trouble> {
+    let (record, clients) = (stage.record, stage.fleet.spread(&stage.officers, OFFICERS, 0));
+    let (window, began) = (Window::open(record), Instant::now());
+    let writers = (0_u32..).zip(&clients).map(|(officer, client)| async move {
+        let mut pace = interval_at(began + PACE * officer, PACE * u32::try_from(OFFICERS).map_err(harness)?);
+        for station in (0..OWN).cycle().map(|own| officers::first_own(officer.into()) + own) {
+            pace.tick().await;
+            if began.elapsed().as_secs() >= seconds {
+                break;
+            }
+            let form = (station, record.revision(station));
+            let failure = officers::write(client, record, format!("officer {officer}"), form, 1).await?;
+            failure.map_or(Ok(()), |error| Err(violation(format!("a form failed while {name}: {error}"))))?;
+        }
+        Ok::<(), Trouble>(())
+    });
+    try_join_all(writers).await?;
+    let figures @ WriteFigures { writes, median, percentile_99, .. } = window.close();
+    (stage.say)(&format!("{name}: {writes} forms, median {median:.1?}, 99 % {percentile_99:.1?}"));
+    Ok(figures)
+}

@@ -1,0 +1,24 @@
+//! `rakit-chaos flood`.
+
+use std::process::ExitCode;
+
+use clap::Args;
+
+use super::{CommonArguments, code_of};
+use crate::complain;
+
+/// The arguments of `flood`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Length of each flood, and of the quiet periods
+    #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..))]
+    seconds: u64,
+    #[command(flatten)]
+    ground: CommonArguments,
+}
+
+/// Runs the scenario and returns the exit code.
+pub(crate) fn run(Arguments { seconds, ground }: &Arguments) -> ExitCode {
+    let flood = |rakit| chaos::live::flood::run(rakit, ground.dir.clone(), *seconds, &mut complain);
+    code_of(&ground.rakit().and_then(flood))
+}

@@ -1,0 +1,109 @@
+//! Floods one listener of every node with its most expensive requests, without an account.
+//!
+//! Invariant: the flood runs on one thread at the lowest priority, so that its own work does not count as the nodes'.
+
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use reqwest::Client;
+use tokio::sync::oneshot;
+
+use crate::node::Node;
+
+/// Keep-alive connections to each node, and the addresses that they come from.
+const CONNECTIONS: u8 = 48;
+const ADDRESSES: u8 = 8;
+const PATIENCE: Duration = Duration::from_secs(10);
+/// `{}` becomes a new number in each request.
+const PAGES: &[&str] = &[
+    "/pemilu/hhcw/ppwp.json?n={}",
+    "/ppwp/0?n={}",
+    "/gambar/ppwp/0.png?n={}",
+    "/tren/ppwp/0?n={}",
+    "/cari?q=kecamatn%20sukamadju%20timur%20{}",
+    "/log/forms/000",
+    "/docs",
+    "/entri/",
+    "/api/v1/contests",
+    "/api/v1/changes?limit=1000",
+];
+
+/// A listener of a node.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Listener {
+    Public,
+    Officer,
+    /// Without a certificate, every request ends with its handshake.
+    Peer,
+    Ops,
+}
+
+impl Listener {
+    pub const ALL: [Self; 4] = [Self::Public, Self::Officer, Self::Peer, Self::Ops];
+
+    fn urls(self, node: &Node) -> Vec<String> {
+        // The peer port follows the officers' port.
+        let peer = node
+            .officer
+            .rsplit_once(':')
+            .and_then(|(host, port)| Some((host, port.parse::<u16>().ok()? + 1)));
+        let peer = peer.map(|(host, port)| format!("{host}:{port}")).unwrap_or_default();
+        let (base, paths): (&str, &[&str]) = match self {
+            Self::Public => (&node.public, PAGES),
+            Self::Officer => (&node.officer, PAGES),
+            Self::Peer => (&peer, &["/"]),
+            Self::Ops => (&node.ops, &["/metrics", "/", "/api/v1/cluster", "/livez"]),
+        };
+        paths.iter().map(|path| format!("{base}{path}")).collect()
+    }
+}
+
+/// A running flood. It ends when it is dropped.
+#[derive(Debug)]
+pub struct Flood {
+    requests: Arc<AtomicU64>,
+    _stop: oneshot::Sender<()>,
+}
+
+impl Flood {
+    pub fn start(listener: Listener, nodes: &[Node], authority_pem: &[u8]) -> io::Result<Self> {
+        let (requests, mut readers) = (Arc::<AtomicU64>::default(), Vec::new());
+        for (node, number) in nodes.iter().flat_map(|node| (0..CONNECTIONS).map(move |number| (node, number)))
+        {
+            let client = crate::tls::trusting(authority_pem).map_err(io::Error::other)?.http1_only();
+            let client =
+                client.local_address(IpAddr::from([127, 77, 0, 1 + number % ADDRESSES])).timeout(PATIENCE);
+            let (client, urls) = (client.build().map_err(io::Error::other)?, listener.urls(node));
+            readers.push(read(client, urls, number.into(), Arc::clone(&requests)));
+        }
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (stop, stopped) = oneshot::channel();
+        std::thread::Builder::new().name("flood".into()).spawn(move || {
+            // At a higher priority the flood is only harder to withstand.
+            rustix::process::setpriority_process(None, 19).ok();
+            for reader in readers {
+                runtime.spawn(reader);
+            }
+            runtime.block_on(stopped).ok();
+        })?;
+        Ok(Self { requests, _stop: stop })
+    }
+
+    /// Requests that have ended so far, whatever their result.
+    pub fn requests(&self) -> u64 {
+        self.requests.load(Ordering::Relaxed)
+    }
+}
+
+async fn read(client: Client, urls: Vec<String>, first: usize, requests: Arc<AtomicU64>) {
+    for url in urls.iter().cycle().skip(first) {
+        let url = url.replace("{}", &requests.load(Ordering::Relaxed).to_string());
+        if let Ok(response) = client.get(url).send().await {
+            drop(response.bytes().await);
+        }
+        requests.fetch_add(1, Ordering::Relaxed);
+    }
+}
