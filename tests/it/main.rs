@@ -41,6 +41,7 @@ mod raw_requests;
 mod releases;
 mod restart;
 mod scenarios;
+mod secrets;
 mod sim;
 mod site;
 mod sms;
