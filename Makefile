@@ -118,6 +118,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
 	$(bin)/rakit-chaos backup
+	for nodes in 3 5; do $(bin)/rakit-chaos drill --nodes $$nodes || exit 1; done
 	$(bin)/rakit-chaos log
 	$(bin)/rakit-chaos sms $(ARGS)
 	for plant in wiped-directory new-key swapped-numbers kept-outbox stolen-secret; do $(call noticed,$(bin)/rakit-chaos sms --messages 2000 --plant $$plant $(ARGS)) || exit 1; done

@@ -43,6 +43,8 @@ enum Verb {
     Snapshot(verbs::snapshot::Arguments),
     /// Back up and restore under load, then destroy a majority; the loss must be as announced.
     Backup(verbs::backup::Arguments),
+    /// Use every feature, and follow each runbook under load; all users must be able to go on.
+    Drill(verbs::drill::Arguments),
     /// Plant faults into the transparency log; witnesses and `rakit verify` must notice each.
     Log(verbs::log::Arguments),
     /// Send forms through a faulty SMS network and kill the gateways; each form must count once.
@@ -71,6 +73,7 @@ fn main() -> ExitCode {
         Verb::Crash(arguments) => verbs::crash::run(&arguments),
         Verb::Snapshot(arguments) => verbs::snapshot::run(&arguments),
         Verb::Backup(arguments) => verbs::backup::run(&arguments),
+        Verb::Drill(arguments) => verbs::drill::run(&arguments),
         Verb::Log(arguments) => verbs::log::run(&arguments),
         Verb::Sms(arguments) => verbs::sms::run(&arguments),
         Verb::Members(arguments) => verbs::members::run(&arguments),

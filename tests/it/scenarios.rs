@@ -36,6 +36,12 @@ async fn a_backup_and_a_recovery_hold_what_they_say() {
 }
 
 #[tokio::test]
+async fn every_user_goes_on_after_each_runbook() {
+    let ended = chaos(&["drill", "--writes", "20"]).await;
+    assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
+}
+
+#[tokio::test]
 async fn every_fault_planted_into_the_transparency_log_is_noticed() {
     let ended = chaos(&["log", "--hours-offline", "1"]).await;
     for verdict in [

@@ -37,7 +37,7 @@ pub fn run(
 
 async fn play(stage: &mut Stage<'_>, seconds: u64) -> Result<(), Trouble> {
     let nodes = (0..NODES).map(|place| stage.fleet.spec(place).cloned()).collect::<Result<Vec<_>, _>>()?;
-    let authority = std::fs::read(stage.fleet.folder().join("made/ca/ca.pem")).map_err(harness)?;
+    let authority = std::fs::read(stage.fleet.authority()).map_err(harness)?;
     let before = period(stage, "quiet", seconds).await?;
     let mut flooded = Vec::new();
     for listener in Listener::ALL {

@@ -13,6 +13,7 @@ mod checks;
 mod country;
 pub mod crash;
 mod disk;
+pub mod drill;
 mod fleet;
 pub mod flood;
 pub mod gaps;

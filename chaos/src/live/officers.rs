@@ -4,6 +4,7 @@
 //! retries run out. Every node receives requests.
 
 use std::cell::Cell;
+use std::time::Duration;
 
 use api_contract::client::{Client, ClientError};
 use uuid::Uuid;
@@ -68,7 +69,7 @@ pub(super) async fn write_steadily(
     client: &Client<HttpTransport>,
     record: &Record,
     (officer, stations, tries): (u64, u64, u32),
-    mut chance: Chance,
+    (mut chance, pause): (Chance, Option<Duration>),
     stop: &Cell<bool>,
 ) -> Result<(), Trouble> {
     let offset = chance.below(OWN);
@@ -82,6 +83,9 @@ pub(super) async fn write_steadily(
                 "station {}: revision {seen} was acknowledged, and the next write failed: {error}",
                 country::station(station)
             )));
+        }
+        if let Some(pause) = pause {
+            tokio::time::sleep(pause).await;
         }
     }
     Ok(())

@@ -79,6 +79,19 @@ impl Record {
         Self { began: Instant::now(), inner: RefCell::default(), checkpoints: RefCell::default() }
     }
 
+    /// Begins the history of a new epoch with the writes that were acknowledged up to `index`.
+    pub(super) fn keep_through(&self, index: u64) {
+        let (kept, forms) = (self.acknowledged(), self.inner.borrow().forms);
+        drop((self.inner.take(), self.checkpoints.take()));
+        self.inner.borrow_mut().forms = forms;
+        let mut kept: Vec<_> = kept.into_iter().filter(|(_, write)| write.index <= index).collect();
+        kept.sort_by_key(|((_, revision), write)| (write.index, *revision));
+        for ((station, revision), write) in kept {
+            let call = Call { client: "the epoch before".to_owned(), station, called_us: self.now_us() };
+            self.wrote(&call, revision - 1, write.value, Fate::Accepted(revision, write.index));
+        }
+    }
+
     /// Microseconds since the start of the run.
     pub(super) fn now_us(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX)

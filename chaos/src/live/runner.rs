@@ -4,6 +4,7 @@
 
 use std::cell::Cell;
 use std::pin::pin;
+use std::time::Duration;
 
 use futures_util::future::{Either, select, try_join_all};
 
@@ -12,6 +13,9 @@ use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
 use super::{Officers, Trouble, checks, harness, log_checks, log_files};
 use crate::chance::Chance;
+
+/// Gives about 75 forms a second.
+const PAUSE: Duration = Duration::from_millis(100);
 
 /// How the officers write during a script.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -22,6 +26,8 @@ pub(super) enum Load {
     Steady,
     /// Like `Steady`, at one station of each officer. Keeps the histories to check short in a run of many rounds.
     Narrow,
+    /// Like `Steady`, with a pause after each form. Keeps the histories short in a long script.
+    Paced,
     /// Like `Steady`, within one deadline of the client.
     Strict,
     /// Like `Steady`, for a script that destroys the majority. Writes in flight at its end are abandoned.
@@ -73,11 +79,12 @@ impl Stage<'_> {
             let chance = Chance::of(seed, officer.saturating_add(1));
             let tries = match load {
                 Load::Contended => return officers::contend(client, record, officer, chance, stop).await,
-                Load::Steady | Load::Narrow | Load::Abandoned => officers::PATIENCE,
+                Load::Steady | Load::Paced | Load::Narrow | Load::Abandoned => officers::PATIENCE,
                 Load::Strict => 1,
             };
             let stations = if load == Load::Narrow { 1 } else { OWN };
-            officers::write_steadily(client, record, (officer, stations, tries), chance, stop).await
+            let pause = (load == Load::Paced).then_some(PAUSE);
+            officers::write_steadily(client, record, (officer, stations, tries), (chance, pause), stop).await
         });
         let watching = Box::pin(log_files::watch(self.fleet.visitors(), record));
         let script = async {

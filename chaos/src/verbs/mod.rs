@@ -14,6 +14,7 @@ use crate::{BROKEN, HARNESS, TOO_LITTLE, complain};
 
 pub(crate) mod backup;
 pub(crate) mod crash;
+pub(crate) mod drill;
 pub(crate) mod flood;
 pub(crate) mod gaps;
 pub(crate) mod live;

@@ -12,22 +12,19 @@ use crate::live::record::Record;
 use crate::live::window::progress;
 use crate::live::{Trouble, harness};
 
-/// Kills a follower, waits for more writes, then destroys the other two nodes. Returns the follower's position.
-pub(super) async fn strike(fleet: &mut Fleet, record: &Record, writes: u64) -> Result<usize, Trouble> {
+/// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
+pub(in crate::live) async fn strike(
+    fleet: &mut Fleet,
+    record: &Record,
+    writes: u64,
+) -> Result<usize, Trouble> {
     let leader = fleet.require_leader().await?;
     let members = fleet.members();
     let survivor = members.iter().copied().find(|place| *place != leader);
     let survivor = survivor.ok_or_else(|| harness("one node"))?;
     fleet.kill(survivor);
     progress(record, writes).await?;
-    let others: Vec<usize> = members.into_iter().filter(|place| *place != survivor).collect();
-    for place in &others {
-        fleet.kill(*place);
-    }
-    for place in others {
-        std::fs::remove_dir_all(fleet.data_of(place)?).map_err(harness)?;
-        fleet.set_member(place, false);
-    }
+    members.into_iter().filter(|place| *place != survivor).try_for_each(|place| fleet.destroy(place))?;
     Ok(survivor)
 }
 
@@ -39,6 +36,22 @@ pub(super) async fn recover(
     report: &mut Report,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), Trouble> {
+    let (kept, _) = plan_and_apply(fleet, survivor).await?;
+    report.kept_through = kept;
+    report.kept = judge(fleet, record, kept).await?;
+    report.lost = report.acknowledged.saturating_sub(report.kept);
+    if report.lost == 0 {
+        return Err(Trouble::TooLittle("nothing was lost".to_owned()));
+    }
+    say(&format!("announced: receipts above index {kept} are lost; lost: exactly these {}", report.lost));
+    Ok(())
+}
+
+/// Recovers and starts the survivor. Returns the last index that it keeps, and the plan.
+pub(in crate::live) async fn plan_and_apply(
+    fleet: &mut Fleet,
+    survivor: usize,
+) -> Result<(u64, Value), Trouble> {
     let (data, old) = (fleet.data_of(survivor)?, fleet.directory(survivor)?.join("data-old"));
     std::fs::rename(&data, &old).map_err(harness)?;
     let old = old.display().to_string();
@@ -47,7 +60,7 @@ pub(super) async fn recover(
     let number = |key: &str| plan.get(key).and_then(Value::as_u64);
     let kept = number("kept_through").ok_or_else(|| harness(format!("no kept_through in {plan}")))?;
     if number("may_be_lost_after") != Some(kept) {
-        return Err(Trouble::Violation(format!("two of three are gone, and nothing may be lost: {plan}")));
+        return Err(Trouble::Violation(format!("a majority is gone, and nothing may be lost: {plan}")));
     }
     let gone = plan.get("unreachable").and_then(Value::as_array).cloned().unwrap_or_default();
     let config = fleet.directory(survivor)?.join("rakit.toml").display().to_string();
@@ -58,12 +71,5 @@ pub(super) async fn recover(
     }
     operator::json(&mut apply, "a recovery").await?;
     fleet.start(&[survivor]).await?;
-    report.kept_through = kept;
-    report.kept = judge(fleet, record, kept).await?;
-    report.lost = report.acknowledged.saturating_sub(report.kept);
-    if report.lost == 0 {
-        return Err(Trouble::TooLittle("nothing was lost".to_owned()));
-    }
-    say(&format!("announced: receipts above index {kept} are lost; lost: exactly these {}", report.lost));
-    Ok(())
+    Ok((kept, plan))
 }

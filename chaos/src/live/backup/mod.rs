@@ -3,7 +3,7 @@
 //!
 //! Invariant: the expected state comes only from acknowledged writes and their indexes.
 
-mod disaster;
+pub(super) mod disaster;
 mod report;
 mod restored;
 

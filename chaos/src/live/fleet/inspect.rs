@@ -15,6 +15,11 @@ use crate::live::{Trouble, harness};
 const SNAPSHOT_MS: u64 = 600_000;
 
 impl Fleet {
+    /// The file with the certificate of the cluster's authority.
+    pub(in crate::live) fn authority(&self) -> std::path::PathBuf {
+        self.folder().join("made/ca/ca.pem")
+    }
+
     /// Makes a node build a snapshot.
     pub(in crate::live) async fn build_snapshot(&self, place: usize) -> Result<(), Trouble> {
         let urls = vec![self.node(place)?.spec.ops.clone()];

@@ -5,6 +5,7 @@
 
 mod blueprint;
 mod clients;
+mod disasters;
 mod guests;
 mod inspect;
 mod node;

@@ -90,9 +90,7 @@ impl Witness {
     /// One round on a site, with a cosignature for the fleet's first node.
     pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, Trouble> {
         let mut command = self.check(fleet, url);
-        command
-            .args(["--officer", &fleet.spec(0)?.officer, "--ca"])
-            .arg(fleet.folder().join("made/ca/ca.pem"));
+        command.args(["--officer", &fleet.spec(0)?.officer, "--ca"]).arg(fleet.authority());
         Ok(command)
     }
 

@@ -24,27 +24,27 @@ const DAMM: [&str; 10] = [
 
 /// What the entry app receives at sign-in.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct AppKey {
-    pub(super) account: u64,
-    pub(super) expires_day: u32,
-    pub(super) secret: [u8; 32],
+pub(in crate::live) struct AppKey {
+    pub(in crate::live) account: u64,
+    pub(in crate::live) expires_day: u32,
+    pub(in crate::live) secret: [u8; 32],
 }
 
 /// A write of a whole form, outside a rehearsal.
-pub(super) struct AppWrite<'a> {
-    pub(super) key: [u8; 16],
-    pub(super) station: u64,
-    pub(super) contest: &'a str,
+pub(in crate::live) struct AppWrite<'a> {
+    pub(in crate::live) key: [u8; 16],
+    pub(in crate::live) station: u64,
+    pub(in crate::live) contest: &'a str,
     /// The revision that it replaces.
-    pub(super) replaces: u32,
-    pub(super) observed_at_ms: u64,
+    pub(in crate::live) replaces: u32,
+    pub(in crate::live) observed_at_ms: u64,
     /// The numbers of the confirmed rules.
-    pub(super) confirm: &'a [u32],
+    pub(in crate::live) confirm: &'a [u32],
     /// All boxes but the votes, in the order of the paper.
-    pub(super) boxes: [u32; 25],
+    pub(in crate::live) boxes: [u32; 25],
     /// Option identifiers with their votes, in any order.
-    pub(super) votes: Vec<(String, u32)>,
-    pub(super) reason: Option<&'a str>,
+    pub(in crate::live) votes: Vec<(String, u32)>,
+    pub(in crate::live) reason: Option<&'a str>,
 }
 
 /// Bits, as the characters `0` and `1`.
@@ -91,7 +91,7 @@ fn with_checksum(text: &str) -> String {
 }
 
 /// Whether a text ends with the checksum of its other characters.
-pub(super) fn has_checksum(text: &str) -> bool {
+pub(in crate::live) fn has_checksum(text: &str) -> bool {
     text.get(..text.len().saturating_sub(3)).is_some_and(|body| with_checksum(body) == text)
 }
 
@@ -132,7 +132,7 @@ impl AppWrite<'_> {
     }
 
     /// Its one to four messages.
-    pub(super) fn messages(mut self, key: &AppKey) -> Result<Vec<String>, Trouble> {
+    pub(in crate::live) fn messages(mut self, key: &AppKey) -> Result<Vec<String>, Trouble> {
         self.votes.sort_unstable();
         let fields = self.fields(key);
         let options: Vec<&str> = self.votes.iter().map(|(option, _)| option.as_str()).collect();
@@ -153,12 +153,12 @@ impl AppWrite<'_> {
 }
 
 /// The digest that the cluster stores of a one-time code without hyphens.
-pub(super) fn code_digest(username: &str, code: &str) -> [u8; 32] {
+pub(in crate::live) fn code_digest(username: &str, code: &str) -> [u8; 32] {
     Sha256::digest(format!("{username}\0{code}")).into()
 }
 
 /// The 16 digits on an officer's sheet.
-pub(super) fn printed_code(account: u64, code_digest: &[u8; 32]) -> Result<String, Trouble> {
+pub(in crate::live) fn printed_code(account: u64, code_digest: &[u8; 32]) -> Result<String, Trouble> {
     let mac = hmac(code_digest, "rakit sms code 1")?;
     let secret = u64::from_be_bytes(mac.first_chunk().copied().unwrap_or_default()) % 100_000_000;
     let digits = format!("{account:07}{secret:08}");

@@ -14,7 +14,7 @@ use crate::live::fleet::Fleet;
 use crate::live::{Trouble, harness, violation};
 
 /// A running gateway.
-pub(super) struct Gateway {
+pub(in crate::live) struct Gateway {
     name: &'static str,
     directory: PathBuf,
     log: PathBuf,
@@ -30,13 +30,17 @@ fn spawn(arguments: &[OsString], log: &Path) -> Result<Child, Trouble> {
 
 impl Gateway {
     /// Starts the gateway of an account without waiting for it. `channel` has the flags of its modem or provider.
-    pub(super) fn start(fleet: &Fleet, name: &'static str, channel: &[OsString]) -> Result<Self, Trouble> {
+    pub(in crate::live) fn start(
+        fleet: &Fleet,
+        name: &'static str,
+        channel: &[OsString],
+    ) -> Result<Self, Trouble> {
         let directory = fleet.folder().join(name);
         let (log, password) = (directory.with_extension("log"), directory.with_extension("password"));
         kit::write_file(&password, PASSWORD).map_err(harness)?;
         let mut arguments: Vec<OsString> = vec![fleet.rakit().into(), "sms".into()];
         arguments.extend(["--username".into(), name.into()]);
-        let authority = fleet.folder().join("made/ca/ca.pem");
+        let authority = fleet.authority();
         for (flag, path) in [("--dir", &directory), ("--ca", &authority), ("--password-file", &password)] {
             arguments.extend([flag.into(), path.into()]);
         }
@@ -48,14 +52,20 @@ impl Gateway {
     }
 
     /// Fails if the process has ended by itself.
-    pub(super) fn check_alive(&mut self) -> Result<(), Trouble> {
+    pub(in crate::live) fn check_alive(&mut self) -> Result<(), Trouble> {
         let Some(status) = self.process.try_wait().map_err(harness)? else { return Ok(()) };
         let log = kit::process::last_lines(&self.log, 3);
         Err(violation(format!("{} has ended ({status}):\n    {log}", self.name)))
     }
 
+    /// Kills it, and waits until its port and directory are free. Fails if it had ended by itself.
+    pub(in crate::live) async fn stop(mut self) -> Result<(), Trouble> {
+        self.check_alive()?;
+        self.process.kill().await.map_err(harness)
+    }
+
     /// Kills it with SIGKILL and starts it again, without its directory if `wipe` is set.
-    pub(super) async fn restart(&mut self, wipe: bool) -> Result<(), Trouble> {
+    pub(in crate::live) async fn restart(&mut self, wipe: bool) -> Result<(), Trouble> {
         self.check_alive()?;
         self.process.kill().await.map_err(harness)?;
         if wipe && self.directory.exists() {
@@ -66,7 +76,7 @@ impl Gateway {
     }
 
     /// A complaint about a panic or an error in its log.
-    pub(super) fn judge_log(&self) -> Result<Option<String>, Trouble> {
+    pub(in crate::live) fn judge_log(&self) -> Result<Option<String>, Trouble> {
         let log = std::fs::read(&self.log).map_err(harness)?;
         let complaint = words::judge(0, &String::from_utf8_lossy(&log), &[]);
         Ok(complaint.map(|complaint| complaint.replacen("node 0", self.name, 1)))

@@ -4,8 +4,8 @@
 //! processes differ between runs.
 
 mod channels;
-mod encoder;
-mod gateway;
+pub(super) mod encoder;
+pub(super) mod gateway;
 mod nemesis;
 mod network;
 mod outcome;

@@ -36,9 +36,11 @@ use tokio::time::Instant;
 
 use self::audience::{AudienceClients, AudienceContext, AudienceObservations};
 use self::conductor::Conductor;
+pub(super) use self::photographers::photo;
 use self::plant::PlantSet;
 use self::readers::ReaderContext;
 use self::strikes::{Kind, Needs, Releases};
+pub(super) use self::strikes::{replace_authority, roll_out_settings};
 use self::watch::Silence;
 use super::fleet::{Blueprint, Ports};
 use super::hosts::Hosts;

@@ -35,7 +35,7 @@ const INFECTED_PERCENT: u64 = 20;
 const REST_MAX: Duration = Duration::from_secs(30);
 
 /// A photo that shows `number` as black and white squares, which survive re-encoding.
-fn photo(number: u64) -> Result<Bytes, Trouble> {
+pub(in crate::live) fn photo(number: u64) -> Result<Bytes, Trouble> {
     let pixels = ImageBuffer::from_fn(64, 64, |x, y| {
         let field = y.div_euclid(8).saturating_mul(8).saturating_add(x.div_euclid(8));
         let lit = number.checked_shr(field).is_some_and(|rest| rest & 1 == 1);

@@ -5,6 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use api_contract::dto::roles::NodeRole;
 use tokio::time::{Instant, sleep};
 
 use crate::live::fleet::Fleet;
@@ -20,8 +21,11 @@ const TAKEN: &str = "new certificates are in use";
 const FILES: [&str; 5] = ["peer-key.pem", "server-key.pem", "peer.pem", "server.pem", "ca.pem"];
 
 /// Replaces the authority and all certificates without a restart.
-pub(super) async fn replace(fleet: &Fleet) -> Result<(), Trouble> {
+pub(in crate::live) async fn replace(fleet: &Fleet) -> Result<(), Trouble> {
     let authority = fleet.folder().join("made/ca");
+    let any = fleet.operators().next().ok_or_else(|| harness("no nodes"))?;
+    let members = any.cluster().await.map_err(harness)?.value.nodes;
+    let is_edge = |id: u64| members.iter().any(|member| member.id == id && member.role == NodeRole::Edge);
     order(fleet, &["rotate"], &authority).await?;
     trust(fleet, &authority).await?;
     let fresh = tempfile::tempdir_in(fleet.folder()).map_err(harness)?;
@@ -29,7 +33,8 @@ pub(super) async fn replace(fleet: &Fleet) -> Result<(), Trouble> {
     for place in fleet.members() {
         let (id, new) = (fleet.id(place).to_string(), fresh.path().join(place.to_string()));
         let (host, out) = (Hosts::address(place), new.display().to_string());
-        let hosts = if fleet.hosts().is_some() { vec!["--host", &*host] } else { Vec::new() };
+        let mut hosts = if fleet.hosts().is_some() { vec!["--host", &*host] } else { Vec::new() };
+        hosts.extend(is_edge(fleet.id(place)).then_some("--edge"));
         let words = [&["issue", "--node", &*id, "--host", "127.0.0.1", "--out", &*out], &*hosts].concat();
         order(fleet, &words, &authority).await?;
         for file in FILES {

@@ -13,10 +13,12 @@ mod rollouts;
 
 use std::time::Duration;
 
+pub(in crate::live) use self::authority::replace as replace_authority;
 use self::interrupted::interrupted;
 use self::network::LinkFault;
 pub(super) use self::network::{heal, slow_down};
 pub(super) use self::releases::Releases;
+pub(in crate::live) use self::rollouts::roll_out_settings;
 use super::watch::Silence;
 use crate::chance::Chance;
 use crate::live::fleet::Fleet;

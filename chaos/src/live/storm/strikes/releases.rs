@@ -43,6 +43,17 @@ impl<'r> Releases<'r> {
         Ok(Self { programs, planted, record, steps, ran })
     }
 
+    /// For rollouts that change no program.
+    pub(super) fn unchanged(record: &'r Record) -> Self {
+        Self {
+            programs: Vec::new(),
+            planted: PlantSet(&[]),
+            record,
+            steps: RefCell::default(),
+            ran: RefCell::default(),
+        }
+    }
+
     /// Asks each node for its release.
     pub(super) async fn running(&self, fleet: &Fleet) -> Result<NodeReleases, Trouble> {
         let mut running = NodeReleases::new();

@@ -20,6 +20,7 @@ use super::mishaps::{Mishap, MishapProgress, Start, announced};
 use super::releases::Releases;
 use crate::live::disk::PowerDisk;
 use crate::live::fleet::Fleet;
+use crate::live::record::Record;
 use crate::live::{Trouble, harness, operator};
 
 const LOOK_PACE: Duration = Duration::from_millis(10);
@@ -33,6 +34,11 @@ const OUTPUT_FILE: &str = "said";
 /// Restarts all nodes, as for new settings.
 pub(super) async fn settings(fleet: &mut Fleet, releases: &Releases<'_>) -> Result<(), Trouble> {
     RolloutDriver::new(fleet, releases, false)?.done(fleet, &SETTINGS).await
+}
+
+/// Like [`settings`], outside a storm.
+pub(in crate::live) async fn roll_out_settings(fleet: &mut Fleet, record: &Record) -> Result<(), Trouble> {
+    settings(fleet, &Releases::unchanged(record)).await
 }
 
 /// Moves all nodes to the other release.

@@ -1,0 +1,69 @@
+//! The `drill` scenario: every feature is in use while an operator follows each runbook under load.
+//!
+//! Invariant: users get nothing new during the drill. After each runbook they go on with the tokens, sheets, secrets and
+//! keys that they had before it. A new feature joins `users`.
+
+mod phone;
+mod runbooks;
+mod users;
+
+use std::path::PathBuf;
+
+use kit::clamd::Clamd;
+
+use self::runbooks::Runbook;
+use self::users::Users;
+use super::fleet::Blueprint;
+use super::runner::{self, Stage};
+use super::{Trouble, harness, on_one_thread, violation};
+
+/// Parameters of a run.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// Number of voters.
+    pub nodes: usize,
+    /// The cluster's feature level.
+    pub level: u32,
+    /// Forms that are acknowledged before and after each step.
+    pub writes: u64,
+    /// The program under test.
+    pub rakit: PathBuf,
+    /// Parent directory for the run's files.
+    pub below: Option<PathBuf>,
+}
+
+/// Runs the drill and reports each runbook to `say`.
+///
+/// # Errors
+/// A broken promise, or a harness failure.
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
+    on_one_thread(async {
+        let parent = plan.below.clone().unwrap_or_else(std::env::temp_dir);
+        let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
+        let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
+        let blueprint = Blueprint {
+            nodes: plan.nodes,
+            level: plan.level,
+            overrides: vec![scanner.setting(), sms],
+            guests: 1,
+            stations: users::STATIONS,
+            ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
+        };
+        runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan)).await).await
+    })
+}
+
+async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), Trouble> {
+    let mut users = Users::prepare(stage).await?;
+    (stage.say)("the rehearsal is over, and the contest is amended");
+    let mut complaints = users.go_on(stage).await?;
+    for runbook in Runbook::ALL {
+        runbook.follow(stage, &mut users, plan).await?;
+        complaints += users.go_on(stage).await?;
+        runbooks::fill_up(stage, &mut users, plan).await?;
+        complaints += users.check_public(stage).await?;
+        stage.judge().await?;
+        (stage.say)(&format!("{}: {} voters, {} forms", runbook.name(), plan.nodes, stage.record.writes()));
+    }
+    if complaints > 0 { Err(violation(format!("users had {complaints} complaints"))) } else { Ok(()) }
+}

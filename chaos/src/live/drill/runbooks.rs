@@ -1,0 +1,170 @@
+//! The commands of the runbooks in `docs/operating`, without ssh and systemd.
+//!
+//! Invariant: a runbook that loses forms says through which index it keeps them. The record then forgets exactly the
+//! later ones.
+
+use kit::node::Guest;
+use kit::wait::{PATIENCE, poll};
+use serde_json::Value;
+
+use super::Plan;
+use super::users::Users;
+use crate::live::backup::disaster;
+use crate::live::fleet::{Fleet, sign_in};
+use crate::live::runner::{Load, Stage};
+use crate::live::window::progress;
+use crate::live::{Trouble, checks, harness, log_checks, operator, storm, violation};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Runbook {
+    LostNode,
+    Rollout,
+    NewAuthority,
+    LostMajority,
+    Restore,
+}
+
+impl Runbook {
+    pub(super) const ALL: [Self; 5] =
+        [Self::LostNode, Self::Rollout, Self::NewAuthority, Self::LostMajority, Self::Restore];
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::LostNode => "lost node",
+            Self::Rollout => "rollout",
+            Self::NewAuthority => "new authority",
+            Self::LostMajority => "lost majority",
+            Self::Restore => "restore",
+        }
+    }
+
+    /// Follows it until the cluster takes forms again.
+    pub(super) async fn follow(
+        self,
+        stage: &mut Stage<'_>,
+        users: &mut Users,
+        plan: &Plan,
+    ) -> Result<(), Trouble> {
+        let writes = plan.writes;
+        match self {
+            Self::LostNode => {
+                loaded(stage, writes, async |stage| replace_leader(&mut stage.fleet).await).await
+            }
+            Self::Rollout => {
+                loaded(stage, writes, async |stage| {
+                    storm::roll_out_settings(&mut stage.fleet, stage.record).await
+                })
+                .await
+            }
+            Self::NewAuthority => {
+                loaded(stage, writes, async |stage| storm::replace_authority(&stage.fleet).await).await
+            }
+            Self::LostMajority => recover(stage, users, writes).await,
+            Self::Restore => restore(stage, users, plan).await,
+        }
+    }
+}
+
+/// Runs a step while officers write. Every form must be accepted.
+async fn loaded(
+    stage: &mut Stage<'_>,
+    writes: u64,
+    step: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), Trouble>,
+) -> Result<(), Trouble> {
+    let script = async |stage: &mut Stage<'_>| {
+        progress(stage.record, writes).await?;
+        step(stage).await?;
+        progress(stage.record, writes).await
+    };
+    stage.under_load((Load::Paced, 0), script).await
+}
+
+/// Repeats a command, as the runbooks' `until` does.
+async fn until_done(fleet: &Fleet, words: &[&str]) -> Result<(), Trouble> {
+    let mut reason = String::new();
+    let attempt = async || {
+        let ended = fleet.ordered(words).await.ok()?;
+        ended.reason().clone_into(&mut reason);
+        ended.done().then_some(())
+    };
+    poll(PATIENCE, attempt).await.ok_or_else(|| violation(format!("rakit {}: {reason}", words.join(" "))))
+}
+
+/// lost-node.md.
+async fn replace_leader(fleet: &mut Fleet) -> Result<(), Trouble> {
+    let lost = fleet.require_leader().await?;
+    fleet.destroy(lost)?;
+    let (_, new) = fleet.welcome(&Guest::default()).await?;
+    until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
+}
+
+/// lost-majority.md. The survivor has a form but not yet its photo.
+async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), Trouble> {
+    let script = async |stage: &mut Stage<'_>| disaster::strike(&mut stage.fleet, stage.record, writes).await;
+    let survivor = stage.under_load((Load::Abandoned, 0), script).await?;
+    users.lose_newest_photo(&stage.fleet.data_of(survivor)?)?;
+    let (kept, plan) = disaster::plan_and_apply(&mut stage.fleet, survivor).await?;
+    begin_epoch(stage, users, kept, &plan).await
+}
+
+/// backup.md and restore.md. The backup has no photos.
+async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), Trouble> {
+    let backups = stage.fleet.folder().join("backups").display().to_string();
+    let script = async |stage: &mut Stage<'_>| {
+        progress(stage.record, plan.writes).await?;
+        let backup =
+            operator::json(&mut stage.fleet.order(&["--json", "backup", &backups]), "a backup").await?;
+        progress(stage.record, plan.writes).await?;
+        stage.fleet.members().into_iter().try_for_each(|place| stage.fleet.destroy(place))?;
+        backup.get("index").and_then(Value::as_u64).ok_or_else(|| harness(format!("no index in {backup}")))
+    };
+    let kept = stage.under_load((Load::Abandoned, 0), script).await?;
+    users.lose_all_photos();
+    let restored = stage.fleet.restore(&backups, plan.nodes).await?;
+    begin_epoch(stage, users, kept, &restored).await
+}
+
+/// Checks that the loss is the announced one, and goes on with what is left.
+async fn begin_epoch(
+    stage: &mut Stage<'_>,
+    users: &mut Users,
+    kept: u64,
+    printed: &Value,
+) -> Result<(), Trouble> {
+    checks::exact_writes(&stage.fleet, stage.record, (0, kept)).await?;
+    log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
+    stage.record.keep_through(kept);
+    // The load must go on even if sessions have ended. The phones of `users` report that.
+    let operator = stage.fleet.officers(0);
+    sign_in(&operator).await?;
+    stage.officers.set_token(operator.token());
+    users.begin_epoch(printed.get("photos_lost").and_then(Value::as_u64));
+    Ok(())
+}
+
+/// Adds voters and the edge until all are back, under load.
+pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), Trouble> {
+    loaded(stage, plan.writes, async |stage| {
+        let fleet = &mut stage.fleet;
+        for _ in voters(fleet).await?..plan.nodes {
+            let (_, new) = fleet.welcome(&Guest::default()).await?;
+            until_done(fleet, &["node", "promote", &new.to_string()]).await?;
+        }
+        users.keep_edge(fleet).await
+    })
+    .await?;
+    let voters = voters(&stage.fleet).await?;
+    if voters == plan.nodes {
+        Ok(())
+    } else {
+        Err(violation(format!("{voters} of {} nodes vote", plan.nodes)))
+    }
+}
+
+/// The number of voters, according to the leader.
+async fn voters(fleet: &Fleet) -> Result<usize, Trouble> {
+    let leader =
+        poll(PATIENCE, async || fleet.leader().await).await.ok_or_else(|| violation("no node leads"))?;
+    let cluster = fleet.operator(leader)?.cluster().await.map_err(harness)?.value;
+    Ok(cluster.nodes.iter().filter(|node| node.role == api_contract::dto::roles::NodeRole::Voter).count())
+}

@@ -1,0 +1,299 @@
+//! Every kind of user of the drill: officers online and by SMS, a gateway, readers at an edge, a witness, a verifier.
+//!
+//! Invariant: a user's complaint is reported and counted, and the drill goes on. So one run shows several faults.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::Path;
+use std::time::UNIX_EPOCH;
+
+use api_contract::dto::text::time;
+use http::Method;
+use kit::node::{ADMIN, Guest, PASSWORD};
+use kit::wait::{PATIENCE, poll};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use tally::ids::{LogTime, hex};
+use uuid::Uuid;
+
+use super::phone::{Phone, Sheet, call};
+use super::runbooks::Runbook;
+use crate::live::fleet::Fleet;
+use crate::live::runner::Stage;
+use crate::live::sms::gateway::Gateway;
+use crate::live::{Trouble, country, harness, officers, operator, violation};
+
+/// Stations of the country. The load writes to the first few hundred.
+pub(super) const STATIONS: u64 = 600;
+const GATEWAY: &str = "gerbang";
+const PROVIDER_TOKEN: &str = "token-of-the-provider";
+
+pub(super) struct Users {
+    sheet: Sheet,
+    phone: Phone,
+    /// Sheets of officers who have not signed in yet.
+    unused: Vec<Sheet>,
+    /// Stations without a form, which the load does not write to.
+    stations: Range<u64>,
+    /// Stations at which a form of these users was accepted.
+    reported: Vec<String>,
+    /// A station, and when its practice form was typed. The phone network delivers it again after each runbook.
+    practice: (String, u64),
+    photos: Vec<String>,
+    lost_photos: BTreeSet<String>,
+    /// After a recovery or restore: the number of lost photos that it announced, if any.
+    announced: Vec<Option<u64>>,
+    edge: Option<usize>,
+}
+
+fn now_ms() -> u64 {
+    UNIX_EPOCH.elapsed().map_or(0, tally::units::millis)
+}
+
+fn expect(holds: bool, complaint: impl FnOnce() -> String) -> Result<(), Trouble> {
+    if holds { Ok(()) } else { Err(violation(complaint())) }
+}
+
+/// Reports the complaints among the results, and returns their number.
+fn complaints<const N: usize>(
+    stage: &mut Stage<'_>,
+    results: [(&str, Result<(), Trouble>); N],
+) -> Result<u64, Trouble> {
+    let mut count = 0;
+    for (user, result) in results {
+        if let Err(Trouble::Violation(complaint)) = result {
+            (stage.say)(&format!("COMPLAINT of {user}: {complaint}"));
+            count += 1;
+        } else {
+            result?;
+        }
+    }
+    Ok(count)
+}
+
+/// Runs a command as the first administrator.
+async fn as_admin(fleet: &Fleet, words: &[&str]) -> Result<(), Trouble> {
+    let password = fleet.folder().join("admin.password");
+    kit::write_file(&password, PASSWORD).map_err(harness)?;
+    let mut command = kit::command::rakit(fleet.rakit(), words);
+    command.args(["--reason", "gladi", "--username", ADMIN, "--endpoint", &fleet.spec(0)?.officer]);
+    command.arg("--password-file").arg(password).arg("--ca").arg(fleet.authority());
+    operator::succeed(&mut command, &words.join(" ")).await.map(drop)
+}
+
+fn witness(fleet: &Fleet) -> tokio::process::Command {
+    let mut command = kit::command::rakit(fleet.rakit(), ["witness", "--name", "saksi.example", "--state"]);
+    command.arg(fleet.folder().join("witness.json"));
+    command
+}
+
+fn http(fleet: &Fleet) -> Result<reqwest::Client, Trouble> {
+    let authority = std::fs::read(fleet.authority()).map_err(harness)?;
+    kit::tls::trusting(&authority).map_err(harness)?.timeout(PATIENCE).build().map_err(harness)
+}
+
+/// Posts an SMS to the gateway as a provider does, until it has an answer.
+async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, Trouble> {
+    let (http, url) = (http(fleet)?, format!("http://127.0.0.1:{}/sms", fleet.spare_port()));
+    let body = json!({"id": Uuid::new_v4().to_string(), "from": "+6281234567890", "text": text, "sent_at": time(LogTime(sent_at))});
+    let answer = async || {
+        let response = http.post(&url).bearer_auth(PROVIDER_TOKEN).json(&body).send().await.ok()?;
+        Some(response.json::<Value>().await.ok()?.get("answer")?.as_str()?.to_owned())
+    };
+    poll(PATIENCE, answer).await.ok_or_else(|| violation("an SMS gets no answer"))
+}
+
+impl Users {
+    /// Hands out the sheets, rehearses, amends the contest, and registers the witness.
+    pub(super) async fn prepare(stage: &mut Stage<'_>) -> Result<Self, Trouble> {
+        let Stage { fleet, officers: admin, record, .. } = stage;
+        let gateway = json!({"username": GATEWAY, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
+        call(admin, Method::POST, "/api/v1/master/accounts", Some(&json!({"accounts": [gateway]}))).await?;
+        let mut unused = Vec::new();
+        for number in 0..=Runbook::ALL.len() {
+            unused.push(Sheet::issue(admin, format!("kpps.{number}")).await?);
+        }
+        let sheet = Sheet::issue(admin, "kpps".to_owned()).await?;
+        let phone = sheet.sign_in(&fleet.officers(0)).await?;
+        let key = operator::succeed(witness(fleet).arg("--print-key"), "a witness's key").await?.stdout;
+        operator::succeed(&mut fleet.order(&["witnesses", "add", key.trim()]), "a registration").await?;
+
+        as_admin(fleet, &["rehearsal", "begin"]).await?;
+        let practice = (country::station(officers::STATIONS), now_ms());
+        phone.report(&fleet.officers(0), &practice.0, record.next_form()).await?;
+        as_admin(fleet, &["rehearsal", "end", "--yes"]).await?;
+        let file = fleet.folder().join("contests.json");
+        kit::write_file(
+            &file,
+            &kit::country::contests_json().to_string().replace("PASANGAN 1", "PASANGAN SATU"),
+        )
+        .map_err(harness)?;
+        as_admin(fleet, &["import", "contests", &file.display().to_string(), "--corrections"]).await?;
+
+        let (stations, lost_photos) = (officers::STATIONS + 1..STATIONS, BTreeSet::new());
+        let (reported, photos, announced) = (Vec::new(), Vec::new(), Vec::new());
+        let mut users = Self {
+            sheet,
+            phone,
+            unused,
+            stations,
+            reported,
+            practice,
+            photos,
+            lost_photos,
+            announced,
+            edge: None,
+        };
+        users.keep_edge(fleet).await?;
+        Ok(users)
+    }
+
+    /// Lets an edge join, unless the last one is still a member.
+    pub(super) async fn keep_edge(&mut self, fleet: &mut Fleet) -> Result<(), Trouble> {
+        if self.edge.is_none_or(|edge| !fleet.members().contains(&edge)) {
+            self.edge = Some(fleet.welcome(&Guest { edge: true, ..Guest::default() }).await?.0);
+        }
+        Ok(())
+    }
+
+    pub(super) fn lose_newest_photo(&mut self, data: &Path) -> Result<(), Trouble> {
+        let photo = self.photos.last().ok_or_else(|| Trouble::TooLittle("there is no photo".to_owned()))?;
+        self.lost_photos.insert(photo.clone());
+        std::fs::remove_file(data.join("blobs").join(photo.get(..3).unwrap_or_default()).join(photo))
+            .map_err(harness)
+    }
+
+    pub(super) fn lose_all_photos(&mut self) {
+        self.lost_photos.extend(self.photos.iter().cloned());
+    }
+
+    pub(super) fn begin_epoch(&mut self, photos_lost: Option<u64>) {
+        self.announced.push(photos_lost);
+    }
+
+    fn next_station(&mut self) -> Result<String, Trouble> {
+        self.stations.next().map(country::station).ok_or_else(|| harness("no station is left"))
+    }
+
+    /// Each officer sends a form. Returns the number of complaints.
+    pub(super) async fn go_on(&mut self, stage: &mut Stage<'_>) -> Result<u64, Trouble> {
+        let fleet = &stage.fleet;
+        let token = fleet.folder().join("provider.token");
+        kit::write_file(&token, PROVIDER_TOKEN).map_err(harness)?;
+        let listen = format!("127.0.0.1:{}", fleet.spare_port());
+        // The operator restarts the gateway with the new addresses. Its account and journal stay.
+        let gateway = Gateway::start(
+            fleet,
+            GATEWAY,
+            &["--listen".into(), listen.into(), "--token-file".into(), token.into()],
+        )?;
+        let (by_app, typed) = (self.next_station()?, self.next_station()?);
+        let late = deliver(fleet, &self.sheet.typed(&self.practice.0), self.practice.1).await?;
+        let results = [
+            ("a phone that is signed in", self.report(stage, false).await),
+            ("an officer with an unused sheet", self.report(stage, true).await),
+            ("the app's SMS", self.send(fleet, &self.phone.message(&by_app, now_ms())?, by_app).await),
+            ("a typed SMS", self.send(fleet, &self.sheet.typed(&typed), typed).await),
+            ("a late practice SMS", expect(late.starts_with("DITOLAK"), || late.clone())),
+            ("the gateway", gateway.stop().await),
+        ];
+        complaints(stage, results)
+    }
+
+    async fn report(&mut self, stage: &Stage<'_>, is_new: bool) -> Result<(), Trouble> {
+        let (client, station) = (stage.fleet.officers(0), self.next_station()?);
+        let new = match self.unused.pop_if(|_| is_new) {
+            Some(sheet) => Some(sheet.sign_in(&client).await?),
+            None => None,
+        };
+        let photo =
+            new.as_ref().unwrap_or(&self.phone).report(&client, &station, stage.record.next_form()).await?;
+        self.photos.push(photo);
+        self.reported.push(station);
+        Ok(())
+    }
+
+    async fn send(&mut self, fleet: &Fleet, text: &str, station: String) -> Result<(), Trouble> {
+        let answer = deliver(fleet, text, now_ms()).await?;
+        expect(answer.starts_with("DITERIMA"), || answer.clone())?;
+        self.reported.push(station);
+        Ok(())
+    }
+
+    /// Readers, the witness and the verifier check the public side. Returns the number of complaints.
+    pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, Trouble> {
+        let fleet = &stage.fleet;
+        let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;
+        let results = [
+            ("a reader", self.read(fleet).await),
+            ("the witness or the verifier", audit(fleet, edge, !self.announced.is_empty()).await),
+            ("the operator", self.count_lost_photos(fleet).await),
+        ];
+        complaints(stage, results)
+    }
+
+    async fn read(&self, fleet: &Fleet) -> Result<(), Trouble> {
+        let http = http(fleet)?;
+        for place in fleet.members() {
+            let (base, id) = (&fleet.spec(place)?.public, fleet.id(place));
+            let get = async |path: String| {
+                http.get(format!("{base}/api/v1/{path}")).send().await.map_err(violation)
+            };
+            let reported = self.reported.iter().map(|station| (station, 1));
+            for (station, revision) in reported.chain([(&self.practice.0, 0)]) {
+                let page =
+                    get(format!("stations/{station}/{}?consistency=linearizable", country::CONTEST)).await?;
+                let page: Value = page.json().await.map_err(violation)?;
+                let holds = page.get("revision") == Some(&json!(revision));
+                expect(holds, || format!("node {id}: station {station} is not at revision {revision}"))?;
+            }
+            for photo in &self.photos {
+                let response = get(format!("attachments/{photo}")).await?;
+                let status = response.status();
+                let is_whole = hex(&Sha256::digest(response.bytes().await.map_err(violation)?)) == *photo;
+                let holds = if self.lost_photos.contains(photo) { status == 404 } else { is_whole };
+                expect(holds, || format!("node {id}: photo {photo} answers {status}"))?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn count_lost_photos(&mut self, fleet: &Fleet) -> Result<(), Trouble> {
+        let count = tally::units::to_u64(self.lost_photos.len());
+        let announced = self.announced.pop().unwrap_or(Some(count));
+        expect(announced == Some(count), || {
+            format!("{count} photos are lost, and {announced:?} were announced")
+        })?;
+        let ended = fleet.ordered(&["attachments", "lost"]).await?;
+        let listed = ended.stdout.lines().filter_map(|line| line.split(' ').next());
+        let holds = listed.eq(&self.lost_photos) && ended.code == if count > 0 { 3 } else { 0 };
+        expect(holds, || format!("{count} photos are lost: {ended:?}"))
+    }
+}
+
+/// Publishes the current keys. With them the witness must cosign what the edge serves, and the verifier accept it.
+async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), Trouble> {
+    let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
+    let voter = fleet.spec(fleet.require_leader().await?)?;
+    let mut last = Ok(());
+    // The key list changes a moment after the voters.
+    let attempt = async || {
+        let published =
+            http.get(format!("{}/log/keys", voter.public)).send().await.ok()?.text().await.ok()?;
+        kit::write_file(&keys, &published).ok()?;
+        let mut round = witness(fleet);
+        round
+            .args(["--once", "--url", edge, "--officer", &voter.officer])
+            .args(is_new_log.then_some("--accept-new-log"));
+        last =
+            operator::succeed(round.arg("--ca").arg(fleet.authority()).arg("--keys").arg(&keys), "a round")
+                .await
+                .map(drop);
+        last.is_ok().then_some(())
+    };
+    poll(PATIENCE, attempt)
+        .await
+        .ok_or_else(|| last.err().unwrap_or_else(|| violation("no key list is served")))?;
+    let mut verify = kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--keys"]);
+    operator::succeed(verify.arg(&keys), "a recount").await.map(drop)
+}
