@@ -14,7 +14,9 @@ use tally::election::Kind;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::draft::ResponseMetadata;
+use super::address::SitePath;
+use super::draft::{Draft, ResponseMetadata};
+use super::log::OPTION_LISTS;
 use super::media::Media;
 use super::packed::Content;
 use super::source::Source;
@@ -66,6 +68,26 @@ impl ContestList {
         let members = members(source, answer.sight.index).await?;
         let held = in_order(&body, ballots.as_deref(), &members).ok_or_else(invalid)?;
         Ok(Self { sight: answer.sight, content: Arc::new(Content::pack(body)), held })
+    }
+
+    /// Adds the description of each contest that the draft's log has and the list lacks. It shows a verifier that the
+    /// contest is retired, and not hidden.
+    pub(super) async fn describe_unlisted(
+        &self,
+        source: &Source,
+        draft: &mut Draft<'_>,
+    ) -> Result<(), Failure> {
+        let listed: BTreeSet<&str> = self.held.iter().map(|held| held.contest.as_str()).collect();
+        let logged = draft.entries().keys().filter_map(|path| path.as_str().strip_prefix(OPTION_LISTS));
+        let unlisted = logged.filter(|id| !listed.contains(id));
+        let paths = unlisted.filter_map(|id| SitePath::parse(&format!("{CONTESTS}/{id}")));
+        for path in paths.filter(|path| !draft.entries().contains_key(path)).collect::<Vec<_>>() {
+            let answer = source.fetch_changed(path.as_str(), Media::Json, (None, self.sight.index)).await?;
+            if let Some((body, sight)) = answer.and_then(|answer| Some((answer.body?, answer.sight))) {
+                draft.put(&path, &Content::pack(body), &sight)?;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -25,7 +25,7 @@ use crate::audit::tiles::TileFile;
 const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);
 /// How long a single run waits for signed totals that cover its pages. With `--interval` a later round brings them.
 const TOTALS_WAIT: Duration = Duration::from_secs(15);
-const OPTION_LISTS: &str = "/log/contests/";
+pub(super) const OPTION_LISTS: &str = "/log/contests/";
 
 /// The inputs of one copy.
 pub(super) struct LogCopy<'r> {

@@ -119,7 +119,7 @@ impl Publication {
 
     /// Runs one round.
     pub async fn round(&mut self) -> Result<Report, Failure> {
-        let done = self.attempt().await;
+        let done = self.attempt(true).await;
         if done.is_err() {
             self.memory.full_check_at = None;
             // Best effort: the next round removes it before it starts.
@@ -128,7 +128,8 @@ impl Publication {
         done
     }
 
-    async fn attempt(&mut self) -> Result<Report, Failure> {
+    /// With `may_repeat`, starts again if the contests change meanwhile: the pages would contradict the list.
+    async fn attempt(&mut self, may_repeat: bool) -> Result<Report, Failure> {
         let now = Instant::now();
         let begin = self.begin().await?;
         let releases = begin.status.nodes.iter().filter_map(|node| node.release.clone()).collect();
@@ -162,11 +163,20 @@ impl Publication {
                 break;
             }
         }
+        if may_repeat && !draft.unchanged() {
+            let list =
+                ContestList::read(&self.source, begin.contests.sight.index, Some(&begin.contests)).await?;
+            if self.contests.insert(list).content.plain != begin.contests.content.plain {
+                drop(draft);
+                return Box::pin(self.attempt(false)).await;
+            }
+        }
         self.backlog.fetch(&self.source, &mut draft, &self.plan, every).await?;
         let is_same_epoch =
             self.base.as_ref().is_some_and(|base| base.manifest.state.epoch == begin.status.epoch);
         let is_last = self.plan.files_max.is_none();
         LogCopy { site: &self.source.log, is_last, is_same_epoch }.write(&mut draft).await?;
+        begin.contests.describe_unlisted(&self.source, &mut draft).await?;
         stand_ins(&mut draft, &begin, self.site)?;
         let state = self.state(&draft, &begin, &unsettled);
         let (base, report) = finish(&self.directory, draft, state, self.base.as_ref())?;
