@@ -46,8 +46,10 @@ async fn a_new_cluster_signs_imported_forms_without_a_level_command() {
     cluster.signed_by_all(2).await;
     let results = cluster.public(0, &format!("/api/v1/results/{CONTEST}/0?consistency=linearizable")).await;
     assert_eq!(results.json()["totals"]["votes"], json!({"100025": 30, "100026": 11, "100027": 3}));
-    let report =
-        rakit(["verify", "results", &cluster.nodes()[0].public, "--json"]).await.expect_code(0).json();
+    let keys = cluster.folder().join("keys");
+    write_file(&keys, &cluster.public(0, "/log/keys").await.text);
+    let words = ["verify", "results", &cluster.nodes()[0].public, "--json", "--keys", keys.to_str().unwrap()];
+    let report = rakit(words).await.expect_code(0).json();
     assert_eq!((&report["verified"], &report["forms"]), (&json!(true), &json!(2)), "{report}");
     wait::until("/periksa without the warning", async || {
         let page = cluster.public(0, "/periksa").await;

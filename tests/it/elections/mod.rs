@@ -42,7 +42,7 @@ async fn load(cluster: &Cluster, candidates: &str, parties: &str) {
 }
 
 /// Reports a form, and returns the status of its item.
-async fn report(cluster: &Cluster, contest: &str, station: &str, votes: Value) -> Value {
+pub(crate) async fn report(cluster: &Cluster, contest: &str, station: &str, votes: Value) -> Value {
     let valid: u64 = votes.as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum();
     let mut form = form::of_votes([u32::try_from(valid).unwrap(), 0, 0], 2);
     form["votes"] = votes;
@@ -56,7 +56,7 @@ pub(crate) async fn counted() -> Cluster {
     counted_on(Cluster::empty().await).await
 }
 
-async fn counted_on(cluster: Cluster) -> Cluster {
+pub(crate) async fn counted_on(cluster: Cluster) -> Cluster {
     load(&cluster, &example("calon.csv"), &example("partai.csv")).await;
     assert_eq!(
         report(&cluster, "pdpr-3201", BANDUNG, json!({"1": 20, "1-1": 100, "2": 30, "2-1": 50, "3": 0}))

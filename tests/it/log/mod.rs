@@ -1,7 +1,10 @@
 //! The transparency log, as outsiders see it.
 
+mod forgeries;
 mod go_client;
+mod random_edits;
 mod releases;
+mod sample_site;
 mod serving;
 mod verify;
 mod verify_fixture;

@@ -51,9 +51,12 @@ pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
 }
 
 /// A changed file, restored when this is dropped.
-pub(super) struct Tampered(PathBuf, Vec<u8>);
+pub(super) struct Tampered(PathBuf, Option<Vec<u8>>);
 
-fn replace(file: &Path, bytes: &[u8]) {
+/// Writes a file, or removes it.
+fn replace(file: &Path, bytes: Option<&[u8]>) {
+    let Some(bytes) = bytes else { return drop(fs::remove_file(file)) };
+    fs::create_dir_all(file.parent().unwrap()).unwrap();
     // A new file, because versions share theirs by hard links.
     let mut new = tempfile::NamedTempFile::new_in(file.parent().unwrap()).unwrap();
     std::io::Write::write_all(&mut new, bytes).unwrap();
@@ -61,13 +64,19 @@ fn replace(file: &Path, bytes: &[u8]) {
 }
 
 impl Tampered {
+    /// Replaces or adds a file, or removes it.
+    pub(super) fn file(file: PathBuf, content: Option<&[u8]>) -> Self {
+        let original = fs::read(&file).ok();
+        replace(&file, content);
+        Self(file, original)
+    }
+
     pub(super) fn bytes(file: PathBuf, change: impl FnOnce(&mut Vec<u8>)) -> Self {
         let original = fs::read(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
         let mut changed = original.clone();
         change(&mut changed);
         assert_ne!(changed, original);
-        replace(&file, &changed);
-        Self(file, original)
+        Self::file(file, Some(&changed))
     }
 
     pub(super) fn json(file: PathBuf, change: impl FnOnce(&mut Value)) -> Self {
@@ -81,11 +90,11 @@ impl Tampered {
 
 impl Drop for Tampered {
     fn drop(&mut self) {
-        replace(&self.0, &self.1);
+        replace(&self.0, self.1.as_deref());
     }
 }
 
-/// Serves a published version on loopback until it is dropped.
+/// Serves a published version on loopback, with its gzip variants, until it is dropped.
 pub(super) struct FileServer {
     pub(super) url: String,
     task: JoinHandle<()>,
@@ -94,11 +103,23 @@ pub(super) struct FileServer {
 async fn answer(stream: TcpStream, root: PathBuf) -> Option<()> {
     let mut lines = BufReader::new(stream).lines();
     let first = lines.next_line().await.ok()??;
-    while !lines.next_line().await.ok()??.is_empty() {}
-    let file = root.join(first.split(' ').nth(1)?.trim_start_matches('/'));
-    let body = fs::read(&file).or_else(|_| fs::read(file.join("index.json")));
+    let mut accepts_gzip = false;
+    while let Some(line) = lines.next_line().await.ok()?.filter(|line| !line.is_empty()) {
+        accepts_gzip |= line == "accept-encoding: gzip";
+    }
+    let path = root.join(first.split(' ').nth(1)?.trim_start_matches('/'));
+    let file =
+        [path.join("index.html"), path.join("index.json"), path].into_iter().find(|file| file.is_file());
+    let packed = file
+        .as_ref()
+        .filter(|_| accepts_gzip)
+        .and_then(|file| fs::read(file.with_added_extension("gz")).ok());
+    let encoding = if packed.is_some() { "content-encoding: gzip\r\n" } else { "" };
+    let body = packed.or_else(|| fs::read(file?).ok());
     let (status, body) = body.map_or(("404 Not Found", Vec::new()), |body| ("200 OK", body));
-    let head = format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
+    let length = body.len();
+    let head =
+        format!("HTTP/1.1 {status}\r\n{encoding}content-length: {length}\r\nconnection: close\r\n\r\n");
     lines.into_inner().write_all(&[head.into_bytes(), body].concat()).await.ok()
 }
 

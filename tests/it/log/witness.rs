@@ -14,6 +14,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use super::go_client::write;
+use super::sample_site::{NATION, SampleSite, gzip};
 use super::verify_fixture::{FileServer, Tampered, command, publish, single_node, text, totals_of};
 
 const NAME: &str = "kampus.example/saksi";
@@ -193,6 +194,30 @@ async fn a_witness_refuses_changed_files_a_log_that_went_back_and_a_fork() {
     write_file(&witness.0, "{");
     drop(witness.once(&at_first).await.expect_code(5));
     assert_eq!(fs::read(&witness.0).unwrap(), b"{");
+}
+
+#[tokio::test]
+async fn a_witness_refuses_hidden_contests_and_forged_pages() {
+    let site = SampleSite::start().await;
+    let (server, witness) =
+        (FileServer::start(&site.version).await, Witness::new(&site.cluster, "saksi.json"));
+    assert_eq!(witness.passes(&["--url", &server.url]).await["trusted_keys"], false);
+    let words = ["--url", &server.url, "--keys", text(&site.keys)];
+    let report = witness.passes(&words).await;
+    assert_eq!((&report["trusted_keys"], &report["notices"]), (&json!(true), &json!([])));
+    assert!(report["html_pages"].as_u64() > Some(20), "{report}");
+
+    let forged = (site.put(NATION, Some(&site.inflated())), site.unlist("ppwp"));
+    witness.finds("total", &words).await;
+    drop(forged);
+    let forged = site.put(&format!("{NATION}.gz"), Some(&gzip(&site.inflated())));
+    witness.finds("total", &words).await;
+    drop(forged);
+    let forged = site.replace("index.html", "</strong><small>", "</strong><small>1");
+    witness.finds("total", &words).await;
+    drop(forged);
+    let _forged = site.put("api/v1/results/pdpr/32/index.json", None);
+    witness.finds("missing", &words).await;
 }
 
 #[tokio::test]

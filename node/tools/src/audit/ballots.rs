@@ -1,23 +1,29 @@
 //! The contests and elections that a site publishes totals for.
 //!
-//! Invariant: the list is not signed. It says where to look, and which party an option belongs to.
+//! Invariant: the list is not signed. It gives the names, and the party of each option. The log says which contests
+//! must be in it.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use api_contract::dto::catalog::{ContestPage, default_rank};
 use api_contract::dto::contests::parse_one;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Deserialize;
-use serde_json::Value;
 use serde_json::value::RawValue;
-use tally::election::Catalog;
+use tally::contest::Contest;
+use tally::election::{Catalog, Election, Kind};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::site::{ListResponse, Site};
+use super::encoding::Encoding;
+use super::finding::{AuditError, Finding, FindingKind};
+use super::json;
+use super::site::{Presence, Site, SiteResponse};
 
-const CONTESTS: &str = "/api/v1/contests";
+pub(crate) const CONTESTS: &str = "/api/v1/contests";
 
 /// Contests stay unparsed here, so that only one at a time is a tree of values.
 #[derive(Deserialize)]
@@ -31,36 +37,102 @@ struct ContestList<'j> {
 pub(crate) struct Ballots {
     etag: Option<String>,
     pub(crate) catalog: Catalog,
+    pub(crate) listed: BTreeMap<ContestId, Arc<Contest>>,
+    /// Contests that the site describes outside its list: retired ones, and those that are newer than the list.
+    unlisted: BTreeMap<ContestId, Contest>,
 }
 
-fn catalog(bytes: &[u8]) -> Option<Catalog> {
-    let contest =
-        |raw: &RawValue| parse_one(&serde_json::from_str::<Value>(raw.get()).ok()?, "").ok().map(Arc::new);
-    let list: ContestList<'_> = serde_json::from_slice(bytes).ok()?;
-    let contests = list.contests.into_iter().map(contest).collect::<Option<_>>()?;
-    let mut catalog = Catalog::default();
-    let Ok(()) = catalog.add(contests, |_| Ok::<_, Infallible>(None));
-    Some(catalog)
+/// The election in an identifier such as `pdpr-3201`.
+pub(crate) fn election_in(contest: ContestId) -> Option<&'static Kind> {
+    let (kind, code) = contest.as_str().split_once('-')?;
+    Kind::of(kind).filter(|_| code.parse::<u64>().is_ok())
+}
+
+fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contest>>, AuditError> {
+    let malformed = || {
+        Failure::failed(text!(
+            "{name}: {CONTESTS} bukan daftar pemilihan; periksa alamat situsnya",
+            "{name}: {CONTESTS} is not a list of contests; check the site's address"
+        ))
+    };
+    let ambiguous = || {
+        let text =
+            text!("{CONTESTS} mengulang kunci atau pemilihan", "{CONTESTS} repeats a key or a contest");
+        Finding::new(FindingKind::Ambiguous, name, text)
+    };
+    let mut listed = BTreeMap::new();
+    for raw in serde_json::from_slice::<ContestList<'_>>(bytes).map_err(|_| malformed())?.contests {
+        let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
+        let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
+        // Of two contests that overlap, the earlier one is the constituency. The list does not say which that is.
+        contest.index = election_in(contest.id).is_none().into();
+        if listed.insert(contest.id, Arc::new(contest)).is_some() {
+            return Err(ambiguous().into());
+        }
+    }
+    Ok(listed)
+}
+
+fn parse_description(bytes: &[u8]) -> Option<Contest> {
+    let page: ContestPage = serde_json::from_value(json::parse(bytes)?).ok()?;
+    let mut contest = parse_one(&serde_json::to_value(page.contest).ok()?, "").ok()?;
+    contest.status.retired = page.retired;
+    Some(contest)
 }
 
 impl Ballots {
-    /// Fetches the list if it has changed. A site without one has no contests.
-    pub(crate) async fn refresh(&mut self, site: &Site) -> Result<(), Failure> {
-        match site.get_list(CONTESTS, self.etag.as_deref()).await? {
-            ListResponse::Unchanged => {}
-            ListResponse::Missing => *self = Self::default(),
-            ListResponse::Body { bytes, etag } => {
-                let name = site.name();
-                let catalog = catalog(&bytes).ok_or_else(|| {
-                    Failure::failed(text!(
-                        "{name}: {CONTESTS} bukan daftar pemilihan; periksa alamat situsnya",
-                        "{name}: {CONTESTS} is not a list of contests; check the site's address"
-                    ))
-                })?;
-                *self = Self { etag, catalog };
+    /// Fetches the list, and returns whether it has changed. A site without one has no contests.
+    pub(crate) async fn refresh(&mut self, site: &Site) -> Result<bool, AuditError> {
+        self.unlisted.clear();
+        let (listed, etag) = match site.get_list(CONTESTS, self.etag.as_deref()).await? {
+            SiteResponse::Unchanged => return Ok(false),
+            SiteResponse::Missing => (BTreeMap::new(), None),
+            SiteResponse::Body { bytes, etag, .. } => {
+                site.check_variants(CONTESTS, &bytes)?;
+                (parse_list(&bytes, site.name())?, etag)
             }
+        };
+        let (is_changed, mut catalog) = (listed != self.listed, Catalog::default());
+        let Ok(()) = catalog.add(listed.values().cloned().collect(), |_| Ok::<_, Infallible>(None));
+        (self.etag, self.catalog, self.listed) = (etag, catalog, listed);
+        Ok(is_changed)
+    }
+
+    /// Fetches the description of a contest, unless there is one already.
+    pub(crate) async fn describe(
+        &mut self,
+        site: &Site,
+        id: ContestId,
+        presence: Presence,
+    ) -> Result<(), AuditError> {
+        if self.contest(id).is_none() {
+            let bytes = site.page(&format!("{CONTESTS}/{id}"), Encoding::Identity, presence).await?;
+            let contest =
+                bytes.and_then(|bytes| parse_description(&bytes)).filter(|contest| contest.id == id);
+            self.unlisted.extend(contest.map(|contest| (id, contest)));
         }
         Ok(())
+    }
+
+    /// A contest, or the summary of an election.
+    pub(crate) fn contest(&self, id: ContestId) -> Option<&Contest> {
+        let summary = self.catalog.election(&id).map(Election::summary);
+        summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
+    }
+
+    /// The contest that a region's HTML page shows. An election without parties shows its only constituency there.
+    pub(crate) fn shown_at(&self, id: ContestId, region: RegionCode) -> ContestId {
+        let election = self.catalog.election(&id).filter(|election| election.summary().options.is_empty());
+        election.and_then(|election| election.only_contest_in(region)).map_or(id, |contest| contest.id)
+    }
+
+    /// The contest or election that the home page shows, with its top region.
+    pub(crate) fn home(&self) -> Option<(ContestId, RegionCode)> {
+        let contests = self.catalog.contests_in(RegionCode::NATION).into_iter();
+        let first = contests.min_by_key(|contest| default_rank(contest.region(), &contest.kind))?;
+        let election = self.catalog.election_of(&first.id);
+        let election = election.filter(|election| election.only_contest_in(RegionCode::NATION).is_none());
+        Some(election.map_or((first.id, first.region()), |of| (of.summary().id, RegionCode::NATION)))
     }
 
     /// Each election, and each contest outside one, with its top region.

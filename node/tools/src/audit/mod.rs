@@ -5,11 +5,18 @@
 //! unreachable site are different errors. `docs/reference/log.md` has the formats.
 
 pub(crate) mod ballots;
+pub(crate) mod check;
 pub(crate) mod compare;
+mod encoding;
 pub(crate) mod finding;
+mod html;
+mod json;
+mod markup;
 pub(crate) mod pages;
 pub(crate) mod replay;
 pub(crate) mod saved;
 pub(crate) mod signed;
+mod sirekap;
 pub(crate) mod site;
 pub(crate) mod tiles;
+pub(crate) mod walk;

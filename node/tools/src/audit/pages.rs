@@ -1,28 +1,24 @@
-//! Collects the published totals, so that each can be compared when the recount reaches its log index.
+//! A published page of results, kept until the recount reaches its log index.
 //!
-//! Invariant: the walk only descends to a region's own children, so it ends. Numbers are kept as varints, because the
-//! pages of a general election have millions of rows.
+//! Invariant: a page's rows are distinct children of its region, and their forms add up to its own. So if every row
+//! matches the recount, no row with a form is missing. Numbers are kept as varints, because the pages of a general
+//! election have millions of rows.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
-use futures_util::{StreamExt as _, stream};
+use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use node_setup::text;
+use tally::contest::OPTIONS_MAX;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode, StationCode};
+use tally::station::TallyState;
 
-use super::ballots::Ballots;
-use super::finding::{AuditError, Finding, FindingKind};
-use super::site::{IN_FLIGHT_MAX, Site};
+/// A code adds at most four digits to its parent's.
+const ROWS_MAX: usize = 10_000;
+use super::finding::FindingKind;
+use super::markup::PageText;
 
-/// The numbers of a row before its votes.
-pub(crate) const FIELDS: [&str; 7] =
-    ["reported", "held", "valid", "invalid", "total", "registered", "turnout"];
-/// Most pages of one walk. A general election has less than a million.
-const PAGES_MAX: usize = 4_000_000;
-/// Pages of a sample at each level.
-const SAMPLE_PAGES: usize = 48;
+const FIELD_COUNT: usize = 9;
 
 /// The subject of a row.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -31,19 +27,133 @@ pub(crate) enum RowPlace {
     Station(StationCode),
 }
 
+impl RowPlace {
+    /// The names of [`Numbers::fields`]. A state has the number that it has in an entry, and 0 without a form.
+    pub(crate) const fn fields(self) -> [&'static str; FIELD_COUNT] {
+        let [third, fourth] = match self {
+            Self::Region(_) => ["certified", "partial"],
+            Self::Station(_) => ["state", "revision"],
+        };
+        ["reported", "held", third, fourth, "valid", "invalid", "total", "registered", "turnout"]
+    }
+}
+
+/// The numbers of a row that the log determines.
+#[derive(Default)]
+pub(crate) struct Numbers {
+    pub(crate) fields: [u64; FIELD_COUNT],
+    /// By the position of the option. Missing ones are 0.
+    pub(crate) votes: Vec<u64>,
+}
+
+impl Numbers {
+    pub(crate) fn votes_at(&self, position: usize) -> u64 {
+        self.votes.get(position).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn votes_sum(&self) -> u64 {
+        self.votes.iter().copied().fold(0, u64::saturating_add)
+    }
+}
+
 /// One page of results.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Page {
-    /// The position of its site in the caller's list.
-    pub(crate) site: usize,
     /// A contest or an election.
     pub(crate) contest: ContestId,
     pub(crate) region: RegionCode,
     /// The log index that the page names.
     pub(crate) index: u64,
+    /// Whether it is the home page, or the top page of an election or single contest.
+    pub(crate) is_top: bool,
+    /// Whether it is marked as a rehearsal's.
+    pub(crate) is_rehearsal: bool,
+    pub(crate) content: Content,
+}
+
+/// What a page shows.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Content {
+    Json(Rows),
+    Html { path: String, text: Box<PageText> },
+}
+
+impl Page {
+    /// Its URL path.
+    pub(crate) fn path(&self) -> String {
+        match &self.content {
+            Content::Json(_) => json_path(self.contest, self.region),
+            Content::Html { path, .. } => path.clone(),
+        }
+    }
+
+    pub(crate) const fn is_json(&self) -> bool {
+        matches!(self.content, Content::Json(_))
+    }
+}
+
+/// The URL path of a region's results as JSON.
+pub(crate) fn json_path(contest: ContestId, region: RegionCode) -> String {
+    format!("/api/v1/results/{contest}/{region}")
+}
+
+/// The forms, stations, flagged forms and registered voters of a row.
+pub(crate) type Counts = [u64; 4];
+
+/// Checks that the rows have rising codes and add up to the page's counts.
+pub(crate) fn check_rows(own: Counts, rows: &[(u64, Counts)]) -> Result<(), (FindingKind, String)> {
+    if !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
+        let text = text!("barisnya berulang atau tidak urut", "its rows are repeated or out of order");
+        return Err((FindingKind::Ambiguous, text));
+    }
+    let mut sums = Counts::default();
+    for (_, counts) in rows {
+        for (sum, count) in sums.iter_mut().zip(counts) {
+            *sum = sum.saturating_add(*count);
+        }
+    }
+    let ([forms, ..], [listed, ..]) = (own, sums);
+    if listed < forms {
+        let text = text!(
+            "barisnya hanya memuat {listed} dari {forms} formulir",
+            "its rows have only {listed} of its {forms} forms"
+        );
+        return Err((FindingKind::Missing, text));
+    }
+    if sums != own
+        || rows.iter().any(|(_, [forms, stations, flagged, _])| forms > stations || flagged > forms)
+    {
+        let text = text!("progresnya tidak cocok dengan barisnya", "its progress does not match its rows");
+        return Err((FindingKind::Total, text));
+    }
+    Ok(())
+}
+
+fn counts(progress: &Progress) -> Counts {
+    [progress.reported, progress.stations, progress.flagged, progress.registered.unwrap_or(0)]
+}
+
+/// Checks a JSON page against its own rows. Its rows must have passed [`Rows::of`].
+pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), (FindingKind, String)> {
+    let row = |child: &ResultChild| match child {
+        ResultChild::Region(line) => (line.code.parse().unwrap_or(0), counts(&line.progress)),
+        ResultChild::Station(line) => {
+            let is_flagged = line.flags > 0 || line.state == TallyState::Disputed.name();
+            (line.code.parse().unwrap_or(0), [(line.state != "absent").into(), 1, is_flagged.into(), 0])
+        }
+    };
+    let [reported, stations, flagged, registered] = counts(&page.progress);
+    // The row of a station does not show its register.
+    let registered = if region.level() == Level::Village { 0 } else { registered };
+    check_rows([reported, stations, flagged, registered], &page.children.iter().map(row).collect::<Vec<_>>())
+}
+
+/// The numbers of a JSON page.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
-    /// For the region and then each child: its code, [`FIELDS`], and the votes of each option.
-    rows: Box<[u8]>,
+    /// For the region and then each child: its code, its fields, and the votes of each option.
+    varints: Box<[u8]>,
 }
 
 fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
@@ -56,7 +166,7 @@ fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
     bytes.push(low);
 }
 
-fn push_row(rows: &mut Vec<u8>, start: [u64; 3], totals: Option<&Totals>, options: &[String]) -> Option<()> {
+fn push_row(rows: &mut Vec<u8>, start: [u64; 5], totals: Option<&Totals>, options: &[String]) -> Option<()> {
     let numbers = totals.map_or([0; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout]);
     let votes = totals.map(|totals| totals.votes.0.as_slice());
     votes.is_none_or(|votes| votes.iter().map(|(option, _)| option).eq(options)).then_some(())?;
@@ -67,110 +177,55 @@ fn push_row(rows: &mut Vec<u8>, start: [u64; 3], totals: Option<&Totals>, option
     Some(())
 }
 
-/// The rows of a page and its child regions; `None` if a row is not of a child, or has other options.
-fn rows_of(page: &ResultsPage, region: RegionCode, options: &[String]) -> Option<(Vec<u8>, Vec<RegionCode>)> {
-    let (mut rows, mut children) = (Vec::new(), Vec::new());
-    let own = [region.number(), page.progress.reported, page.progress.held];
-    push_row(&mut rows, own, Some(&page.totals), options)?;
-    for child in &page.children {
-        match child {
-            ResultChild::Region(line) => {
-                let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region))?;
-                let start = [code.number(), line.progress.reported, line.progress.held];
-                push_row(&mut rows, start, Some(&line.totals), options)?;
-                children.push(code);
-            }
-            ResultChild::Station(line) => {
-                let code = StationCode::parse(&line.code).filter(|code| code.village() == region)?;
-                let start = [code.number(), (line.state != "absent").into(), (line.state == "held").into()];
-                push_row(&mut rows, start, line.totals.as_ref(), options)?;
+impl Rows {
+    /// The rows of a page and its child regions; `None` if a row is not of a child, or has other options.
+    pub(crate) fn of(
+        page: &ResultsPage,
+        region: RegionCode,
+        options: Arc<[String]>,
+    ) -> Option<(Self, Vec<RegionCode>)> {
+        // A row without totals takes a byte for each option here, and none on the page.
+        (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
+        let (mut rows, mut children) = (Vec::new(), Vec::new());
+        let start =
+            |code: RegionCode, of: &Progress| [code.number(), of.reported, of.held, of.certified, of.partial];
+        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), &options)?;
+        for child in &page.children {
+            match child {
+                ResultChild::Region(line) => {
+                    let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region))?;
+                    push_row(&mut rows, start(code, &line.progress), Some(&line.totals), &options)?;
+                    children.push(code);
+                }
+                ResultChild::Station(line) => {
+                    let code = StationCode::parse(&line.code).filter(|code| code.village() == region)?;
+                    let state = TallyState::ALL.into_iter().find(|state| state.name() == line.state);
+                    (state.is_some() || line.state == "absent").then_some(())?;
+                    let (reported, held) = (state.is_some().into(), (state == Some(TallyState::Held)).into());
+                    let state = state.map_or(0, TallyState::number).into();
+                    let start = [code.number(), reported, held, state, line.revision.into()];
+                    push_row(&mut rows, start, line.totals.as_ref(), &options)?;
+                }
             }
         }
+        Some((Self { options, varints: rows.into() }, children))
     }
-    Some((rows, children))
-}
 
-impl Page {
-    /// Each row: its place, then [`FIELDS`] and the votes.
-    pub(crate) fn rows(&self) -> Vec<(RowPlace, Vec<u64>)> {
+    /// Each row of the page of `region`, the region's own first.
+    pub(crate) fn decode(&self, region: RegionCode) -> Vec<(RowPlace, Numbers)> {
         let varint = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
-        let numbers: Vec<u64> = self.rows.split_inclusive(|byte| *byte < 0x80).map(varint).collect();
-        let width = self.options.len().saturating_add(FIELDS.len()).saturating_add(1);
+        let numbers: Vec<u64> = self.varints.split_inclusive(|byte| *byte < 0x80).map(varint).collect();
+        let width = self.options.len().saturating_add(FIELD_COUNT).saturating_add(1);
         let row = |(position, row): (usize, &[u64])| {
             let (code, numbers) = row.split_first()?;
-            let place = match self.region.child_level() {
-                _ if position == 0 => RowPlace::Region(self.region),
+            let (fields, votes) = numbers.split_first_chunk()?;
+            let place = match region.child_level() {
+                _ if position == 0 => RowPlace::Region(region),
                 Some(level) => RowPlace::Region(RegionCode::new(level, *code)?),
                 None => RowPlace::Station(StationCode::new(*code)?),
             };
-            Some((place, numbers.to_vec()))
+            Some((place, Numbers { fields: *fields, votes: votes.to_vec() }))
         };
         numbers.chunks(width).enumerate().filter_map(row).collect()
     }
-}
-
-/// Which pages to collect.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Selection {
-    /// All down to this level.
-    DownTo(Level),
-    /// The top page of each election and single contest, and a random sample of the others.
-    Sample,
-}
-
-/// Keeps a random sample.
-fn sample<T>(items: &mut Vec<T>) {
-    items.sort_by_cached_key(|_| getrandom::u64().unwrap_or_default());
-    items.truncate(SAMPLE_PAGES);
-}
-
-/// Fetches a site's pages of results, level by level. A page that the site does not have is skipped with all below it.
-pub(crate) async fn collect(
-    (position, site): (usize, &Site),
-    ballots: &Ballots,
-    selection: Selection,
-    progress: impl Fn(),
-) -> Result<Vec<Page>, AuditError> {
-    let mut wave = ballots.constituencies();
-    if matches!(selection, Selection::Sample) {
-        sample(&mut wave);
-    }
-    wave.extend(ballots.headlines());
-    let mut pages = Vec::new();
-    let mut option_lists: BTreeMap<ContestId, Arc<[String]>> = BTreeMap::new();
-    while !wave.is_empty() {
-        let mut next = BTreeSet::new();
-        let fetch = async |(contest, region): (ContestId, RegionCode)| {
-            let path = format!("/api/v1/results/{contest}/{region}");
-            (contest, region, site.get(&path).await, path)
-        };
-        let mut responses = stream::iter(wave).map(fetch).buffered(IN_FLIGHT_MAX);
-        while let Some((contest, region, body, path)) = responses.next().await {
-            let Some(body) = body? else { continue };
-            let malformed = || {
-                let text =
-                    text!("{path} bukan halaman hasil wilayah ini", "{path} is not this region's results");
-                Finding::new(FindingKind::Total, site.name(), text)
-            };
-            let page: ResultsPage = serde_json::from_slice(&body).map_err(|_| malformed())?;
-            let names = || page.totals.votes.0.iter().map(|(option, _)| option);
-            let known = option_lists.get(&contest).filter(|known| known.iter().eq(names())).cloned();
-            let options = known.unwrap_or_else(|| names().cloned().collect());
-            option_lists.insert(contest, Arc::clone(&options));
-            let (rows, children) = rows_of(&page, region, &options).ok_or_else(malformed)?;
-            next.extend(children.into_iter().map(|child| (contest, child)));
-            if pages.len().saturating_add(next.len()) > PAGES_MAX {
-                return Err(malformed().into());
-            }
-            let (index, rows) = (page.as_of.index, rows.into());
-            pages.push(Page { site: position, contest, region, index, options, rows });
-            progress();
-        }
-        wave = next.into_iter().collect();
-        match selection {
-            Selection::DownTo(level) => wave.retain(|(_, region)| region.level() <= level),
-            Selection::Sample => sample(&mut wave),
-        }
-    }
-    Ok(pages)
 }

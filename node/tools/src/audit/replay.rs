@@ -9,9 +9,11 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use node_setup::failure::Failure;
 use node_setup::text;
-use tally::ids::ContestId;
+use tally::aggregate::Totals;
+use tally::ids::{ContestId, LogTime};
 use tally::log::Entry;
-use tally::region::RegionCode;
+use tally::region::{RegionCode, StationCode};
+use tally::station::{EventKind, TallyState};
 use tlog::tile::{self, FULL_WIDTH, Tile, TileKind};
 use tlog::tree::{Frontier, Hash, leaf_hash};
 use transparency::forms::Options;
@@ -19,19 +21,52 @@ use transparency::recount::{CheckedEntry, Recount, RecountError};
 use transparency::totals::Sums;
 
 use super::finding::{AuditError, Finding, FindingKind};
-use super::pages::RowPlace;
+use super::pages::{Numbers, RowPlace};
 use super::signed::SignedCheckpoint;
 use super::site::{IN_FLIGHT_MAX, Site};
 use super::tiles::{TileFile, Tiles};
 
 const TILE_WIDTH: usize = 256;
+/// The first byte of a form whose parts are all known.
+const ALL_PARTS: u8 = 0x7f;
+
+/// What the log says about one region in one contest.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct RegionLog {
+    /// The log index and time of its last entry; 0 without any.
+    pub(crate) index: u64,
+    pub(crate) at: LogTime,
+    /// The log index of its last entry up to [`Replay::deadline`].
+    pub(crate) due_index: u64,
+    /// Its stations with a form.
+    pub(crate) forms: u64,
+    certified: u64,
+    partial: u64,
+}
+
+/// A station's form after its last entry.
+#[derive(Clone, Copy, Default)]
+struct StationLog {
+    /// `None` without a form.
+    state: Option<TallyState>,
+    revision: u32,
+    is_partial: bool,
+}
+
+impl StationLog {
+    /// Its part in a region's forms, certified forms and partial forms.
+    fn counts(self) -> [u64; 3] {
+        let has_form = self.state.is_some();
+        [has_form, self.state == Some(TallyState::Certified), has_form && self.is_partial].map(u64::from)
+    }
+}
 
 /// What the log says about one contest.
 struct LoggedContest {
     options: Options,
     ids: Vec<String>,
-    /// The log index of the last entry below each region.
-    changes: BTreeMap<RegionCode, u64>,
+    regions: BTreeMap<RegionCode, RegionLog>,
+    stations: BTreeMap<StationCode, StationLog>,
 }
 
 /// An entry bundle with its forms and its hash tile.
@@ -45,6 +80,8 @@ struct Bundle {
 /// The recount of one log.
 #[derive(Default)]
 pub(crate) struct Replay {
+    /// The log time up to which a site's pages are expected to include the entries.
+    pub(crate) deadline: LogTime,
     recount: Recount,
     contests: BTreeMap<ContestId, LoggedContest>,
     /// The root of each full bundle: the hashes of tile level 1.
@@ -98,14 +135,8 @@ async fn logged_contest(site: &Site, contest: ContestId) -> Result<LoggedContest
     }
     let options = bytes.and_then(|bytes| Options::parse(contest, std::str::from_utf8(&bytes).ok()?));
     let options = options.ok_or_else(|| Finding::new(FindingKind::Form, name, text))?;
-    Ok(LoggedContest { ids: options.ids().map(str::to_owned).collect(), options, changes: BTreeMap::new() })
-}
-
-/// The numbers of [`super::pages::FIELDS`], then the votes.
-fn flattened(Sums { reported, held, totals }: Sums) -> Vec<u64> {
-    let fields =
-        [reported, held, totals.valid, totals.invalid, totals.total, totals.registered, totals.turnout];
-    fields.into_iter().chain(totals.votes).collect()
+    let ids = options.ids().map(str::to_owned).collect();
+    Ok(LoggedContest { options, ids, regions: BTreeMap::new(), stations: BTreeMap::new() })
 }
 
 impl Replay {
@@ -129,18 +160,32 @@ impl Replay {
         self.contests.get(&contest).map_or(&[], |logged| &logged.ids)
     }
 
-    /// The log index of the last entry below a region; 0 without any.
-    pub(crate) fn last_change(&self, contest: ContestId, region: RegionCode) -> u64 {
-        self.contests.get(&contest).and_then(|logged| logged.changes.get(&region)).copied().unwrap_or(0)
+    /// What the entries so far say about a region.
+    pub(crate) fn region(&self, contest: ContestId, region: RegionCode) -> RegionLog {
+        self.contests
+            .get(&contest)
+            .and_then(|logged| logged.regions.get(&region))
+            .copied()
+            .unwrap_or_default()
     }
 
-    /// The numbers of [`super::pages::FIELDS`], then the votes. Empty for a place without a form.
-    pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Vec<u64> {
-        let sums = match place {
-            RowPlace::Region(region) => self.recount.sums(contest, region),
-            RowPlace::Station(station) => self.recount.station(contest, station).map(|row| row.sums),
+    /// The numbers of a row. All are 0 for a place without a form.
+    pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Numbers {
+        let (sums, [third, fourth]) = match place {
+            RowPlace::Region(region) => {
+                let log = self.region(contest, region);
+                (self.recount.sums(contest, region), [log.certified, log.partial])
+            }
+            RowPlace::Station(station) => {
+                let log = self.contests.get(&contest).and_then(|logged| logged.stations.get(&station));
+                let StationLog { state, revision, .. } = log.copied().unwrap_or_default();
+                let sums = self.recount.station(contest, station).map(|row| row.sums);
+                (sums, [state.map_or(0, TallyState::number).into(), revision.into()])
+            }
         };
-        sums.map(flattened).unwrap_or_default()
+        let Some(Sums { reported, held, totals }) = sums else { return Numbers::default() };
+        let Totals { votes, valid, invalid, total, registered, turnout } = totals;
+        Numbers { fields: [reported, held, third, fourth, valid, invalid, total, registered, turnout], votes }
     }
 
     /// Counts up to a checkpoint that `tiles` contain, and checks its root and totals. `reached` is called with a log
@@ -222,8 +267,23 @@ impl Replay {
     fn push(&mut self, entry: Entry, form: &[u8]) -> Result<(), RecountError> {
         let logged = self.contests.get_mut(&entry.contest).ok_or(RecountError::MalformedForm)?;
         self.recount.push(CheckedEntry::new(entry, form, &logged.options)?)?;
+        let station = logged.stations.entry(entry.station).or_default();
+        let before = station.counts();
+        *station = StationLog {
+            state: (entry.kind != EventKind::Withdrawal).then_some(entry.state),
+            revision: entry.revision,
+            is_partial: form.first().map_or(station.is_partial, |parts| *parts != ALL_PARTS),
+        };
         for region in entry.station.village().ancestry() {
-            logged.changes.insert(region, entry.index);
+            let log = logged.regions.entry(region).or_default();
+            (log.index, log.at) = (entry.index, entry.at);
+            if entry.at <= self.deadline {
+                log.due_index = entry.index;
+            }
+            let counts = [&mut log.forms, &mut log.certified, &mut log.partial];
+            for ((count, before), after) in counts.into_iter().zip(before).zip(station.counts()) {
+                *count = count.saturating_add(after).saturating_sub(before);
+            }
         }
         Ok(())
     }

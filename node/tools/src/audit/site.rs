@@ -13,8 +13,12 @@ use bytes::Bytes;
 use http::{Method, StatusCode};
 use node_setup::failure::Failure;
 use node_setup::text;
+use tally::ids::{ContestId, LogTime};
+use tally::region::RegionCode;
 use tally::units;
 
+use super::encoding::Encoding;
+use super::finding::{AuditError, Finding, FindingKind};
 use crate::client::CallError;
 use crate::client_transport::HttpTransport;
 
@@ -36,7 +40,24 @@ const SYSTEM_AUTHORITIES: [&str; 3] =
 
 enum Backend {
     Directory(PathBuf),
-    Web { files: Box<Client<HttpTransport>>, list: Box<Client<HttpTransport>> },
+    Web(Box<Clients>),
+}
+
+struct Clients {
+    files: Client<HttpTransport>,
+    list: Client<HttpTransport>,
+    /// Makes one attempt.
+    probes: Client<HttpTransport>,
+    patience: Duration,
+}
+
+/// Whether a site has reason to serve a page.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Presence {
+    Expected,
+    /// Any error counts as absence: for a path that it lacks, a static copy answers 503 while no node runs, and an
+    /// object store 403.
+    Optional,
 }
 
 /// A source of public files.
@@ -45,11 +66,11 @@ pub(crate) struct Site {
     backend: Backend,
 }
 
-/// The response to a conditional request.
-pub(crate) enum ListResponse {
+/// The response to a request.
+pub(crate) enum SiteResponse {
     Unchanged,
     Missing,
-    Body { bytes: Bytes, etag: Option<String> },
+    Body { bytes: Bytes, etag: Option<String>, encoding: Option<String> },
 }
 
 /// Whether a text is an HTTP or HTTPS URL.
@@ -57,12 +78,15 @@ pub(crate) fn is_url(text: &str) -> bool {
     text.starts_with("http://") || text.starts_with("https://")
 }
 
-/// A client of these equivalent URLs that retries for `patience`.
-pub(crate) fn client(transport: HttpTransport, urls: &[String], patience: Duration) -> Client<HttpTransport> {
+fn settings(urls: &[String], patience: Duration) -> ClientSettings {
     let deadline_ms = units::millis(patience);
     let urls = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
-    let attempt_ms = ATTEMPT_MS.min(deadline_ms);
-    Client::new(Arc::new(transport), ClientSettings { attempt_ms, deadline_ms, ..ClientSettings::new(urls) })
+    ClientSettings { attempt_ms: ATTEMPT_MS.min(deadline_ms), deadline_ms, ..ClientSettings::new(urls) }
+}
+
+/// A client of these equivalent URLs that retries for `patience`.
+pub(crate) fn client(transport: HttpTransport, urls: &[String], patience: Duration) -> Client<HttpTransport> {
+    Client::new(Arc::new(transport), settings(urls, patience))
 }
 
 /// A transport for one URL. It trusts the authority in `ca`, or else the system's public authorities.
@@ -88,12 +112,25 @@ pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>>
     Ok(bytes)
 }
 
-fn read_below(root: &Path, path: &str, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
-    let mut file = root.join(path.trim_start_matches('/'));
+/// The file of a URL path.
+fn file_of(root: &Path, path: &str) -> PathBuf {
+    let file = root.join(path.trim_start_matches('/'));
     if path.starts_with("/api/") {
-        file.push("index.json");
+        file.join("index.json")
+    } else if path.starts_with("/log/") || path.contains('.') {
+        file
+    } else {
+        file.join("index.html")
     }
-    match read_limited(&file, bytes_max) {
+}
+
+/// The names in a folder; none if it cannot be read.
+fn names(folder: &Path) -> impl Iterator<Item = String> + use<> {
+    fs::read_dir(folder).into_iter().flatten().filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+}
+
+fn read_file(file: &Path, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
+    match read_limited(file, bytes_max) {
         Ok(bytes) => Ok(Some(bytes.into())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(Failure::failed(format!("{}: {error}", file.display()))),
@@ -103,10 +140,19 @@ fn read_below(root: &Path, path: &str, bytes_max: usize) -> Result<Option<Bytes>
 impl Site {
     /// A site that any of `urls` serves.
     pub(crate) fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
-        let limited =
-            |bytes_max| Box::new(client(transport.clone().with_body_max(bytes_max), urls, patience));
-        let backend = Backend::Web { files: limited(FILE_BYTES_MAX), list: limited(LIST_BYTES_MAX) };
-        Self { name: urls.join(" "), backend }
+        let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
+        let [files, list] = [FILE_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
+        // The first backoff exceeds the deadline.
+        let once = ClientSettings {
+            backoff_first_ms: u64::MAX,
+            backoff_ms_max: u64::MAX,
+            ..settings(urls, patience)
+        };
+        let probes = Client::new(Arc::new(limited(FILE_BYTES_MAX)), once);
+        Self {
+            name: urls.join(" "),
+            backend: Backend::Web(Box::new(Clients { files, list, probes, patience })),
+        }
     }
 
     /// The site at one URL.
@@ -118,7 +164,10 @@ impl Site {
     /// publisher cannot mix two.
     pub(crate) fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
-        let root = fs::canonicalize(path.join("current")).or_else(|_| fs::canonicalize(path));
+        // A folder `current` inside a version is not what its readers get.
+        let is_version = ["api", "index.html"].iter().any(|name| path.join(name).exists());
+        let root = fs::canonicalize(if is_version { path.to_owned() } else { path.join("current") });
+        let root = root.or_else(|_| fs::canonicalize(path));
         let root = root.ok().filter(|root| root.is_dir()).ok_or_else(|| {
             Failure::usage(text!(
                 "{name}: bukan direktori, dan bukan URL yang diawali http:// atau https://",
@@ -135,33 +184,123 @@ impl Site {
 
     /// Whether its files can change between two reads.
     pub(crate) const fn is_live(&self) -> bool {
-        matches!(self.backend, Backend::Web { .. })
+        matches!(self.backend, Backend::Web(_))
+    }
+
+    /// The log time up to which its pages should include the entries. A live site may lag by the patience.
+    pub(crate) fn deadline(&self) -> LogTime {
+        let Backend::Web(clients) = &self.backend else { return LogTime(u64::MAX) };
+        let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
+        LogTime(now_ms.saturating_sub(units::millis(clients.patience)))
+    }
+
+    /// The contest and region of each page that a directory holds. A web server lists none.
+    pub(crate) fn stored_pages(&self) -> Vec<(ContestId, RegionCode)> {
+        let Backend::Directory(root) = &self.backend else { return Vec::new() };
+        let mut pages = Vec::new();
+        for folder in [root.clone(), root.join("api/v1/results")] {
+            for contest in names(&folder).filter_map(|name| ContestId::parse(&name)) {
+                let regions =
+                    names(&folder.join(contest.as_str())).filter_map(|name| RegionCode::parse(&name));
+                pages.extend(regions.map(|region| (contest, region)));
+            }
+        }
+        pages
+    }
+
+    /// A page as a reader with this encoding gets it; `None` if there is none.
+    pub(crate) async fn page(
+        &self,
+        path: &str,
+        encoding: Encoding,
+        presence: Presence,
+    ) -> Result<Option<Bytes>, AuditError> {
+        let clients = match &self.backend {
+            Backend::Directory(root) => return self.stored(root, path, encoding, FILE_BYTES_MAX),
+            Backend::Web(clients) => clients,
+        };
+        let call = Call::new(Method::GET, path).with_header("accept-encoding", encoding.name());
+        let call = call.map_err(|error| Failure::from(CallError::from(error)))?;
+        let response = match presence {
+            Presence::Expected => self.send(&clients.files, path, call).await?,
+            Presence::Optional => {
+                self.send(&clients.probes, path, call).await.unwrap_or(SiteResponse::Missing)
+            }
+        };
+        let SiteResponse::Body { bytes, encoding, .. } = response else { return Ok(None) };
+        let encoding = encoding.as_deref().unwrap_or(Encoding::Identity.name());
+        let encoding = Encoding::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(encoding));
+        let plain = encoding.and_then(|encoding| encoding.decode(bytes, FILE_BYTES_MAX));
+        plain.map(Some).ok_or_else(|| self.ambiguous(path))
+    }
+
+    /// What a web server sends from a directory: the compressed file if there is one, or else the plain one.
+    fn stored(
+        &self,
+        root: &Path,
+        path: &str,
+        encoding: Encoding,
+        bytes_max: usize,
+    ) -> Result<Option<Bytes>, AuditError> {
+        let file = file_of(root, path);
+        // Caddy tries `index.html` before `index.json`.
+        if path.starts_with("/api/") && file.with_extension("html").exists() {
+            return Err(self.ambiguous(path));
+        }
+        let variant =
+            encoding.extension().filter(|_| file.exists()).map(|ending| file.with_added_extension(ending));
+        match variant.map(|variant| read_file(&variant, bytes_max)).transpose()?.flatten() {
+            Some(bytes) => encoding.decode(bytes, bytes_max).map(Some).ok_or_else(|| self.ambiguous(path)),
+            None => Ok(read_file(&file, bytes_max)?),
+        }
+    }
+
+    /// Checks that a directory's large file has the same content in every encoding.
+    pub(crate) fn check_variants(&self, path: &str, plain: &[u8]) -> Result<(), AuditError> {
+        let Backend::Directory(root) = &self.backend else { return Ok(()) };
+        for encoding in [Encoding::Gzip, Encoding::Brotli] {
+            if self.stored(root, path, encoding, LIST_BYTES_MAX)?.as_deref() != Some(plain) {
+                return Err(self.ambiguous(path));
+            }
+        }
+        Ok(())
+    }
+
+    fn ambiguous(&self, path: &str) -> AuditError {
+        let text = text!(
+            "{path}: sebagian pembaca mendapat berkas lain, atau berkas terkompresi yang rusak",
+            "{path}: some readers get another file, or a malformed compressed one"
+        );
+        Finding::new(FindingKind::Ambiguous, &self.name, text).into()
     }
 
     /// The file at a URL path; `None` if there is none.
     pub(crate) async fn get(&self, path: &str) -> Result<Option<Bytes>, Failure> {
         match &self.backend {
-            Backend::Directory(root) => read_below(root, path, FILE_BYTES_MAX),
-            Backend::Web { files, .. } => {
-                Ok(match self.send(files, path, Call::new(Method::GET, path)).await? {
-                    ListResponse::Body { bytes, .. } => Some(bytes),
-                    ListResponse::Missing | ListResponse::Unchanged => None,
+            Backend::Directory(root) => read_file(&file_of(root, path), FILE_BYTES_MAX),
+            Backend::Web(clients) => {
+                Ok(match self.send(&clients.files, path, Call::new(Method::GET, path)).await? {
+                    SiteResponse::Body { bytes, .. } => Some(bytes),
+                    SiteResponse::Missing | SiteResponse::Unchanged => None,
                 })
             }
         }
     }
 
     /// A large file, unless it still has this `ETag`.
-    pub(crate) async fn get_list(&self, path: &str, etag: Option<&str>) -> Result<ListResponse, Failure> {
+    pub(crate) async fn get_list(&self, path: &str, etag: Option<&str>) -> Result<SiteResponse, Failure> {
         match &self.backend {
-            Backend::Directory(root) => Ok(read_below(root, path, LIST_BYTES_MAX)?
-                .map_or(ListResponse::Missing, |bytes| ListResponse::Body { bytes, etag: None })),
-            Backend::Web { list, .. } => {
+            Backend::Directory(root) => {
+                Ok(read_file(&file_of(root, path), LIST_BYTES_MAX)?.map_or(SiteResponse::Missing, |bytes| {
+                    SiteResponse::Body { bytes, etag: None, encoding: None }
+                }))
+            }
+            Backend::Web(clients) => {
                 let mut call = Call::new(Method::GET, path).with_attempt_ms(LIST_ATTEMPT_MS);
                 if let Some(etag) = etag {
                     call = call.with_header("if-none-match", etag).map_err(CallError::from)?;
                 }
-                self.send(list, path, call).await
+                self.send(&clients.list, path, call).await
             }
         }
     }
@@ -171,7 +310,7 @@ impl Site {
         client: &Client<HttpTransport>,
         path: &str,
         call: Call,
-    ) -> Result<ListResponse, Failure> {
+    ) -> Result<SiteResponse, Failure> {
         let name = &self.name;
         let (mut response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
         for _ in 0..THROTTLED_RETRIES_MAX {
@@ -181,11 +320,12 @@ impl Site {
             tokio::time::sleep(THROTTLED_PAUSE).await;
             (response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
         }
-        let etag = response.headers().get("etag").and_then(|etag| etag.to_str().ok()).map(str::to_owned);
+        let header = |name: &str| Some(response.headers().get(name)?.to_str().ok()?.to_owned());
+        let (etag, encoding) = (header("etag"), header("content-encoding"));
         match response.status() {
-            StatusCode::OK => Ok(ListResponse::Body { bytes: response.into_body(), etag }),
-            StatusCode::NOT_MODIFIED => Ok(ListResponse::Unchanged),
-            StatusCode::NOT_FOUND | StatusCode::GONE => Ok(ListResponse::Missing),
+            StatusCode::OK => Ok(SiteResponse::Body { bytes: response.into_body(), etag, encoding }),
+            StatusCode::NOT_MODIFIED => Ok(SiteResponse::Unchanged),
+            StatusCode::NOT_FOUND | StatusCode::GONE => Ok(SiteResponse::Missing),
             status => Err(Failure::unavailable(text!(
                 "{name}: {path} dijawab {status}; periksa URL situsnya",
                 "{name}: {path} was answered with {status}; check the site's URL"

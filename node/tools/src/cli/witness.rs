@@ -8,6 +8,7 @@ use node_setup::failure::Failure;
 use node_setup::messages::complain;
 use node_setup::shutdown;
 use serde_json::json;
+use transparency::keys::KeyList;
 
 use crate::audit::signed::read_keys;
 use crate::audit::site::{self, Site};
@@ -55,7 +56,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    fn settings(&self) -> Result<WitnessSettings, Failure> {
+    fn settings(&self, keys: Option<&KeyList>) -> Result<WitnessSettings, Failure> {
         let (ca, patience) = (self.ca.as_deref(), Duration::from_secs(self.patience.into()));
         let officer = |url: &String| {
             let client = site::client(site::transport(url, ca)?, std::slice::from_ref(url), patience);
@@ -66,6 +67,7 @@ impl Arguments {
             officer: self.officer.as_ref().map(officer).transpose()?,
             patience,
             accept_new_log: self.accept_new_log,
+            trusted_origin: keys.map(|keys| keys.origin().to_owned()),
         })
     }
 }
@@ -77,7 +79,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         output.answer(&json!({"name": arguments.name, "key": key}), || key.clone());
         return Ok(());
     }
-    let (settings, keys) = (arguments.settings()?, arguments.keys.as_deref().map(read_keys).transpose()?);
+    let keys = arguments.keys.as_deref().map(read_keys).transpose()?;
+    let settings = arguments.settings(keys.as_ref())?;
     let mut state = State::open(&arguments.state, &arguments.name)?;
     if let Some(keys) = keys {
         state.pin(keys);

@@ -33,8 +33,13 @@ pub(crate) struct RoundReport {
     size: Option<u64>,
     index: Option<u64>,
     time: Option<String>,
-    /// Pages of results that were compared.
+    /// Whether the pinned keys go back to the list of `--keys`.
+    pub(super) trusted_keys: bool,
+    /// JSON pages that were compared.
     pub(super) compared: usize,
+    pub(super) html_pages: usize,
+    pub(super) sirekap_files: usize,
+    pub(super) not_compared: &'static [&'static str],
     pub(super) faults: Vec<Finding>,
     pub(super) notices: Vec<Finding>,
     pub(super) evidence: Option<PathBuf>,
@@ -59,14 +64,24 @@ impl RoundReport {
             (self.size.unwrap_or(0), self.time.as_deref().unwrap_or("?"), self.compared);
         let mut lines: Vec<String> =
             self.notices.iter().chain(self.faults.iter().take(LINES_MAX)).map(Finding::line).collect();
+        let Self { html_pages, sirekap_files, .. } = self;
+        let keys = if self.trusted_keys {
+            String::new()
+        } else {
+            text!(
+                "; kuncinya dari situs itu sendiri, bukan dari --keys",
+                "; the keys are the site's own, not from --keys"
+            )
+        };
+        let scope = text!(
+            "{size} entri sampai {time}; {compared} halaman hasil, {html_pages} halaman HTML, dan {sirekap_files} berkas Sirekap cocok{keys}",
+            "{size} entries up to {time}; {compared} pages of results, {html_pages} HTML pages and {sirekap_files} of Sirekap's files match{keys}"
+        );
         lines.push(match self.outcome {
-            Outcome::Cosigned => text!(
-                "ikut ditandatangani: {size} entri sampai {time}; {compared} halaman hasil cocok",
-                "cosigned: {size} entries up to {time}; {compared} pages of results match"
-            ),
+            Outcome::Cosigned => text!("ikut ditandatangani: {scope}", "cosigned: {scope}"),
             Outcome::Verified => text!(
-                "terperiksa, tidak ditandatangani karena tanpa --officer: {size} entri sampai {time}; {compared} halaman hasil cocok",
-                "verified, and not cosigned without --officer: {size} entries up to {time}; {compared} pages of results match"
+                "diperiksa, tidak ditandatangani karena tanpa --officer: {scope}",
+                "checked, and not cosigned without --officer: {scope}"
             ),
             Outcome::Fault | Outcome::Unreachable | Outcome::Refused => {
                 text!("tidak ditandatangani", "not cosigned")

@@ -2,6 +2,8 @@
 //!
 //! Invariant: the recount in memory is dropped after a fault in its input, so the next round starts from entry 0.
 
+use std::collections::BTreeMap;
+use std::hash::RandomState;
 use std::time::Duration;
 
 use api_contract::client::Client;
@@ -15,18 +17,22 @@ use super::heads::{self, Heads};
 use super::report::{Outcome, RoundReport};
 use super::state::State;
 use crate::audit::ballots::Ballots;
-use crate::audit::compare::{Comparison, is_outdated};
+use crate::audit::check::{NOT_COMPARED, RECHECK_PAUSE, SiteCheck};
+use crate::audit::compare::is_outdated;
 use crate::audit::finding::{AuditError, Finding, FindingKind};
-use crate::audit::pages::{self, Page, Selection};
+use crate::audit::pages::Page;
 use crate::audit::replay::Replay;
 use crate::audit::signed::{POLL_PAUSE, SignedCheckpoint};
 use crate::audit::site::Site;
+use crate::audit::walk::Selection;
 use crate::client_transport::HttpTransport;
 
-/// Most differences in one report.
+/// Most differences, and most faults, of one URL in one report.
 const DIFFERENCES_MAX: usize = 100;
 /// How long later rounds wait for the same pages. A page may name an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
+/// Least time between two recounts from entry 0 for old pages of the sample.
+const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 /// The connections and limits of a witness.
 pub(crate) struct WitnessSettings {
@@ -37,6 +43,8 @@ pub(crate) struct WitnessSettings {
     pub(crate) patience: Duration,
     /// Holds for the first round that passes.
     pub(crate) accept_new_log: bool,
+    /// The log whose keys `--keys` lists.
+    pub(crate) trusted_origin: Option<String>,
 }
 
 /// A running witness.
@@ -46,6 +54,8 @@ pub(crate) struct Witness {
     /// The contests of each site.
     ballots: Vec<Ballots>,
     memory: Memory,
+    /// Draws the sample whose faults the next check must confirm.
+    recheck: Option<RandomState>,
 }
 
 /// The recount so far.
@@ -57,19 +67,28 @@ struct Memory {
     verified: Vec<Page>,
     /// Pages that no signed totals covered in the last round, and when they were fetched. Newer pages would never be
     /// covered while totals are signed less often than the witness's patience.
-    uncovered: Option<(Instant, Vec<Page>)>,
+    uncovered: Option<(Instant, PagesByUrl)>,
+    /// When an old page last restarted the recount.
+    restarted: Option<Instant>,
 }
+
+type PagesByUrl = BTreeMap<String, Vec<Page>>;
 
 impl Witness {
     pub(crate) fn new(settings: WitnessSettings, state: State) -> Self {
         let ballots = settings.sites.iter().map(|_| Ballots::default()).collect();
-        Self { settings, state, ballots, memory: Memory::default() }
+        Self { settings, state, ballots, memory: Memory::default(), recheck: None }
     }
 
     /// Runs one round. An error means that the state file or the evidence cannot be written.
     pub(crate) async fn round(&mut self) -> Result<RoundReport, Failure> {
-        let mut report = RoundReport::default();
-        let result = match Box::pin(self.check(&mut report)).await {
+        let (mut report, is_recheck) = (RoundReport::default(), self.recheck.is_some());
+        let mut checked = Box::pin(self.check(&mut report)).await;
+        if !is_recheck && self.recheck.is_some() {
+            tokio::time::sleep(RECHECK_PAUSE).await;
+            checked = Box::pin(self.check(&mut report)).await;
+        }
+        let result = match checked {
             Ok(_) if !report.faults.is_empty() => Ok(Outcome::Fault),
             Ok((checkpoint, keys)) => {
                 self.state.advance(&checkpoint, &keys)?;
@@ -102,151 +121,203 @@ impl Witness {
 
     /// Makes every check. Returns the checkpoint to cosign and the key list to pin, unless the report has faults.
     async fn check(&mut self, report: &mut RoundReport) -> Result<(SignedCheckpoint, KeyList), AuditError> {
-        let Self {
-            settings: WitnessSettings { sites, patience, accept_new_log, .. },
-            state,
-            ballots,
-            memory,
-        } = self;
+        let Self { settings, state, ballots, memory, recheck } = self;
+        let WitnessSettings { sites, patience, accept_new_log, trusted_origin, .. } = &*settings;
+        report.not_compared = &NOT_COMPARED;
         let mut heads = heads::check(sites, state, *accept_new_log, report).await?;
-        let (fetched, mut pages, silent) = match memory.take_uncovered(heads.best.origin()) {
-            Some((fetched, pages)) => (fetched, pages, Vec::new()),
-            None => served_pages(sites, ballots, &heads.positions).await?,
+        let (sample, deadline) = (recheck.clone().unwrap_or_default(), heads.tiles.site.deadline());
+        let serving = sites.iter().zip(ballots).enumerate().filter(|(at, _)| heads.positions.contains(at));
+        let selection = Selection::Sample(&sample);
+        let mut checks: Vec<_> = serving.map(|(_, (site, of))| SiteCheck::new(site, of, selection)).collect();
+        let (fetched, silent) = match memory.resume(heads.best.origin(), &mut checks) {
+            Some(fetched) => (fetched, Vec::new()),
+            None => collect(&mut checks).await?,
         };
-        let newest = pages.iter().map(|page| page.index).max().unwrap_or(0);
+        let newest = checks.iter().filter_map(SiteCheck::awaited_index).max().unwrap_or(0);
         let (signed_before, began) = (heads.best.totals.statement.index, Instant::now());
         while heads.best.totals.statement.index < newest && began.elapsed() < *patience {
             tokio::time::sleep(POLL_PAUSE).await;
             heads = heads::check(sites, state, *accept_new_log, report).await?;
         }
         report.notices.extend(silent);
-        let headlines: Vec<_> = ballots.iter().map(Ballots::headlines).collect();
-        let is_top = |page: &Page| {
-            headlines.get(page.site).is_some_and(|tops| tops.contains(&(page.contest, page.region)))
-        };
-        let repeated = memory.prepare(&heads, &mut pages, ballots, is_top);
-        let mut comparison = Comparison::new(pages, ballots.iter().map(|of| &of.catalog).collect());
+        report.trusted_keys = trusted_origin.as_deref() == Some(heads.best.origin());
+        let repeated = memory.prepare(&heads, &mut checks);
+        memory.replay.deadline = deadline;
+        memory.compare(&heads, &mut checks).await?;
         let totals = &heads.best.totals;
-        let mut reached = |index, replay: &mut Replay| comparison.reach(index, replay);
-        if let Err(error) = memory.replay.advance(&heads.tiles, totals, &mut reached).await {
-            if matches!(error, AuditError::Fault(_)) {
-                *memory = Memory::default();
-            }
-            return Err(error);
+        let is_certain = checks.iter().any(|check| check.findings.is_certain);
+        if recheck.is_none() && !is_certain && checks.iter().any(SiteCheck::needs_recheck) {
+            *recheck = Some(sample.clone());
+            return Err(Failure::unavailable(text!(
+                "halaman diperiksa ulang",
+                "the pages are checked again"
+            ))
+            .into());
         }
-        record(&comparison, !repeated.is_empty(), &heads, sites, report);
+        record(&checks, !repeated.is_empty(), &heads, report);
         if report.faults.is_empty() {
-            if let Some(page) = comparison.waiting().first() {
-                let (url, index) = (name_of(sites, page.site), page.index);
-                memory.uncovered = Some((fetched, comparison.waiting().to_vec()));
-                return Err(Failure::unavailable(text!(
-                    "{url}: menampilkan hasil indeks {index}, yang belum dicakup total bertanda tangan; ulangi nanti atau naikkan --patience",
-                    "{url}: shows results of index {index}, which no signed totals cover yet; try again later or raise --patience"
-                ))
-                .into());
+            memory.keep_uncovered(fetched, &checks)?;
+        }
+        *recheck = None;
+        if report.faults.is_empty() {
+            if let Some(failure) = checks.iter().find_map(|check| check.findings.unsettled_failure()) {
+                return Err(failure.into());
             }
-            memory.verified = comparison.compared.into_iter().filter(is_top).chain(repeated).collect();
-            report.notices.extend(memory.stale(signed_before, sites, ballots));
+            report.notices.extend(memory.keep_verified(&checks, &repeated, signed_before));
         }
         Ok((totals.clone(), heads.keys))
     }
 }
 
-fn name_of(sites: &[Site], position: usize) -> &str {
-    sites.get(position).map_or("", Site::name)
-}
-
-/// Adds the results of the comparison to the report.
-fn record(
-    comparison: &Comparison<'_>,
-    has_repeated: bool,
-    heads: &Heads<'_>,
-    sites: &[Site],
-    report: &mut RoundReport,
-) {
+/// Adds the results of the checks to the report.
+fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, report: &mut RoundReport) {
     let totals = &heads.best.totals;
-    report.compared = comparison.compared.len();
-    let has_pages = report.compared > 0 || has_repeated || !comparison.waiting().is_empty();
-    if !has_pages && totals.statement.head.size > 0 {
+    for SiteCheck { site, collection, compared, findings, .. } in checks {
+        let json = compared.iter().filter(|page| page.is_json()).count();
+        report.compared += json;
+        report.html_pages += compared.len() - json;
+        report.sirekap_files += collection.sirekap_files;
+        let differences = findings.differences.iter().take(DIFFERENCES_MAX);
+        let differences = differences.map(|one| Finding::new(FindingKind::Total, site.name(), one.line()));
+        let faults = differences.chain(findings.faults.iter().take(DIFFERENCES_MAX).cloned());
+        report.faults.extend(faults.map(|finding| finding.with_note(&totals.note)));
+        report.notices.extend(findings.notices.iter().cloned());
+    }
+    let is_waiting = checks.iter().any(|check| check.awaited_index().is_some());
+    if report.compared == 0 && !has_repeated && !is_waiting && totals.statement.head.size > 0 {
         let text = text!(
             "tidak ada halaman hasil yang dibandingkan; hanya total bertanda tangan yang diperiksa",
             "no page of results was compared; only the signed totals were checked"
         );
         report.notices.push(Finding::new(FindingKind::NoResults, heads.tiles.site.name(), text));
     }
-    for difference in comparison.differences.iter().take(DIFFERENCES_MAX) {
-        let finding = Finding::new(FindingKind::Total, name_of(sites, difference.site), difference.line());
-        report.faults.push(finding.with_note(&totals.note));
-    }
 }
 
 impl Memory {
-    fn take_uncovered(&mut self, origin: &str) -> Option<(Instant, Vec<Page>)> {
-        self.uncovered
-            .take()
-            .filter(|(fetched, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX)
+    /// Gives the checks the pages that the last round left uncovered, if any. Returns when those were fetched.
+    fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<Instant> {
+        let is_recent =
+            |(fetched, _): &(Instant, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
+        let (fetched, mut pages) = self.uncovered.take().filter(is_recent)?;
+        checks.retain(|check| pages.contains_key(check.site.name()));
+        for check in checks {
+            check.collection.pages = pages.remove(check.site.name()).unwrap_or_default();
+        }
+        Some(fetched)
     }
 
-    /// A notice for each URL with a top page that lacks entries, and is older than totals signed before it was fetched.
-    fn stale(&self, signed_before: u64, sites: &[Site], ballots: &[Ballots]) -> Vec<Finding> {
-        let notice = |(position, (site, ballots)): (usize, (&Site, &Ballots))| {
-            let mut old =
-                self.verified.iter().filter(|page| page.site == position && page.index < signed_before);
-            let Page { contest, index, .. } =
-                old.find(|page| is_outdated(page, &ballots.catalog, &self.replay))?;
-            let text = text!(
-                "hasil {contest} benar untuk indeks {index}, tetapi log punya entri yang lebih baru",
-                "the results of {contest} are right for index {index}, but the log has newer entries"
-            );
-            Some(Finding::new(FindingKind::Stale, site.name(), text))
+    /// Fails if the signed totals do not cover a page, and keeps all such pages for the next round.
+    fn keep_uncovered(&mut self, fetched: Instant, checks: &[SiteCheck<'_>]) -> Result<(), Failure> {
+        let waiting = || checks.iter().filter_map(|check| Some((check, check.awaited_index()?)));
+        let Some((url, index)) = waiting().next().map(|(check, index)| (check.site.name(), index)) else {
+            return Ok(());
         };
-        sites.iter().zip(ballots).enumerate().filter_map(notice).collect()
+        let pages =
+            waiting().map(|(check, _)| (check.site.name().to_owned(), check.collection.pages.clone()));
+        self.uncovered = Some((fetched, pages.collect()));
+        Err(Failure::unavailable(text!(
+            "{url}: menampilkan hasil indeks {index}, yang belum dicakup total bertanda tangan; ulangi nanti atau naikkan --patience",
+            "{url}: shows results of index {index}, which no signed totals cover yet; try again later or raise --patience"
+        )))
     }
 
-    /// Deals with pages that are older than the recount, which cannot go back. A top page restarts the recount, unless
-    /// it was verified before: those are returned. Old pages of the sample are dropped.
-    fn prepare(
+    /// Keeps the top pages of a round that passed. Returns a notice for each URL with one that lacks entries, and is
+    /// older than totals signed before it was fetched.
+    fn keep_verified(
         &mut self,
-        heads: &Heads<'_>,
-        pages: &mut Vec<Page>,
-        ballots: &[Ballots],
-        is_top: impl Fn(&Page) -> bool,
-    ) -> Vec<Page> {
+        checks: &[SiteCheck<'_>],
+        repeated: &PagesByUrl,
+        signed_before: u64,
+    ) -> Vec<Finding> {
+        let mut notices = Vec::new();
+        self.verified.clear();
+        for SiteCheck { site, ballots, compared, .. } in checks {
+            let repeated = repeated.get(site.name()).into_iter().flatten();
+            let tops: Vec<_> = compared.iter().filter(|page| page.is_top).chain(repeated).cloned().collect();
+            let is_stale = |page: &&Page| {
+                page.index < signed_before && is_outdated(page, &ballots.catalog, &self.replay)
+            };
+            if let Some(Page { contest, index, .. }) = tops.iter().find(is_stale) {
+                let text = text!(
+                    "hasil {contest} benar untuk indeks {index}, tetapi log punya entri yang lebih baru",
+                    "the results of {contest} are right for index {index}, but the log has newer entries"
+                );
+                notices.push(Finding::new(FindingKind::Stale, site.name(), text));
+            }
+            self.verified.extend(tops);
+        }
+        notices
+    }
+
+    /// Deals with pages that are older than the recount, which cannot go back. Such a page restarts the recount, unless
+    /// it was verified before: those are returned. Old pages of the sample are dropped between two restarts.
+    fn prepare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> PagesByUrl {
         let totals = &heads.best.totals.statement;
         if self.origin != totals.origin || self.replay.size() > totals.head.size {
             *self = Self { origin: totals.origin.clone(), ..Self::default() };
         }
-        let is_old = |page: &Page| {
-            ballots.get(page.site).is_some_and(|of| is_outdated(page, &of.catalog, &self.replay))
+        let is_due = self.restarted.is_none_or(|restarted| restarted.elapsed() >= RESTART_PAUSE);
+        let needs_restart = |check: &SiteCheck<'_>| {
+            let mut old = check
+                .collection
+                .pages
+                .iter()
+                .filter(|page| is_outdated(page, &check.ballots.catalog, &self.replay));
+            old.any(|page| (page.is_top || is_due) && !self.verified.contains(page))
         };
-        if pages.iter().any(|page| is_top(page) && is_old(page) && !self.verified.contains(page)) {
-            self.replay = Replay::default();
-            return Vec::new();
+        let mut repeated = PagesByUrl::new();
+        if checks.iter().any(needs_restart) {
+            (self.replay, self.restarted) = (Replay::default(), Some(Instant::now()));
+            return repeated;
         }
-        pages.extract_if(.., |page| is_old(page)).filter(is_top).collect()
+        for SiteCheck { site, ballots, collection, findings, .. } in checks {
+            let old =
+                collection.pages.extract_if(.., |page| is_outdated(page, &ballots.catalog, &self.replay));
+            let (tops, dropped): (Vec<_>, Vec<_>) = old.partition(|page| page.is_top);
+            if let Some(path) = dropped.first().map(Page::path) {
+                let text = text!(
+                    "{path} sudah usang dan tidak dibandingkan",
+                    "{path} is outdated and was not compared"
+                );
+                findings.notice(FindingKind::Stale, text);
+            }
+            repeated.extend((!tops.is_empty()).then(|| (site.name().to_owned(), tops)));
+        }
+        repeated
+    }
+
+    /// Counts up to the signed totals, and compares the pages on the way.
+    async fn compare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> Result<(), AuditError> {
+        let totals = &heads.best.totals;
+        let mut reached = |index, replay: &mut Replay| {
+            for check in &mut *checks {
+                check.reach(index, replay, &totals.statement);
+            }
+        };
+        if let Err(error) = self.replay.advance(&heads.tiles, totals, &mut reached).await {
+            if matches!(error, AuditError::Fault(_)) {
+                *self = Self::default();
+            }
+            return Err(error);
+        }
+        for check in checks {
+            check.finish(&mut self.replay, &totals.statement, &[]).await?;
+        }
+        Ok(())
     }
 }
 
-/// The time, each URL's top pages with a sample of the others, and a notice for each URL that stopped answering.
-async fn served_pages(
-    sites: &[Site],
-    ballots: &mut [Ballots],
-    positions: &[usize],
-) -> Result<(Instant, Vec<Page>, Vec<Finding>), AuditError> {
-    let (mut pages, mut silent) = (Vec::new(), Vec::new());
-    let serving = sites.iter().zip(ballots).enumerate().filter(|(position, _)| positions.contains(position));
-    for (position, (site, ballots)) in serving {
-        let collected = async {
-            ballots.refresh(site).await?;
-            pages::collect((position, site), ballots, Selection::Sample, || ()).await
-        };
-        match collected.await {
-            Ok(more) => pages.extend(more),
-            Err(AuditError::Incomplete(failure)) if silent.len().saturating_add(1) < positions.len() => {
-                silent.push(Finding::new(FindingKind::Unreachable, site.name(), failure.to_string()));
+/// Fetches the pages of each URL, and drops those that stop answering. Returns the time, and a notice for each.
+async fn collect(checks: &mut Vec<SiteCheck<'_>>) -> Result<(Instant, Vec<Finding>), AuditError> {
+    let (count, mut silent) = (checks.len(), Vec::new());
+    for mut check in std::mem::take(checks) {
+        match check.collect(|| ()).await {
+            Ok(()) => checks.push(check),
+            Err(AuditError::Incomplete(failure)) if silent.len().saturating_add(1) < count => {
+                silent.push(Finding::new(FindingKind::Unreachable, check.site.name(), failure.to_string()));
             }
             Err(error) => return Err(error),
         }
     }
-    Ok((Instant::now(), pages, silent))
+    Ok((Instant::now(), silent))
 }

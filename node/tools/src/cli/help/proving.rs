@@ -32,8 +32,20 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Certificates of the authorities to trust (PEM); default: those of the system",
     ),
     (
-        "Halaman terdalam yang dibandingkan; setiap halaman juga memuat total tingkat di bawahnya",
-        "Deepest pages to compare; each page also has the totals of the level below",
+        "Halaman terdalam yang dibandingkan, beserta total tingkat di bawahnya; tanpa ini yang terdalam di situs",
+        "Deepest pages to compare, each with the totals of the level below; default: the deepest that the site has",
+    ),
+    (
+        "Keluar dengan 0 hanya bila buktinya sah menurut --keys",
+        "Exit with 0 only if the proof holds under --keys",
+    ),
+    (
+        "Keluar dengan 0 hanya bila hasilnya terbukti menurut --keys",
+        "Exit with 0 only if the results are verified under --keys",
+    ),
+    (
+        "Kontes yang memang ditutup atau tidak dijumlahkan dalam pemilunya; boleh diulang",
+        "A contest that is rightly retired or left out of its election's sums; may be repeated",
     ),
     (
         "Detik menunggu jawaban, atau checkpoint yang mencakup total yang diumumkan",

@@ -2,6 +2,7 @@
 
 mod receipt;
 mod results;
+mod verdict;
 
 use clap::{Args, Subcommand};
 use node_setup::failure::Failure;

@@ -19,6 +19,7 @@ use transparency::keys::KeyList;
 use transparency::receipt::{self, ReceiptProof};
 use transparency::totals::{self, ProvenTotals, Sums, TotalsProof};
 
+use super::verdict::keys_required;
 use crate::audit::saved;
 use crate::audit::signed::read_keys;
 use crate::output::Output;
@@ -32,6 +33,9 @@ pub(super) struct Arguments {
     /// Trusted key list; without it the signatures are not checked
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
+    /// Exit with 0 only if the proof holds under --keys
+    #[arg(long)]
+    strict: bool,
 }
 
 /// A proof whose hashes lead to its checkpoint.
@@ -110,8 +114,8 @@ fn sums_line(place: &str, Sums { reported, held, totals }: &Sums) -> String {
     let votes = totals.votes.iter().map(u64::to_string).collect::<Vec<_>>().join(" ");
     let (valid, invalid) = (totals.valid, totals.invalid);
     text!(
-        "{place}: {reported} formulir, {held} ditahan, {valid} sah, {invalid} tidak sah; suara menurut urutan surat suara: {votes}",
-        "{place}: {reported} forms, {held} held, {valid} valid, {invalid} invalid; votes in ballot order: {votes}"
+        "{place}: {reported} formulir, {held} ditahan, {valid} sah, {invalid} tidak sah; suara: {votes}",
+        "{place}: {reported} forms, {held} held, {valid} valid, {invalid} invalid; votes: {votes}"
     )
 }
 
@@ -127,6 +131,11 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
         regions.iter().map(|(code, sums)| sums_line(&text!("wilayah {code}", "region {code}"), sums)),
     );
     lines.push(sums_line(&text!("TPS {station}", "station {station}"), &row.sums));
+    // A proof names no options, and an amendment can change their ballot numbers.
+    lines.push(text!(
+        "urutan suara mengikuti daftar pilihan di /log/contests/{contest}, yang bisa berbeda dari nomor urut",
+        "votes are in the order of the options in /log/contests/{contest}, which can differ from their ballot numbers"
+    ));
     lines.push(text!("sidik data formulir: {digest}", "digest of the form: {digest}"));
     lines.push(text!(
         "berkas ini tidak memeriksa TPS lain; untuk itu jalankan rakit verify results",
@@ -228,5 +237,5 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         answer.extend(details);
     }
     output.answer(&answer, || [verdict(&statement, signers.as_deref()), lines].concat().join("\n"));
-    Ok(())
+    if arguments.strict && signers.is_none() { Err(keys_required()) } else { Ok(()) }
 }

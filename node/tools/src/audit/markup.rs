@@ -1,0 +1,183 @@
+//! Reduces the HTML page of a region to the texts of its blocks.
+//!
+//! Invariant: only the elements and attributes of the site's templates are accepted. A comment, a style or a hidden
+//! element could make a browser show other texts than those read here.
+
+use std::collections::BTreeMap;
+
+/// Marks the start of a row or an option's bar, and of a cell. Texts are trimmed, so none equals a mark.
+pub(crate) const ROW: &str = "\ntr";
+pub(crate) const CELL: &str = "\ntd";
+
+const ELEMENTS: &str = "a body button caption circle dd defs div dl dt footer form h1 h2 head header html input label \
+    li link main meta nav ol p path pattern rect script section small span strong svg table tbody td text th thead \
+    title tr ul";
+const VOID_ELEMENTS: [&str; 3] = ["input", "link", "meta"];
+/// Those that begin with `aria-` or `data-` are accepted too.
+const ATTRIBUTES: &str = "action autocomplete charset class content cx cy d defer download enterkeyhint fill for \
+    height href id lang maxlength method name patternUnits property r rel reversed role rx scope src tabindex title \
+    type viewBox width x y";
+/// The `id` of each element whose texts are kept as one block.
+const BLOCKS: [&str; 11] =
+    ["asal", "banding", "baris", "calon", "data-induk", "jumlah", "per", "petak", "pita", "progres", "suara"];
+/// Outside blocks, these elements hold names, which may have digits.
+const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
+const NAMES: &str = "names";
+const ENTITIES: [(&str, &str); 5] =
+    [("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
+
+/// The texts of a page.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub(crate) struct PageText {
+    /// The log index that the page names.
+    pub(crate) index: u64,
+    blocks: BTreeMap<&'static str, Vec<String>>,
+}
+
+struct Tag<'h> {
+    name: &'h str,
+    attributes: BTreeMap<&'h str, &'h str>,
+    is_closed: bool,
+}
+
+fn is_among(words: &str, word: &str) -> bool {
+    words.split(' ').any(|known| known == word)
+}
+
+impl<'h> Tag<'h> {
+    /// Parses the text between the brackets of a start tag.
+    fn parse(text: &'h str) -> Option<Self> {
+        let open = text.trim_end_matches('/');
+        let (name, mut rest) = open.split_once(' ').unwrap_or((open, ""));
+        let mut attributes = BTreeMap::new();
+        while !rest.is_empty() {
+            let (key, after) = rest.split_at_checked(rest.find([' ', '=']).unwrap_or(rest.len()))?;
+            let (value, after) =
+                after.strip_prefix("=\"").map_or(Some(("", after)), |quoted| quoted.split_once('"'))?;
+            let is_custom = (key.starts_with("aria-") || key.starts_with("data-"))
+                && key.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-');
+            if !(is_custom || is_among(ATTRIBUTES, key)) || attributes.insert(key, value).is_some() {
+                return None;
+            }
+            rest = after.trim_start_matches(' ');
+        }
+        // The style sheet hides this class. The templates give it only to an empty element.
+        if attributes.get("class").is_some_and(|class| class.contains("unseen"))
+            && attributes.get("id") != Some(&"kabar")
+        {
+            return None;
+        }
+        let is_closed = open != text || VOID_ELEMENTS.contains(&name);
+        is_among(ELEMENTS, name).then_some(Self { name, attributes, is_closed })
+    }
+
+    fn get(&self, attribute: &str) -> &'h str {
+        self.attributes.get(attribute).copied().unwrap_or_default()
+    }
+
+    /// The block of its texts, inside an element whose block is `outer`.
+    fn block(&self, outer: Option<&'static str>) -> Option<&'static str> {
+        let own = BLOCKS.into_iter().find(|id| *id == self.get("id")).or(outer);
+        own.or((self.name == "thead").then_some("thead"))
+            .or(NAME_ELEMENTS.contains(&self.name).then_some(NAMES))
+    }
+}
+
+impl PageText {
+    /// Reads a page. The error is the first piece that the templates do not write.
+    pub(crate) fn parse(html: &str) -> Result<Self, &str> {
+        let (mut page, mut open) = (Self::default(), Vec::<(&str, Option<&'static str>)>::new());
+        for piece in html.strip_prefix("<!doctype html>\n<").ok_or(html)?.split('<') {
+            let (tag, text) = piece.split_once('>').ok_or(piece)?;
+            if let Some(name) = tag.strip_prefix('/') {
+                open.pop_if(|(last, _)| *last == name).ok_or(piece)?;
+            } else {
+                let tag = Tag::parse(tag).ok_or(piece)?;
+                let block = tag.block(open.last().and_then(|(_, block)| *block));
+                page.add_tag(&tag, block).ok_or(piece)?;
+                open.extend((!tag.is_closed).then_some((tag.name, block)));
+            }
+            match open.last() {
+                _ if text.trim_ascii().is_empty() => {}
+                Some(("script", _)) => return Err(piece),
+                Some((_, Some(block))) => {
+                    let text =
+                        ENTITIES.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to));
+                    page.add(block, text.trim_ascii());
+                }
+                _ if text.contains(char::is_numeric) => return Err(piece),
+                _ => {}
+            }
+        }
+        page.blocks.remove(NAMES);
+        Ok(page)
+    }
+
+    fn add(&mut self, block: &'static str, text: &str) {
+        self.blocks.entry(block).or_default().push(text.to_owned());
+    }
+
+    /// Keeps what a tag itself shows: a cell, the length of a bar, the region of a row, the shares of a link preview.
+    fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
+        match (tag.name, block) {
+            ("tr", Some(block)) | ("li", Some(block @ "suara")) => self.add(block, ROW),
+            ("td" | "th", Some(block)) => self.add(block, CELL),
+            ("rect", Some(block @ ("progres" | "suara"))) => self.add(block, tag.get("width")),
+            ("a", Some(block @ ("baris" | "petak"))) => self.add(block, tag.get("href")),
+            ("body", _) if !tag.get("data-index").is_empty() => {
+                self.index = tag.get("data-index").parse().ok()?;
+            }
+            ("meta", _) => {
+                let words = tag.get("content").split(' ').map(|word| word.trim_end_matches('.'));
+                for share in words.filter(|word| word.ends_with("\u{a0}%")) {
+                    self.add("meta", share);
+                }
+            }
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// The texts of the element with this `id`, of the table's head (`thead`), or of the link preview (`meta`).
+    pub(crate) fn block(&self, name: &str) -> &[String] {
+        self.blocks.get(name).map_or(&[], Vec::as_slice)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn page(body: &str) -> String {
+        format!("<!doctype html>\n<html><body data-index=\"7\"><h1>TPS 1</h1>{body}</body></html>\n")
+    }
+
+    #[test]
+    fn blocks_keep_their_texts_and_cells() {
+        let html = page("<tbody id=\"baris\"><tr><td> A &#38;#60; </td><td></td></tr></tbody>");
+        let text = PageText::parse(&html).unwrap();
+        assert_eq!(text.index, 7);
+        assert_eq!(text.block("baris"), [ROW, CELL, "A &#60;", CELL]);
+    }
+
+    #[test]
+    fn markup_that_can_hide_or_add_a_number_is_refused() {
+        for body in [
+            "<!-- <p> -->",
+            "<p hidden></p>",
+            "<p style=\"display:none\"></p>",
+            "<p data-a\thidden></p>",
+            "<p id=\"a\" id=\"suara\"></p>",
+            "<p id=suara></p>",
+            "<p title=\">\"></p>",
+            "<p></div>",
+            "<img src=\"a\">",
+            "<script>a()</script>",
+            "<p>99</p>",
+            "<p>\u{ff19}</p>",
+            "<",
+        ] {
+            assert!(PageText::parse(&page(body)).is_err(), "{body}");
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! The verdict of `rakit verify results`, as text, as JSON and as an exit code.
+//!
+//! Invariant: `verified` needs trusted keys, no fault and no notice. Only `--strict` makes the exit code follow it.
+
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Serialize;
+
+use crate::audit::finding::{Difference, Finding, FindingKind};
+
+/// Differences, and faults, that the text lists.
+const LINES_MAX: usize = 200;
+
+/// The result of a recount.
+#[derive(Default, Serialize)]
+pub(super) struct Report {
+    pub(super) verified: bool,
+    /// Whether the signatures were checked against `--keys`.
+    pub(super) trusted_keys: bool,
+    /// The SHA-256 of the served key list.
+    pub(super) keys: String,
+    pub(super) origin: String,
+    pub(super) rehearsal: bool,
+    pub(super) size: u64,
+    pub(super) index: u64,
+    pub(super) time: String,
+    pub(super) forms: usize,
+    /// JSON pages that were compared.
+    pub(super) compared: usize,
+    /// Of these, pages of a region that has later entries.
+    pub(super) outdated: usize,
+    /// Their deepest level.
+    pub(super) depth: Option<&'static str>,
+    pub(super) html_pages: usize,
+    pub(super) sirekap_files: usize,
+    /// Further ones that differ from their page while forms arrive.
+    pub(super) sirekap_undecided: usize,
+    pub(super) not_compared: &'static [&'static str],
+    /// Pages of a log index beyond the checkpoint.
+    pub(super) uncovered: usize,
+    /// Contests in the log without any compared page.
+    pub(super) unpublished: Vec<String>,
+    pub(super) retired: Vec<String>,
+    pub(super) excluded: Vec<String>,
+    pub(super) difference_count: u64,
+    pub(super) differences: Vec<Difference>,
+    pub(super) faults: Vec<Finding>,
+    pub(super) notices: Vec<Finding>,
+    /// Set if the check must be repeated later.
+    #[serde(skip)]
+    pub(super) unsettled: Option<Failure>,
+}
+
+impl Report {
+    pub(super) fn text(&self) -> String {
+        let Self { origin, size, time, forms, keys, .. } = self;
+        let mut lines = vec![text!(
+            "log {origin}: {size} entri sampai {time}; {forms} formulir dihitung ulang; akar, ubin, dan total bertanda tangan cocok",
+            "log {origin}: {size} entries up to {time}; {forms} forms recounted; root, tiles and signed totals match"
+        )];
+        lines.push(if self.trusted_keys {
+            text!("ditandatangani mayoritas kunci dari --keys", "signed by a majority of the keys of --keys")
+        } else {
+            text!(
+                "tanda tangan hanya diperiksa dengan daftar kunci situs itu sendiri (SHA-256 {keys}); berikan daftar tepercaya dengan --keys",
+                "signatures were checked only against the site's own key list (SHA-256 {keys}); pass a trusted one with --keys"
+            )
+        });
+        if self.rehearsal {
+            lines.push(text!("GLADI: ini bukan penghitungan resmi", "REHEARSAL: this is not the real count"));
+        }
+        lines.extend(self.differences.iter().take(LINES_MAX).map(Difference::line));
+        lines.extend(self.faults.iter().take(LINES_MAX).chain(&self.notices).map(Finding::line));
+        if self.differences.len().max(self.faults.len()) > LINES_MAX {
+            lines.push(text!("--json memuat selisih lainnya", "--json lists more differences"));
+        }
+        lines.extend(self.scope());
+        lines.push(if self.verified {
+            text!(
+                "TERBUKTI: semua angka yang dibandingkan adalah jumlah formulir dalam log",
+                "VERIFIED: every compared number is the sum of the forms in the log"
+            )
+        } else if self.result().is_err() {
+            text!("hasil TIDAK terbukti", "the results are NOT verified")
+        } else if self.trusted_keys {
+            text!(
+                "BELUM PASTI: angka yang dibandingkan cocok, tetapi lihat catatan di atas",
+                "INCONCLUSIVE: the compared numbers match, but see the notices above"
+            )
+        } else {
+            text!(
+                "BELUM PASTI: angka yang dibandingkan cocok, tetapi tanpa --keys situs itu sendiri bisa membuat log seperti ini",
+                "INCONCLUSIVE: the compared numbers match, but without --keys the site could have made this log"
+            )
+        });
+        lines.join("\n")
+    }
+
+    /// What was compared, and what was not.
+    fn scope(&self) -> Vec<String> {
+        let Self { compared, outdated, difference_count, html_pages, sirekap_files, .. } = self;
+        let depth = self.depth.unwrap_or("-");
+        let mut lines = vec![
+            text!(
+                "{compared} halaman hasil dibandingkan sampai tingkat {depth}, masing-masing pada indeks lognya: {difference_count} selisih",
+                "{compared} pages of results compared down to level {depth}, each at its own log index: {difference_count} differences"
+            ),
+            text!(
+                "{outdated} di antaranya belum memuat entri terbaru wilayahnya",
+                "{outdated} of them do not include the newest entries of their region"
+            ),
+            text!(
+                "juga dibandingkan: {html_pages} halaman HTML dan {sirekap_files} berkas Sirekap, untuk nasional, provinsi, dan wilayah teratas tiap pemilihan, sampai tingkat itu",
+                "also compared: {html_pages} HTML pages and {sirekap_files} of Sirekap's files, of the nation, the provinces and each contest's top region, down to that level"
+            ),
+            text!(
+                "tidak dibandingkan, karena tidak ada dalam log: nama dan nomor urut, partai tiap calon, jumlah TPS dan pemilih menurut daftar, tanda janggal",
+                "not compared, because the log lacks them: names and ballot numbers, each candidate's party, the register's counts of stations and voters, flags"
+            ),
+            text!(
+                "juga tidak dibandingkan: waktu, semua halaman lain (tingkat lebih rendah, TPS, kursi, tren, gambar), unduhan, skrip, dan lembar gaya",
+                "also not compared: times, all other pages (lower levels, stations, seats, trends, pictures), exports, scripts and style sheets"
+            ),
+        ];
+        if let count @ 1.. = self.sirekap_undecided {
+            lines.push(text!(
+                "tidak dapat dinilai: {count} berkas Sirekap berbeda dari halamannya selagi formulir masuk",
+                "not decided: {count} of Sirekap's files differ from their pages while forms arrive"
+            ));
+        }
+        let lists = [
+            (
+                &self.unpublished,
+                text!("tidak ada halaman yang dibandingkan untuk", "no page was compared for"),
+            ),
+            (
+                &self.retired,
+                text!("ditutup, menurut situs itu sendiri", "retired, according to the site alone"),
+            ),
+            (&self.excluded, text!("tidak dijumlahkan dalam pemilunya", "left out of their election's sums")),
+        ];
+        let named = lists.into_iter().filter(|(contests, _)| !contests.is_empty());
+        lines.extend(named.map(|(contests, words)| format!("{words}: {}", contests.join(", "))));
+        lines
+    }
+
+    /// Fails if something is wrong or could not be compared.
+    pub(super) fn result(&self) -> Result<(), Failure> {
+        let Self { difference_count, uncovered, .. } = self;
+        if *difference_count > 0 {
+            return Err(Failure::unhealthy(text!(
+                "{difference_count} angka yang diumumkan berbeda dari hitung ulang",
+                "{difference_count} published numbers differ from the recount"
+            )));
+        }
+        if let Some(fault) = self.faults.first() {
+            return Err(Failure::unhealthy(fault.line()));
+        }
+        if let Some(failure) = &self.unsettled {
+            return Err(failure.clone());
+        }
+        if *uncovered > 0 {
+            return Err(Failure::unavailable(text!(
+                "{uncovered} halaman lebih baru daripada checkpoint dan belum diperiksa; ulangi nanti",
+                "{uncovered} pages are newer than the checkpoint and were not checked; try again later"
+            )));
+        }
+        if self.compared == 0 && self.forms > 0 {
+            return Err(Failure::unavailable(text!(
+                "tidak ada halaman hasil di /api/v1/results, jadi tidak ada total yang dibandingkan",
+                "there is no page of results below /api/v1/results, so no total was compared"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Fails unless the results are verified.
+    pub(super) fn strict_result(&self) -> Result<(), Failure> {
+        self.result()?;
+        if !self.trusted_keys {
+            return Err(keys_required());
+        }
+        if let Some(notice) = self.notices.iter().find(|notice| notice.kind != FindingKind::Stale) {
+            return Err(Failure::unhealthy(notice.line()));
+        }
+        self.notices.first().map_or(Ok(()), |stale| Err(Failure::unavailable(stale.line())))
+    }
+}
+
+/// The failure of `--strict` without `--keys`.
+pub(super) fn keys_required() -> Failure {
+    Failure::unhealthy(text!(
+        "--strict memerlukan daftar kunci tepercaya; berikan dengan --keys",
+        "--strict needs a trusted key list; pass it with --keys"
+    ))
+}
