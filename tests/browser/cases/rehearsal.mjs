@@ -49,6 +49,31 @@ async function aWaitingFormEndsWithItsRehearsal(stage) {
   await phone.close();
 }
 
+/** The phone still shows LATIHAN when the real form is typed. It leaves the cluster without a form. */
+async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
+  const [first, second] = stage.stations;
+  await amend(stage, "begin_rehearsal");
+  const phone = await stage.phone();
+  await phone.open();
+  await phone.signIn(stage.officer);
+  await phone.prepared();
+  await phone.shows("LATIHAN.");
+  stage.door.shut();
+  await sent(phone, first, true);
+  await phone.shows("1 menunggu");
+  while ((await amend(stage, "end_rehearsal")) > 0);
+  await sent(phone, second, true);
+  await phone.shows("2 menunggu");
+  stage.door.reopen();
+  await phone.page.reload();
+  await phone.shows("menjadi draf");
+  const drafts = await phone.stored("drafts");
+  equal(drafts.map((draft) => [draft.station, draft.values["/votes/100025"]]), [[second, "41"]], "the drafts");
+  equal((await phone.stored("photos")).map(({ id }) => id), drafts[0].photos, "the photos");
+  equal(await phone.stored("queue"), [], "the queue");
+  await phone.close();
+}
+
 /** The phone gets no status while the rehearsal runs, so it marks nothing. It leaves the cluster without a form. */
 async function aPhoneThatMissedTheRehearsalBringsNothingOfIt(stage) {
   const [first, second] = stage.stations;
@@ -75,4 +100,4 @@ async function aPhoneThatMissedTheRehearsalBringsNothingOfIt(stage) {
   await phone.close();
 }
 
-export const cases = { aPhoneThatMissedTheRehearsalBringsNothingOfIt, aWaitingFormEndsWithItsRehearsal };
+export const cases = { aPhoneThatMissedTheRehearsalBringsNothingOfIt, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWaitingFormEndsWithItsRehearsal };

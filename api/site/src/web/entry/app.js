@@ -90,9 +90,10 @@ async function showNetwork() {
 }
 
 async function showRehearsal() {
-  const { since, ended } = await rehearsal().catch(() => ({}));
+  const { since, ended, kept } = await rehearsal().catch(() => ({}));
   const place = document.getElementById("latihan");
-  const words = since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended ? "Latihan sudah selesai. Isian sekarang dihitung." : "";
+  const over = `Latihan sudah selesai. Isian sekarang dihitung.${kept ? " Isian yang dibuat sesudah latihan menjadi draf: periksa, lalu kirim lagi." : ""}`;
+  const words = since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended ? over : "";
   if (place.textContent !== words) place.textContent = words;
   place.hidden = !words;
 }

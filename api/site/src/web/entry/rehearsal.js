@@ -7,7 +7,7 @@ import { read, transact, write } from "./store.js";
 
 const WORK = ["drafts", "queue", "receipts", "photos"];
 
-/** {since, index, ended}: `since` is the log index at which a running rehearsal began. */
+/** {since, index, ended, kept}: `since` is the log index at which a running rehearsal began. `kept`: see `forgetWork`. */
 export async function rehearsal() {
   return (await read("meta", "rehearsal")) ?? { index: 0 };
 }
@@ -36,6 +36,21 @@ async function forgetReceipts(endedAt) {
   if (any) changed();
 }
 
+/**
+ * Deletes the work of a rehearsal. A form that was typed after `endedAt` may be real, although the phone called it practice.
+ * It stays as a draft, for the officer to send again. Answers whether there is one.
+ */
+async function forgetWork(stores, endedAt) {
+  const isLater = (draft) => draft.kind === "report" && Date.parse(draft.observed_at) >= Date.parse(endedAt);
+  const kept = (await stores.drafts.all()).filter(isLater);
+  const photos = new Set(kept.flatMap((draft) => draft.photos));
+  for (const name of WORK) for (const { id } of await stores[name].all()) if (!photos.has(id)) await stores[name].remove(id);
+  for (const { id, value } of await stores.answers.all()) if (value.history) await stores.answers.remove(id);
+  // The practice form that a draft may build upon is gone.
+  for (const draft of kept) await stores.drafts.put({ ...draft, base: { revision: 0, form: null } });
+  return kept.length > 0;
+}
+
 /** Asks the server, and forgets the work of a rehearsal that is over. Answers whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
@@ -51,11 +66,8 @@ export async function askRehearsal(token) {
     const known = await stores.meta.get("rehearsal");
     // A node that lags behind knows less than this phone.
     if (known && (index < known.index || known.since === since)) return;
-    if (known?.since) {
-      for (const name of WORK) for (const { id } of await stores[name].all()) await stores[name].remove(id);
-      for (const { id, value } of await stores.answers.all()) if (value.history) await stores.answers.remove(id);
-    }
-    await stores.meta.put({ id: "rehearsal", since, index, ended: !since });
+    const kept = known?.since && (await forgetWork(stores, since ? undefined : answer.body.rehearsal_ended_at));
+    await stores.meta.put({ id: "rehearsal", since, index, ended: !since, kept });
   });
   changed();
   return true;
