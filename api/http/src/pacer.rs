@@ -5,9 +5,9 @@
 
 use std::hash::RandomState;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use crate::per_address::cell_of;
@@ -22,22 +22,15 @@ const BURST: Duration = Duration::from_millis(50);
 /// The queue of one listener.
 pub struct Pacer {
     secret: RandomState,
-    by_address: Box<[tokio::sync::Mutex<()>]>,
-    /// The common queue.
-    front: tokio::sync::Mutex<()>,
-    /// When the responses so far are paid for.
+    by_address: Box<[Mutex<()>]>,
+    /// When the responses so far are paid for. Its lock is the common queue.
     paid_until: Mutex<Instant>,
 }
 
 impl Default for Pacer {
     fn default() -> Self {
-        let by_address = std::iter::repeat_with(tokio::sync::Mutex::default).take(CELLS).collect();
-        Self {
-            secret: RandomState::new(),
-            by_address,
-            front: tokio::sync::Mutex::default(),
-            paid_until: Mutex::new(Instant::now()),
-        }
+        let by_address = std::iter::repeat_with(Mutex::default).take(CELLS).collect();
+        Self { secret: RandomState::new(), by_address, paid_until: Mutex::new(Instant::now()) }
     }
 }
 
@@ -47,14 +40,13 @@ impl Pacer {
         let Some(queue) = self.by_address.get(cell_of(&self.secret, CELLS, address)) else { return };
         let _turn = queue.lock().await;
         // Charged after the wait, so that a client which cancels its requests leaves no debt for others.
-        let _front = self.front.lock().await;
-        let paid_until = || self.paid_until.lock().unwrap_or_else(PoisonError::into_inner);
-        let debt = paid_until().duration_since(Instant::now());
+        let mut paid_until = self.paid_until.lock().await;
+        let debt = paid_until.duration_since(Instant::now());
         if let Some(delay) = debt.checked_sub(BURST) {
             tokio::time::sleep(delay).await;
         }
         let cost = RESPONSE_COST.saturating_add(Duration::from_nanos(bytes.saturating_mul(BYTE_COST_NS)));
-        let (now, mut paid_until) = (Instant::now(), paid_until());
+        let now = Instant::now();
         *paid_until = now.max(*paid_until).checked_add(cost).unwrap_or(now);
     }
 }

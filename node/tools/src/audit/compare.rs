@@ -42,7 +42,7 @@ fn recounted(replay: &mut Replay, catalog: &Catalog, contest: ContestId, place: 
         let Numbers { fields, votes } = replay.numbers(part.contest.id, place);
         let parties = sums.votes.iter_mut().zip(part.by_party(votes));
         for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties) {
-            *sum = sum.saturating_add(number);
+            *sum += number;
         }
     }
     sums
