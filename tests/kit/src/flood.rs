@@ -30,6 +30,9 @@ const PAGES: &[&str] = &[
     "/api/v1/contests",
     "/api/v1/changes?limit=1000",
 ];
+/// Requests of the officers' listener that carry a guessed token or password.
+const SIGN_IN: &str = "/api/v1/session";
+const ACCOUNT: &str = "/api/v1/me";
 
 /// A listener of a node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -57,7 +60,8 @@ impl Listener {
             Self::Peer => (&peer, &["/"]),
             Self::Ops => (&node.ops, &["/metrics", "/", "/api/v1/cluster", "/livez"]),
         };
-        paths.iter().map(|path| format!("{base}{path}")).collect()
+        let guesses: &[&str] = if self == Self::Officer { &[SIGN_IN, ACCOUNT] } else { &[] };
+        paths.iter().chain(guesses).map(|path| format!("{base}{path}")).collect()
     }
 }
 
@@ -100,8 +104,16 @@ impl Flood {
 
 async fn read(client: Client, urls: Vec<String>, first: usize, requests: Arc<AtomicU64>) {
     for url in urls.iter().cycle().skip(first) {
-        let url = url.replace("{}", &requests.load(Ordering::Relaxed).to_string());
-        if let Ok(response) = client.get(url).send().await {
+        let number = requests.load(Ordering::Relaxed);
+        let request = if url.ends_with(SIGN_IN) {
+            let guess = format!(r#"{{"username":"guess{number}","password":"guess {number:020}"}}"#);
+            client.post(url).header("content-type", "application/json").body(guess)
+        } else if url.ends_with(ACCOUNT) {
+            client.get(url).bearer_auth(format!("{number:042}A"))
+        } else {
+            client.get(url.replace("{}", &number.to_string()))
+        };
+        if let Ok(response) = request.send().await {
             drop(response.bytes().await);
         }
         requests.fetch_add(1, Ordering::Relaxed);

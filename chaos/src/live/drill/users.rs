@@ -294,6 +294,6 @@ async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), Troubl
     poll(PATIENCE, attempt)
         .await
         .ok_or_else(|| last.err().unwrap_or_else(|| violation("no key list is served")))?;
-    let mut verify = kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--keys"]);
+    let mut verify = kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--strict", "--keys"]);
     operator::succeed(verify.arg(&keys), "a recount").await.map(drop)
 }
