@@ -19,7 +19,15 @@ pub(super) fn calls() -> Vec<Call> {
         |path, summary, answers| Call { listeners: OFFICER, query: &[], ..read(path, summary, answers) };
     vec![
         get("/api/v1/me/sms", "Nomor gerbang SMS dan kunci SMS akun ini", &[("200", Some("OwnSms"))]),
-        write("/api/v1/sms", "Teruskan SMS seorang petugas", Some("SmsBody"), &[("200", Some("SmsResult"))]),
+        Call {
+            headers: &["Sms-Sender", "Sms-Waited-Ms"],
+            ..write(
+                "/api/v1/sms",
+                "Teruskan SMS seorang petugas",
+                Some("SmsBody"),
+                &[("200", Some("SmsResult"))],
+            )
+        },
         Call {
             method: HttpMethod::Put,
             ..write(

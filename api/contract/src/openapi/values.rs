@@ -52,7 +52,9 @@ pub(super) fn of(name: &str) -> Object {
         "If-Match" => text().pattern(Some(REVISION)),
         "If-None-Match" => one_of(&["*"]),
         "consistency" => one_of(&["local", "bounded", "linearizable"]),
-        "max_age_ms" | "min_index" | "after" | "epoch" | "index" | "Last-Event-ID" => number(0, None),
+        "max_age_ms" | "min_index" | "after" | "epoch" | "index" | "Last-Event-ID" | "Sms-Waited-Ms" => {
+            number(0, None)
+        }
         "limit" => number(1, Some(list)),
         "number" => number(1, Some(u64::from(COMPLAINTS_MAX))),
         "seconds" => number(1, Some(PROFILE_S_MAX)),
