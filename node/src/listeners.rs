@@ -2,6 +2,7 @@
 //!
 //! Invariant: all are bound before anything else is touched, so a port in use causes only an error message.
 
+use std::collections::VecDeque;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -16,16 +17,16 @@ use node_setup::tls::faults;
 use node_setup::tls::live::LiveTls;
 use socket2::{Domain, Protocol, Socket, Type};
 use store::Engine;
-use tokio::sync::{Semaphore, watch};
-use tokio::task::JoinSet;
+use tokio::sync::watch;
+use tokio::task::{AbortHandle, JoinSet};
 
 use crate::inherited::InheritedSockets;
 use crate::waiting::{Halt, Waiter};
 
 /// Connections waiting to be accepted.
 const BACKLOG: i32 = 1_024;
-/// Connections of peers at once; a cluster has at most a few dozen members with four each.
-const PEER_CONNECTIONS_MAX: usize = 128;
+/// Unfinished handshakes at the peer listener. `cluster` limits the connections that have shown a certificate.
+const PEER_HANDSHAKES_MAX: usize = 128;
 /// Longest handshake of a peer.
 const PEER_HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 /// Pause after `accept` failed for lack of file descriptors.
@@ -140,7 +141,7 @@ pub async fn serve_peers<E: Engine>(
     mut stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let listener = tokio::net::TcpListener::from_std(listener)?;
-    let permits = Arc::new(Semaphore::new(PEER_CONNECTIONS_MAX));
+    let mut unfinished = VecDeque::<AbortHandle>::new();
     let (mut connections, reminders) = (JoinSet::new(), Arc::new(Reminders::default()));
     loop {
         let accepted = tokio::select! {
@@ -152,17 +153,22 @@ pub async fn serve_peers<E: Engine>(
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
+        // The oldest goes, so that silent strangers cannot keep a peer out.
+        unfinished.retain(|handshake| !handshake.is_finished());
+        if unfinished.len() >= PEER_HANDSHAKES_MAX
+            && let Some(oldest) = unfinished.pop_front()
+        {
+            oldest.abort();
             if reminders.due(None) {
-                tracing::warn!(%remote, "too many peer connections; closed");
+                tracing::warn!(%remote, "too many handshakes at the peer listener; the oldest was closed");
             }
-            continue;
-        };
+        }
         let (configuration, cluster) = (Arc::clone(&tls.now().peer_server), cluster.clone());
         let reminders = Arc::clone(&reminders);
         // Any client can start a handshake, so it must not take Raft's thread.
         let handshake =
             handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream)));
+        unfinished.push_back(handshake.abort_handle());
         connections.spawn(async move {
             let Ok(handshake) = handshake.await else { return };
             match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
@@ -179,7 +185,6 @@ pub async fn serve_peers<E: Engine>(
                 }
                 Err(_) => {}
             }
-            drop(permit);
         });
     }
     connections.shutdown().await;

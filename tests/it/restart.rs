@@ -1,10 +1,13 @@
 //! After a restart of all nodes, data and idempotency keys are intact.
 
+use std::time::Duration;
+
 use kit::country::{CONTEST, stations};
 use kit::form;
 use serde_json::json;
 use tests::client::send;
 use tests::cluster::Cluster;
+use tokio::io::AsyncReadExt as _;
 use uuid::Uuid;
 
 #[tokio::test]
@@ -75,4 +78,31 @@ async fn a_follower_that_was_away_catches_up() {
         assert_eq!(answer["totals"]["votes"]["100027"], 70, "{answer}");
     }
     cluster.equal_state().await;
+}
+
+/// Connects again as soon as it is closed, up to ten times a second.
+async fn stranger(address: String) {
+    let mut pace = tokio::time::interval(Duration::from_millis(100));
+    pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    loop {
+        pace.tick().await;
+        if let Ok(mut stream) = tokio::net::TcpStream::connect(&address).await {
+            drop(stream.read_u8().await);
+        }
+    }
+}
+
+#[tokio::test]
+async fn silent_strangers_at_the_peer_listeners_do_not_keep_a_node_out() {
+    let mut cluster = Cluster::with_register().await;
+    let follower = (cluster.leader().await + 1) % 3;
+    cluster.kill(follower).await;
+    let mut strangers = tokio::task::JoinSet::new();
+    for address in (0..3).flat_map(|node| vec![cluster.peer_address(node); 160]) {
+        strangers.spawn(stranger(address));
+    }
+    cluster.start(follower);
+    cluster.ready(follower).await;
+    let form = form::body(&form::of_votes([30, 20, 10], 1));
+    drop(cluster.admin(follower).await.put(&stations()[0], 0, &form).await.expect_status(201));
 }
