@@ -64,10 +64,12 @@ pub enum StoreError {
         dir: String,
     },
     /// The directory for new data is not empty.
-    #[error("{dir} is not empty; new data is only made in an empty directory: choose another one")]
+    #[error("{dir} is not empty: it holds {names}; move that away, or choose an empty directory")]
     NotEmpty {
         /// The data directory.
         dir: String,
+        /// Its first entries.
+        names: String,
     },
     /// Creation was interrupted.
     #[error(

@@ -44,7 +44,7 @@ pub use flush_probe::slowest_flush;
 pub use identity::{ExpectedIdentity, Identity};
 pub use lifecycle::{Pair, check_together, create_on, open_on};
 #[cfg(feature = "rocks")]
-pub use lifecycle::{create, hold, open};
+pub use lifecycle::{check_empty, clear, create, hold, open};
 pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics, SEGMENTS_LEVEL};
 pub use machine::{
     AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, StateSums, Sums,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::directory::{
     DATA_FORMAT, LOG, STATE_PREFIX, check_format, complete, contents, damaged_file, evict, inspect, lock,
-    place, state_directory, unopenable, write_ahead_logs,
+    place, refuse_occupied, state_directory, unopenable, write_ahead_logs,
 };
 #[cfg(feature = "rocks")]
 use crate::engine::rocks::{RocksDisk, RocksEngine};
@@ -30,9 +30,7 @@ pub fn create_on<D: Disk>(
     identity: &Identity,
     options: Options,
 ) -> Result<Pair<D::Engine>, StoreError> {
-    if !contents(disk)?.is_empty() {
-        return Err(StoreError::NotEmpty { dir: place(disk) });
-    }
+    refuse_occupied(disk)?;
     let held = lock(disk)?;
     let state = state_directory(1);
     log::create(&disk.open(LOG, Purpose::Log, OpenMode::Create)?, disk, identity)?;
@@ -153,6 +151,20 @@ pub fn create(dir: &Path, identity: &Identity) -> Result<Pair<RocksEngine>, Stor
 #[cfg(feature = "rocks")]
 pub fn open(dir: &Path, expected: Option<&ExpectedIdentity>) -> Result<Pair<RocksEngine>, StoreError> {
     open_on(&RocksDisk::new(dir), expected, Options::default())
+}
+
+/// Checks that a directory is missing or empty. A lock file and `lost+found` do not count.
+#[cfg(feature = "rocks")]
+pub fn check_empty(directory: &Path) -> Result<(), StoreError> {
+    refuse_occupied(&RocksDisk::new(directory))
+}
+
+/// Empties a directory whose creation was interrupted. The directory stays, because it may be a mount point.
+#[cfg(feature = "rocks")]
+pub fn clear(directory: &Path) -> Result<(), StoreError> {
+    let disk = RocksDisk::new(directory);
+    let failed = || StoreError::file(format!("emptying {}", place(&disk)));
+    contents(&disk)?.iter().try_for_each(|name| disk.remove_tree(name).map_err(failed()))
 }
 
 /// Prevents any node from running on a directory until the result is dropped.

@@ -42,12 +42,8 @@ pub fn create_incarnation(
 
 /// Fails if the directory is empty, as it is while its disk is not mounted.
 pub fn present(directory: &Path) -> Result<(), Obstacle> {
-    let empty = match std::fs::read_dir(directory) {
-        Ok(mut entries) => entries.next().is_none(),
-        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
-    };
     let shown = directory.display();
-    if empty {
+    if store::check_empty(directory).is_ok() {
         return Err(Obstacle::Brief(Failure::precondition(text!(
             "tidak ada data di {shown}; pasang cakramnya, perbaiki node.data, atau buat data dengan `rakit init` atau `rakit join`",
             "there is no data in {shown}; mount its disk, correct node.data, or create data with `rakit init` or `rakit join`"

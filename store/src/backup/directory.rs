@@ -65,10 +65,7 @@ impl<D: Disk> BackupDirectory<D> {
             return Err(StoreError::Locked { dir: place });
         };
         if disk.read(FORMAT).map_err(failed())?.is_none() {
-            let names = disk.list("").map_err(failed())?;
-            if names.iter().any(|name| name != crate::directory::LOCK) {
-                return Err(StoreError::NotEmpty { dir: place });
-            }
+            crate::directory::refuse_occupied(&disk)?;
             let text = format!("{WORDS}{BACKUP_FORMAT}\n");
             disk.write_whole(FORMAT, text.as_bytes()).map_err(failed())?;
         }

@@ -71,6 +71,19 @@ pub(crate) fn contents<D: Disk>(disk: &D) -> Result<Vec<String>, StoreError> {
     Ok(names)
 }
 
+/// Refuses a directory that holds anything, and names its first entries.
+pub(crate) fn refuse_occupied<D: Disk>(disk: &D) -> Result<(), StoreError> {
+    const NAMED_MAX: usize = 5;
+    let mut names = contents(disk)?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    if names.len() > NAMED_MAX {
+        names.splice(NAMED_MAX.., ["...".to_owned()]);
+    }
+    Err(StoreError::NotEmpty { dir: place(disk), names: names.join(", ") })
+}
+
 /// Writes the small files of a directory whose databases are there.
 pub(crate) fn complete<D: Disk>(disk: &D, state: &str, identity: &Identity) -> Result<(), StoreError> {
     let failed = || StoreError::file(format!("creating {}", place(disk)));

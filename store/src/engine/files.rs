@@ -41,6 +41,9 @@ fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
+/// The root of every ext4 disk has this directory, and any directory here may be such a root.
+const LOST_AND_FOUND: &str = "lost+found";
+
 impl DataFile for File {
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.write_all_at(bytes, offset)
@@ -117,6 +120,7 @@ impl Files {
         for entry in entries {
             names.push(entry?.file_name().to_string_lossy().into_owned());
         }
+        names.retain(|name| name != LOST_AND_FOUND);
         names.sort();
         Ok(names)
     }

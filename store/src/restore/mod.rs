@@ -106,9 +106,7 @@ fn establish<D: Disk>(
     succession: &EpochPlan,
     fill: impl FnOnce(&str, &std::sync::Arc<D::Lock>) -> Result<Sums, StoreError>,
 ) -> Result<NewEpoch, StoreError> {
-    if !directory::contents(disk)?.is_empty() {
-        return Err(StoreError::NotEmpty { dir: disk.root().display().to_string() });
-    }
+    directory::refuse_occupied(disk)?;
     let held = directory::lock(disk)?;
     let state = directory::state_directory(1);
     disk.make_directory(&state).map_err(StoreError::file(format!("making {state}")))?;

@@ -3,6 +3,7 @@
 //! Invariant: keys are generated here and never leave. They are on disk before the request is sent, so the same command
 //! resumes after a kill at any point. The data has exactly the incarnation that was sent to the cluster.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -101,8 +102,7 @@ fn join(
     let answer = if let Some(answer) = &progress.answer {
         answer.clone()
     } else {
-        let paths = [&settings.node.data, directory];
-        refuse_occupied(&paths, replaces)?;
+        let paths = occupied([&settings.node.data, directory], replaces)?;
         // A node that still runs would keep using the directory after the rename.
         let held = settings.node.data.exists().then(|| store::hold(&settings.node.data)).transpose();
         let held = held.map_err(|error| data::refused(&error))?;
@@ -136,13 +136,31 @@ fn join(
     Ok((answer.id, moved_paths))
 }
 
-fn refuse_occupied(paths: &[&PathBuf], replaces: bool) -> Result<(), Failure> {
-    let Some(path) = paths.iter().find(|path| !replaces && path.exists()) else { return Ok(()) };
-    let shown = path.display();
-    Err(Failure::precondition(text!(
-        "{shown}: sudah ada; pakai --again untuk menyisihkannya dan kembali sebagai simpul baru",
-        "{shown}: is there already; use --again to set it aside and come back as a new node"
-    )))
+/// The directories that must be set aside. Fails if there is one and that is not allowed or not possible.
+fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failure> {
+    let mut occupied = Vec::new();
+    for path in paths {
+        let names = match store::check_empty(path) {
+            Ok(()) => continue,
+            Err(StoreError::NotEmpty { names, .. }) => names,
+            Err(error) => return Err(data::refused(&error)),
+        };
+        let (shown, device) = (path.display(), |path: &Path| path.metadata().map(|found| found.dev()).ok());
+        if !replaces {
+            return Err(Failure::precondition(text!(
+                "{shown}: sudah ada, berisi {names}; pakai --again untuk menyisihkannya dan kembali sebagai simpul baru",
+                "{shown}: is there already, with {names}; use --again to set it aside and come back as a new node"
+            )));
+        }
+        if !path.is_symlink() && device(path) != device(&path.join("..")) {
+            return Err(Failure::precondition(text!(
+                "{shown}: titik kait tidak dapat disisihkan; hentikan simpulnya, lalu pindahkan {names}",
+                "{shown}: a mount point cannot be set aside; stop the node, then move {names} away"
+            )));
+        }
+        occupied.push(path);
+    }
+    Ok(occupied)
 }
 
 /// The request for these hosts and settings, with the keys and the incarnation of an earlier attempt.
@@ -180,8 +198,9 @@ fn create_data(directory: &Path, name: NodeName, epoch: u64, incarnation: &str) 
     {
         Ok(_) => return Ok(()),
         Err(StoreError::Missing { .. }) => {}
-        Err(StoreError::Incomplete { .. }) => std::fs::remove_dir_all(directory)
-            .map_err(|error| Failure::failed(format!("{}: {error}", directory.display())))?,
+        Err(StoreError::Incomplete { .. }) => {
+            store::clear(directory).map_err(|error| data::refused(&error))?;
+        }
         Err(error) => return Err(data::refused(&error)),
     }
     data::create_incarnation(directory, name, epoch, incarnation)
@@ -215,13 +234,10 @@ async fn ask(client: &Client<HttpTransport>, request: &JoinBody) -> Result<JoinA
     })
 }
 
-/// Renames the paths that exist and returns their new names.
+/// Renames the paths and returns their new names.
 fn move_away(paths: &[&PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     let mut moved = Vec::new();
     for path in paths {
-        if !path.exists() {
-            continue;
-        }
         let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         let free = (1_u32..).map(|number| path.with_file_name(format!("{name}.disisihkan-{number}")));
         let Some(target) = free.into_iter().find(|target| !target.exists()) else { continue };

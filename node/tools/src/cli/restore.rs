@@ -55,7 +55,7 @@ pub struct Arguments {
 
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    refuse_what_is_there(arguments)?;
+    store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
     let checked = check(&arguments.dir, arguments.id.as_deref())?;
     let manifest = checked.verified.manifest.clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
@@ -132,23 +132,6 @@ pub(super) fn sessions_line(ended: bool) -> String {
         "sesi tetap berlaku; ulangi setiap reset akun yang lebih baru daripada data ini\n",
         "sessions stay valid; repeat every reset of an account that is newer than this data\n"
     )
-}
-
-/// Refuses a directory that is not empty, before the backup is read.
-fn refuse_what_is_there(arguments: &Arguments) -> Result<(), Failure> {
-    let directory = &arguments.cluster_dir;
-    let empty = match std::fs::read_dir(directory) {
-        Ok(mut entries) => entries.next().is_none(),
-        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
-    };
-    if empty {
-        return Ok(());
-    }
-    let shown = directory.display();
-    Err(Failure::precondition(text!(
-        "{shown}: tidak kosong; data pulihan hanya dibuat di direktori kosong",
-        "{shown}: is not empty; a backup is only restored into an empty directory"
-    )))
 }
 
 /// Makes the data of all nodes: the same rows, the same members, each its own identity.

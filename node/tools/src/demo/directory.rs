@@ -195,7 +195,8 @@ fn empty(path: &Path) -> io::Result<bool> {
     match fs::read_dir(path) {
         // A run that ended before writing its marker file leaves only the lock.
         Ok(mut entries) => {
-            Ok(entries.all(|entry| entry.is_ok_and(|entry| entry.file_name().as_os_str() == "demo.lock")))
+            let is_harmless = |name: std::ffi::OsString| name == "demo.lock" || name == "lost+found";
+            Ok(entries.all(|entry| entry.is_ok_and(|entry| is_harmless(entry.file_name()))))
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(true),
         Err(error) => Err(error),
