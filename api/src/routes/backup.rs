@@ -15,6 +15,7 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use tally::units;
 
+use super::params::Params;
 use super::{HandlerState, json};
 
 /// Header with the id of the backup.
@@ -31,6 +32,11 @@ fn octets(status: StatusCode, body: Bytes) -> Response {
 fn manifest_response(offered: OfferedBackup) -> Response {
     let mut response = octets(StatusCode::OK, offered.manifest);
     response.headers_mut().extend(HeaderValue::from_str(&offered.id).ok().map(|id| (BACKUP, id)));
+    let is_confirmed = if offered.confirmed_age_ms.is_some() { "true" } else { "false" };
+    response.headers_mut().insert("rakit-confirmed", HeaderValue::from_static(is_confirmed));
+    if let Some(age_ms) = offered.confirmed_age_ms {
+        response.headers_mut().insert("rakit-confirmed-age-ms", age_ms.into());
+    }
     response
 }
 
@@ -42,8 +48,13 @@ fn gone() -> Problem {
 }
 
 /// `GET /backup`.
-pub(super) async fn offer(State(state): State<HandlerState>) -> Result<Response, Problem> {
-    if let Some(offered) = state.ports().backups.offer().await? {
+pub(super) async fn offer(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
+    let may_be_stale = match params.one("stale")? {
+        None => false,
+        Some("allow") => true,
+        Some(_) => return Err(Problem::wrong("stale", "Harus allow.")),
+    };
+    if let Some(offered) = state.ports().backups.offer(may_be_stale).await? {
         return Ok(manifest_response(offered));
     }
     let mut response = json(StatusCode::ACCEPTED, &serde_json::json!({"state": "preparing"}))?;
@@ -57,6 +68,14 @@ pub(super) async fn manifest(
     Path(id): Path<String>,
 ) -> Result<Response, Problem> {
     state.ports().backups.offered(&id).map(manifest_response).ok_or_else(gone)
+}
+
+/// `PUT /backup/{id}/stored`.
+pub(super) async fn stored(
+    State(state): State<HandlerState>,
+    Path(id): Path<String>,
+) -> Result<StatusCode, Problem> {
+    state.ports().backups.note_stored(&id).then_some(StatusCode::NO_CONTENT).ok_or_else(gone)
 }
 
 /// `GET /backup/{id}/objects/{sha256}`.

@@ -96,6 +96,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .route("/api/v1/cluster/epochs", get(backup::epochs))
         .route("/api/v1/backup", get(backup::offer))
         .route("/api/v1/backup/{id}", get(backup::manifest))
+        .route("/api/v1/backup/{id}/stored", put(backup::stored))
         .route("/api/v1/backup/{id}/objects/{sha256}", get(backup::object))
         .route("/api/v1/state-hash", get(members::state_hash))
         .route("/api/v1/state-hash/points", get(members::hash_points))

@@ -21,11 +21,12 @@ fn offered() -> OfferedBackup {
     OfferedBackup {
         id: "00000000000000000009-0000000001-1".to_owned(),
         manifest: Bytes::from_static(b"manifest"),
+        confirmed_age_ms: Some(0),
     }
 }
 
 impl Backups for ModelNode {
-    fn offer(&self) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>> {
+    fn offer(&self, _may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>> {
         // The first call reports that the backup is not ready.
         let ready = self.backup_ready.swap(true, Ordering::Relaxed);
         async move { Ok(ready.then(offered)) }.boxed()
@@ -33,6 +34,10 @@ impl Backups for ModelNode {
 
     fn offered(&self, id: &str) -> Option<OfferedBackup> {
         Some(offered()).filter(|offered| offered.id == id)
+    }
+
+    fn note_stored(&self, id: &str) -> bool {
+        id == offered().id
     }
 
     fn object(

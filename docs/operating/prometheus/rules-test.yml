@@ -625,9 +625,9 @@ tests:
   - name: BackupOld
     interval: 1m
     input_series:
-      - series: 'rakit_backup_last_offer_time_seconds{job="rakit",instance="a:9443"}'
+      - series: 'rakit_backup_last_stored_time_seconds{job="rakit",instance="a:9443"}'
         values: '0x1700'
-      - series: 'rakit_backup_last_offer_time_seconds{job="rakit",instance="b:9443"}'
+      - series: 'rakit_backup_last_stored_time_seconds{job="rakit",instance="b:9443"}'
         values: '0x59 3600x300 0x1400'
     alert_rule_test:
       - {eval_time: 1558m, alertname: BackupOld, exp_alerts: []}
@@ -636,7 +636,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: rakit, severity: warning}
             exp_annotations:
-              summary: 'Nobody has taken a backup for a day'
+              summary: 'The newest backup is more than a day old'
               runbook_url: docs/operating/alerts.md#backupold
   - name: LevelLagging
     interval: 1m

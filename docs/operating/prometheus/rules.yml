@@ -273,11 +273,15 @@ groups:
           summary: 'The certificate "{{ $labels.certificate }}" of {{ $labels.instance }} ends within three days, or has ended'
           runbook_url: docs/operating/alerts.md#certificateends
       - alert: BackupOld
-        expr: time() - max by (job) (max_over_time(rakit_backup_last_offer_time_seconds[7d])) > 86400
+        # Nodes of release 0.3.0 have only the second metric.
+        expr: |-
+          time() - max by (job) (
+            max_over_time(rakit_backup_last_stored_time_seconds[7d]) or max_over_time(rakit_backup_last_offer_time_seconds[7d])
+          ) > 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: 'Nobody has taken a backup for a day'
+          summary: 'The newest backup is more than a day old'
           runbook_url: docs/operating/alerts.md#backupold
       - alert: LevelLagging
         expr: min by (job) (rakit_level_newest) > max by (job) (rakit_level)

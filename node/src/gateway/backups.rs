@@ -1,7 +1,8 @@
 //! Serves backups at a limited rate.
 //!
-//! Invariant: an abandoned backup releases its files. All backups together read at most [`BYTES_PER_SECOND_MAX`], one
-//! chunk at a time, on low-priority threads.
+//! Invariant: a confirmed backup has every write that was acknowledged before its preparation was requested. An
+//! abandoned backup releases its files. All backups together read at most [`BYTES_PER_SECOND_MAX`], one chunk at a time,
+//! on low-priority threads.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,10 +11,12 @@ use std::time::Duration;
 
 use api_reads::ports::{Backups, OfferedBackup, OperationError};
 use bytes::Bytes;
+use cluster::ReadMode;
 use futures_util::future::BoxFuture;
 use store::backup::BackupSource;
 use store::{RocksEngine, StoreError};
 use tally::epoch::EpochRecord;
+use tally::ids::LogTime;
 use tally::query::StateQueries as _;
 use tally::units;
 use tokio::sync::{Notify, Semaphore};
@@ -42,11 +45,15 @@ struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
     manifest: Bytes,
     used: Instant,
+    /// When the leader confirmed its state.
+    confirmed_at: Option<(LogTime, Instant)>,
 }
 
 #[derive(Default)]
 struct State {
     preparing: bool,
+    /// When the leader confirmed the state of the backup that is being prepared or is ready.
+    confirmed_at: Option<(LogTime, Instant)>,
     /// The prepared backup that no client has claimed yet, and when it became ready.
     ready: Option<(Result<BackupSource<RocksEngine>, OperationError>, Instant)>,
     offers: VecDeque<Offer>,
@@ -59,8 +66,10 @@ pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
     turn: Semaphore,
-    /// When the last one was offered, in milliseconds since 1970; 0 when none was since the start.
-    last_ms: AtomicU64,
+    /// When the state of the last offered backup was confirmed, in milliseconds since 1970; 0 for none since the start.
+    pub(super) offered_ms: AtomicU64,
+    /// The same for the last backup that a client has stored.
+    pub(super) stored_ms: AtomicU64,
 }
 
 impl Default for Offers {
@@ -69,14 +78,24 @@ impl Default for Offers {
             state: Mutex::default(),
             prepared: Notify::new(),
             turn: Semaphore::new(1),
-            last_ms: AtomicU64::new(0),
+            offered_ms: AtomicU64::new(0),
+            stored_ms: AtomicU64::new(0),
         }
     }
 }
 
 impl Offer {
     fn shown(&self) -> OfferedBackup {
-        OfferedBackup { id: self.source.manifest().id.clone(), manifest: self.manifest.clone() }
+        let (id, manifest) = (self.source.manifest().id.clone(), self.manifest.clone());
+        OfferedBackup {
+            id,
+            manifest,
+            confirmed_age_ms: self.confirmed_at.map(|(_, at)| units::millis(at.elapsed())),
+        }
+    }
+
+    fn note_in(&self, newest_ms: &AtomicU64) {
+        newest_ms.fetch_max(self.confirmed_at.map_or(0, |(at, _)| at.0), Ordering::Relaxed);
     }
 }
 
@@ -85,16 +104,12 @@ impl Offers {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// When a backup was last offered, in milliseconds since 1970; 0 for never since the start.
-    pub(super) fn last_ms(&self) -> u64 {
-        self.last_ms.load(Ordering::Relaxed)
-    }
-
     /// Takes the prepared backup, if there is one.
-    fn take_ready(&self) -> Option<Result<OfferedBackup, OperationError>> {
+    fn take_ready(&self, may_be_stale: bool) -> Option<Result<OfferedBackup, OperationError>> {
         let mut state = self.state();
         let (ready, at) = state.ready.take()?;
-        if at.elapsed() > READY_MAX {
+        let confirmed_at = state.confirmed_at;
+        if at.elapsed() > READY_MAX || (confirmed_at.is_none() && !may_be_stale) {
             return None;
         }
         let source = match ready {
@@ -102,7 +117,8 @@ impl Offers {
             Err(error) => return Some(Err(error)),
         };
         let manifest = source.manifest().encode();
-        let offer = Offer { source: Arc::new(source), manifest, used: Instant::now() };
+        let offer = Offer { source: Arc::new(source), manifest, used: Instant::now(), confirmed_at };
+        offer.note_in(&self.offered_ms);
         let shown = offer.shown();
         state.offers.retain(|other| other.source.manifest().id != shown.id);
         state.offers.push_back(offer);
@@ -132,13 +148,23 @@ impl Offers {
 
 impl Gateway {
     /// Begins to prepare a backup, unless one is being prepared.
-    fn prepare(&self) -> Result<(), OperationError> {
+    async fn prepare(&self, may_be_stale: bool) -> Result<(), OperationError> {
+        if self.offers.state().preparing {
+            return Ok(());
+        }
+        let asked_at = (self.cluster.now(), Instant::now());
+        let confirmed_at = self.cluster.read(ReadMode::Linearizable, None).await.ok().map(|_| asked_at);
+        if confirmed_at.is_none() && !may_be_stale {
+            return Err(OperationError::Unavailable(
+                "no leader confirms that this node's state is current".to_owned(),
+            ));
+        }
         {
             let mut state = self.offers.state();
             if state.preparing || state.ready.is_some() {
                 return Ok(());
             }
-            state.preparing = true;
+            (state.preparing, state.confirmed_at) = (true, confirmed_at);
         }
         let gateway = self.clone();
         let prepare = move || {
@@ -160,7 +186,7 @@ impl Gateway {
         })
     }
 
-    async fn offer_new(&self) -> Result<Option<OfferedBackup>, OperationError> {
+    async fn offer_new(&self, may_be_stale: bool) -> Result<Option<OfferedBackup>, OperationError> {
         if let Some(reason) = self.cluster.quarantine() {
             return Err(OperationError::Precondition(format!(
                 "this node's state is quarantined ({reason}): take the backup from another node"
@@ -181,18 +207,14 @@ impl Gateway {
                 tokio::pin!(prepared);
                 // Register before checking, so that a notification between check and wait is not lost.
                 prepared.as_mut().enable();
-                if let Some(ready) = self.offers.take_ready() {
+                if let Some(ready) = self.offers.take_ready(may_be_stale) {
                     return ready;
                 }
-                self.prepare()?;
+                self.prepare(may_be_stale).await?;
                 prepared.await;
             }
         };
-        let Ok(offered) = tokio::time::timeout(PREPARING_MAX, waiting).await else { return Ok(None) };
-        if offered.is_ok() {
-            self.offers.last_ms.store(self.cluster.now().0, Ordering::Relaxed);
-        }
-        offered.map(Some)
+        tokio::time::timeout(PREPARING_MAX, waiting).await.ok().transpose()
     }
 
     async fn piece(
@@ -219,8 +241,12 @@ impl Gateway {
 }
 
 impl Backups for Gateway {
-    fn offer(&self) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>> {
-        Box::pin(self.offer_new())
+    fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>> {
+        Box::pin(self.offer_new(may_be_stale))
+    }
+
+    fn note_stored(&self, id: &str) -> bool {
+        self.offers.find(id, |offer| offer.note_in(&self.offers.stored_ms)).is_some()
     }
 
     fn offered(&self, id: &str) -> Option<OfferedBackup> {

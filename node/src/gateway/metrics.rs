@@ -3,6 +3,8 @@
 //! Invariant: a scrape waits for no other task and changes nothing. It reads a few rows of the state; the rest is in
 //! memory or in `/proc`. Each metric name appears once here, and in `docs/reference/metrics.md`.
 
+use std::sync::atomic::Ordering;
+
 use api_reads::exposition::{DurationHistogram, Exposition, Figure};
 use api_reads::ports::{HealthCheck, Operations as _};
 use cluster::{MemberStatus, Role, Status};
@@ -309,8 +311,14 @@ impl Gateway {
         figures
             .gauge(
                 "rakit_backup_last_offer_time_seconds",
-                "Start of this node's last backup, as Unix time; 0 if none since the process started",
+                "Start of this node's last confirmed backup, as Unix time; 0 if none since the process started",
             )
-            .is(ms(self.offers.last_ms()));
+            .is(ms(self.offers.offered_ms.load(Ordering::Relaxed)));
+        figures
+            .gauge(
+                "rakit_backup_last_stored_time_seconds",
+                "The time up to which this node's last stored backup is complete, as Unix time; 0 if none",
+            )
+            .is(ms(self.offers.stored_ms.load(Ordering::Relaxed)));
     }
 }

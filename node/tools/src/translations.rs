@@ -24,6 +24,10 @@ const TEMPLATES: &[(&str, &str)] = &[
         "Perlu peran {}; sertifikat ini berperan {}.",
         "This needs the role {}; the certificate has the role {}.",
     ),
+    (
+        "tidak ada pemimpin yang memastikan bahwa keadaan simpul ini mutakhir",
+        "no leader confirms that this node's state is current",
+    ),
     ("belum ada pemimpin; coba lagi", "there is no leader now; try again"),
     ("simpul ini bukan pemimpin lagi; coba lagi", "this node does not lead any more; try again"),
     (

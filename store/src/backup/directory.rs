@@ -110,7 +110,16 @@ impl<D: Disk> BackupDirectory<D> {
     /// Names of the backups, oldest first.
     pub fn list(&self) -> Result<Vec<String>, StoreError> {
         let names = self.disk.list(BACKUPS).map_err(StoreError::file(format!("reading {BACKUPS}")))?;
-        Ok(names.iter().filter_map(|name| name.strip_suffix(MANIFEST_SUFFIX)).map(str::to_owned).collect())
+        let ids: BTreeSet<&str> =
+            names.iter().filter_map(|name| name.strip_suffix(MANIFEST_SUFFIX)).collect();
+        Ok(ids.into_iter().map(str::to_owned).collect())
+    }
+
+    /// Whether a manifest matches its checksum file. One that does and cannot be decoded is of a newer release.
+    pub fn is_intact(&self, id: &str) -> bool {
+        let read = |path: String| self.disk.read(&path).ok().flatten();
+        let files = read(manifest_path(id)).zip(read(hash_path(id)));
+        files.is_some_and(|(frame, line)| line == hash_line(id, &frame).as_bytes())
     }
 
     /// The manifest of a backup. Fails if it is damaged.
@@ -206,8 +215,9 @@ impl<D: Disk> BackupDirectory<D> {
         self.disk.rename(&partial, &path).map_err(failed())
     }
 
-    /// Completes a backup whose objects are all present, and returns its SHA-256. Removes leftover partial objects.
-    pub fn finish(&mut self, manifest: &BackupManifest) -> Result<[u8; 32], StoreError> {
+    /// Completes a backup whose objects are all present, and returns the stored manifest. That has a longer name if
+    /// another backup has taken this one, as two nodes at one index do. Removes leftover partial objects.
+    pub fn finish(&mut self, manifest: &BackupManifest) -> Result<BackupManifest, StoreError> {
         let id = &manifest.id;
         let failed = || StoreError::file(format!("completing backup {id}"));
         for object in &manifest.objects {
@@ -216,13 +226,25 @@ impl<D: Disk> BackupDirectory<D> {
                 return refused(format!("{path} ({}) is missing", object.name));
             }
         }
-        let frame = manifest.encode();
-        self.disk.write_whole(&hash_path(id), hash_line(id, &frame).as_bytes()).map_err(failed())?;
-        self.disk.write_whole(&manifest_path(id), &frame).map_err(failed())?;
+        let mut stored = manifest.clone();
+        for number in 2_u32.. {
+            if !self.disk.exists(&manifest_path(&stored.id)).map_err(failed())? {
+                let (name, frame) = (&stored.id, stored.encode());
+                self.disk
+                    .write_whole(&hash_path(name), hash_line(name, &frame).as_bytes())
+                    .map_err(failed())?;
+                self.disk.write_whole(&manifest_path(name), &frame).map_err(failed())?;
+                break;
+            }
+            if self.manifest(&stored.id).is_ok_and(|found| found.encode() == stored.encode()) {
+                break;
+            }
+            stored.id = format!("{id}-{number:03}");
+        }
         for name in self.disk.list(PARTIAL).map_err(failed())? {
             self.disk.remove_tree(&format!("{PARTIAL}/{name}")).map_err(failed())?;
         }
-        Ok(manifest.sha256())
+        Ok(stored)
     }
 
     /// Removes those backups, then every object that no other backup names. Returns the bytes that were freed.
@@ -230,8 +252,15 @@ impl<D: Disk> BackupDirectory<D> {
     pub fn remove(&mut self, ids: &[String]) -> Result<u64, StoreError> {
         let failed = || StoreError::file("removing backups");
         let kept = self.list()?.into_iter().filter(|id| !ids.contains(id));
+        let named = |id: String| {
+            if self.is_intact(&id) {
+                return Some(self.manifest(&id));
+            }
+            // The damage may be in the checksum file only.
+            BackupManifest::decode(&self.disk.read(&manifest_path(&id)).ok()??).ok().map(Ok)
+        };
         let mut needed = BTreeSet::new();
-        for manifest in kept.map(|id| self.manifest(&id)).chain(self.begun()?.map(Ok)) {
+        for manifest in kept.filter_map(named).chain(self.begun()?.map(Ok)) {
             needed.extend(manifest?.objects.iter().map(|object| object_path(&object.sha256)));
         }
         for path in ids.iter().flat_map(|id| [manifest_path(id), hash_path(id)]) {

@@ -56,7 +56,7 @@ fn fetch<E: Engine, D: Disk>(from: &BackupSource<E>, to: &mut BackupDirectory<D>
         }
         to.finish_object(object).unwrap();
     }
-    assert_eq!(to.finish(from.manifest()).unwrap(), from.manifest().sha256());
+    assert_eq!(to.finish(from.manifest()).unwrap().sha256(), from.manifest().sha256());
     brought
 }
 
@@ -252,6 +252,22 @@ fn a_survivor_goes_on_with_all_of_its_log() {
     outlived(&disk("young"), &disk("of young"), &IDENTITY, 0);
     // An edge is a survivor like any other.
     outlived(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);
+}
+
+#[test]
+fn two_backups_with_one_name_are_both_kept() {
+    let (_disk, (_log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    let source = machine.build_backup().unwrap();
+    let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
+    fetch(&source, &mut directory);
+    let (id, mut other) = (&source.manifest().id, source.manifest().clone());
+    other.node += 1;
+    for _ in 0..2 {
+        assert_eq!(directory.finish(&other).unwrap().id, format!("{id}-002"));
+    }
+    assert_eq!(directory.list().unwrap(), [id.clone(), format!("{id}-002")]);
+    assert_eq!(directory.manifest(id).unwrap().sha256(), source.manifest().sha256());
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! The drills of `docs/operating`: restore from a backup and recover from one survivor. The reported loss must equal
 //! the real loss.
 
+mod backups;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -50,6 +50,7 @@ impl OperatorRole {
         const VIEWS: [&str; 6] =
             ["cluster", "cluster/epochs", "state-hash", "state-hash/points", "attachments/rescan", "log"];
         match path.strip_prefix("/api/v1/") {
+            Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,
             _ if !matches!(*method, Method::GET | Method::HEAD) => Self::Admin,
             None => Self::Viewer,
             Some(call) if VIEWS.contains(&call) => Self::Viewer,

@@ -272,11 +272,18 @@ pub(super) fn operations() -> Vec<Call> {
         },
         get("/api/v1/state-hash/points", "Sidik keadaan yang diingat", &[("200", Some("HashPoints"))]),
         get("/api/v1/cluster/epochs", "Asal setiap epoch", &[("200", Some("Epochs"))]),
-        get(
-            "/api/v1/backup",
-            "Tawarkan cadangan: daftar isinya, atau 202 selama disiapkan",
-            &[("200", None), ("202", None)],
-        ),
+        Call {
+            query: &["stale"],
+            ..get(
+                "/api/v1/backup",
+                "Tawarkan cadangan: daftar isinya, atau 202 selama disiapkan",
+                &[("200", None), ("202", None)],
+            )
+        },
+        Call {
+            method: HttpMethod::Put,
+            ..post("/api/v1/backup/{id}/stored", "Cadangan sudah disimpan", None, nothing)
+        },
         get("/api/v1/backup/{id}", "Daftar isi cadangan yang masih ditawarkan", &[("200", None)]),
         Call {
             headers: &["Range"],

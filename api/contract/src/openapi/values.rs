@@ -51,6 +51,7 @@ pub(super) fn of(name: &str) -> Object {
         "Idempotency-Key" => text().format(Some(SchemaFormat::Custom("uuid".to_owned()))),
         "If-Match" => text().pattern(Some(REVISION)),
         "If-None-Match" => one_of(&["*"]),
+        "stale" => one_of(&["allow"]),
         "consistency" => one_of(&["local", "bounded", "linearizable"]),
         "max_age_ms" | "min_index" | "after" | "epoch" | "index" | "Last-Event-ID" | "Sms-Waited-Ms" => {
             number(0, None)

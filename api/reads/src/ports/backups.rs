@@ -13,15 +13,19 @@ pub struct OfferedBackup {
     pub id: String,
     /// Its manifest, as the store encoded it.
     pub manifest: Bytes,
+    /// How long ago the leader was asked to confirm its state; `None` if none did.
+    pub confirmed_age_ms: Option<u64>,
 }
 
 /// Serves backups on the ops listener.
 pub trait Backups: Send + Sync + 'static {
     /// Offers a backup of the current state. Returns quickly: `None` means that it is still being prepared, so poll
-    /// again.
-    fn offer(&self) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
+    /// again. Fails if no leader confirms the state, unless `may_be_stale`.
+    fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
     /// The backup of that name, while it is offered.
     fn offered(&self, id: &str) -> Option<OfferedBackup>;
+    /// Records that a client has stored an offered backup. False if the offer has expired.
+    fn note_stored(&self, id: &str) -> bool;
     /// Reads at most `length` bytes of a backup object from an offset, and returns them with the object's total size.
     /// `None` if the offer has expired or has no such object. Waits for the backup rate limit.
     fn object(

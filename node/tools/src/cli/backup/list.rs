@@ -1,6 +1,6 @@
 //! `rakit backup list` and `prune`: the backups of a directory.
 //!
-//! Invariant: nothing is pruned unless every file of the newest backup is intact.
+//! Invariant: nothing is pruned unless every file of the newest readable backup is intact.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use store::RocksDisk;
 use store::backup::BackupDirectory;
 
-use super::{damaged, manifest};
+use super::{damaged, intact, manifest};
 use crate::output::Output;
 
 pub(super) fn list(dir: &Path, output: &Output) -> Result<(), Failure> {
@@ -46,11 +46,14 @@ pub(super) fn prune(dir: &Path, keep: u32, dry_run: bool, output: &Output) -> Re
     let opened = BackupDirectory::open(RocksDisk::new(dir))
         .and_then(|_| BackupDirectory::open_or_create(RocksDisk::new(dir)));
     let mut directory = opened.map_err(|error| data::refused(&error))?;
-    let mut removed = directory.list().map_err(|error| data::refused(&error))?;
-    let kept = removed.split_off(removed.len().saturating_sub(usize::try_from(keep).unwrap_or(usize::MAX)));
+    // A damaged backup does not count as a kept one. It goes when a newer one is the oldest to keep.
+    let intact = intact(&directory)?;
+    let oldest = intact.iter().rev().take(usize::try_from(keep).unwrap_or(usize::MAX)).next_back();
+    let all = directory.list().map_err(|error| data::refused(&error))?;
+    let (removed, kept): (Vec<_>, Vec<_>) = all.into_iter().partition(|id| Some(id) < oldest);
     if !removed.is_empty() {
-        let faults =
-            directory.faults(&manifest(&directory, dir, None)?).map_err(|error| data::refused(&error))?;
+        let newest = manifest(&directory, dir, intact.last().map(String::as_str))?;
+        let faults = directory.faults(&newest).map_err(|error| data::refused(&error))?;
         if !faults.is_empty() {
             return Err(damaged(&faults));
         }

@@ -4,6 +4,7 @@
 
 mod list;
 pub(crate) mod photos;
+mod source;
 mod take;
 mod verify;
 
@@ -11,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use node_setup::failure::Failure;
+use node_setup::messages::complain;
 use node_setup::{data, text};
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
@@ -30,6 +32,9 @@ pub struct Arguments {
     /// Data directory of the node on this machine; its photos are copied too
     #[arg(long, value_name = "DATA")]
     photos: Option<PathBuf>,
+    /// Accept a state that no leader confirms, after the loss of a majority
+    #[arg(long)]
+    allow_stale: bool,
     #[command(flatten)]
     operator: Operator,
 }
@@ -73,7 +78,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         Some(Verb::Verify { dir, id }) => verify::run(dir, id.as_deref(), output),
         None => {
             let dir = arguments.dir.clone().unwrap_or_default();
-            take::run(&dir, arguments.photos.as_deref(), &arguments.operator, output)
+            take::run(&dir, arguments.photos.as_deref(), (&arguments.operator, arguments.allow_stale), output)
         }
     }
 }
@@ -94,6 +99,19 @@ fn damaged(faults: &[Fault]) -> Failure {
     Failure::failed(text!("cadangan rusak: {lines}", "the backup is damaged: {lines}"))
 }
 
+/// The backups whose manifest is intact, oldest first. Warns about the others.
+fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<String>, Failure> {
+    let ids = directory.list().map_err(|error| data::refused(&error))?;
+    let (intact, damaged): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| directory.is_intact(id));
+    for id in damaged {
+        complain(&text!(
+            "peringatan: daftar isi cadangan {id} rusak dan dilewati; periksa cakram ini",
+            "warning: the manifest of backup {id} is damaged and is skipped; check this disk"
+        ));
+    }
+    Ok(intact)
+}
+
 /// The manifest of the named backup, or of the newest.
 fn manifest(
     directory: &BackupDirectory<RocksDisk>,
@@ -109,7 +127,12 @@ fn manifest(
             "{shown}: there is no such backup"
         )));
     };
-    directory.manifest(&id).map_err(|error| Failure::failed(error.to_string()))
+    directory.manifest(&id).map_err(|error| {
+        Failure::failed(text!(
+            "{error}; ambil cadangan baru, atau pilih yang lain dari `rakit backup list` dengan --id",
+            "{error}; take a new backup, or choose another from `rakit backup list` with --id"
+        ))
+    })
 }
 
 /// Temporary directory for a database that is opened only for checking. Removed on drop.

@@ -2,6 +2,10 @@
 
 /// Indonesian and English.
 pub(super) const PAIRS: &[(&str, &str)] = &[
+    (
+        "Menerima keadaan yang tidak dipastikan pemimpin, sesudah mayoritas hilang",
+        "Accept a state that no leader confirms, after the loss of a majority",
+    ),
     ("Memeriksa apakah klaster tahan kehilangan satu simpul", "Check whether the cluster can lose a node"),
     (
         "Mengatakan apa yang rusak bila sebuah simpul pergi sekarang",

@@ -1,0 +1,270 @@
+//! Fetches a backup from one node.
+//!
+//! Invariant: the next run resumes an interrupted one at the byte where it stopped. Files of earlier backups are not
+//! fetched again.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api_contract::client::Transport as _;
+use bytes::Bytes;
+use http::header::{CONTENT_RANGE, RANGE};
+use http::{Request, Response, StatusCode};
+use node_setup::failure::Failure;
+use node_setup::text;
+use store::RocksDisk;
+use store::backup::{BackupDirectory, BackupManifest, BackupObject, ObjectProgress};
+use tally::ids::hex;
+use tally::units;
+
+use crate::client_transport::HttpTransport;
+use crate::{output, translations};
+
+/// Timeout of one request; longer than the node's own deadline.
+const ANSWER_MAX: Duration = Duration::from_secs(40);
+/// Polls while a node prepares a backup: about an hour in total, enough for a large state.
+const PREPARING_ROUNDS_MAX: usize = 600;
+/// Attempts per chunk before the run fails. The next run resumes at that chunk.
+const ATTEMPTS_MAX: usize = 5;
+/// Releases up to 0.3.0 confirm nothing. Their backup counts as current if they heard the leader this recently.
+const LEADER_AGE_MS_MAX: u64 = 5_000;
+/// Pause between attempts.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// Why fetching a chunk failed.
+enum ChunkError {
+    /// The node does not offer this backup any more.
+    Gone,
+    /// For another reason.
+    Failed(Failure),
+}
+
+impl From<Failure> for ChunkError {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+/// A node that serves backups.
+pub(super) struct Source {
+    pub(super) transport: Arc<HttpTransport>,
+    pub(super) base: String,
+    /// Whether to accept a state that no leader confirms.
+    pub(super) may_be_stale: bool,
+}
+
+/// How current a backup is.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Currency {
+    /// It has every write that was acknowledged before this run.
+    Current,
+    /// An earlier run began it.
+    Resumed,
+    /// No leader confirmed it.
+    Unconfirmed,
+}
+
+/// A backup that a node offers, or that is stored.
+pub(super) struct Backup {
+    pub(super) manifest: BackupManifest,
+    pub(super) currency: Currency,
+}
+
+fn is_confirmed(answer: &Response<Bytes>) -> bool {
+    let header = |name: &str| answer.headers().get(name)?.to_str().ok();
+    let age_ms = header("rakit-leader-age-ms").and_then(|age| age.parse::<u64>().ok());
+    header("rakit-confirmed")
+        .map_or(age_ms.is_some_and(|age| age <= LEADER_AGE_MS_MAX), |word| word == "true")
+}
+
+fn confirmed_age(answer: &Response<Bytes>) -> Option<Duration> {
+    answer.headers().get("rakit-confirmed-age-ms")?.to_str().ok()?.parse().ok().map(Duration::from_millis)
+}
+
+fn kept(error: &store::StoreError) -> Failure {
+    if matches!(error, store::StoreError::File { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)
+    {
+        return Failure::failed(text!(
+            "cakram tujuan penuh; kosongkan tempat, misalnya dengan `rakit backup prune`, lalu jalankan lagi; cadangan sebelumnya utuh",
+            "the target disk is full; free some space, such as with `rakit backup prune`, then run it again; earlier backups are whole"
+        ));
+    }
+    Failure::failed(error.to_string())
+}
+
+impl Source {
+    /// The backup to fetch: the unfinished one if the node still offers it, otherwise a new one.
+    pub(super) async fn offered(&self, directory: &BackupDirectory<RocksDisk>) -> Result<Backup, Failure> {
+        if let Some(manifest) = directory.begun().map_err(|error| kept(&error))? {
+            let answer = self.get(&format!("/api/v1/backup/{}", manifest.id), None).await?;
+            if answer.status() == StatusCode::OK
+                && *answer.body() == manifest.encode()
+                && is_confirmed(&answer)
+            {
+                return Ok(Backup { manifest, currency: Currency::Resumed });
+            }
+        }
+        self.offer().await
+    }
+
+    async fn offer(&self) -> Result<Backup, Failure> {
+        let (base, query) = (&self.base, if self.may_be_stale { "?stale=allow" } else { "" });
+        let began = Instant::now();
+        for _ in 0..PREPARING_ROUNDS_MAX {
+            let answer = self.get(&format!("/api/v1/backup{query}"), None).await?;
+            match answer.status() {
+                // An interrupted run left it, so it lacks the forms since then.
+                StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
+                StatusCode::OK if is_confirmed(&answer) => {
+                    return Ok(Backup { manifest: self.decode(answer.body())?, currency: Currency::Current });
+                }
+                StatusCode::OK if self.may_be_stale => {
+                    return Ok(Backup {
+                        manifest: self.decode(answer.body())?,
+                        currency: Currency::Unconfirmed,
+                    });
+                }
+                StatusCode::OK => {
+                    return Err(Failure::unavailable(text!(
+                        "{base}: simpul ini tidak mendengar pemimpin",
+                        "{base}: this node hears no leader"
+                    )));
+                }
+                StatusCode::ACCEPTED => tokio::time::sleep(PAUSE).await,
+                _ => return Err(self.refused(&answer)),
+            }
+        }
+        Err(Failure::unavailable(text!(
+            "{base} belum juga menyiapkan cadangan; ulangi nanti",
+            "{base} has still not prepared a backup; try again later"
+        )))
+    }
+
+    fn decode(&self, frame: &[u8]) -> Result<BackupManifest, Failure> {
+        BackupManifest::decode(frame).map_err(|error| {
+            let base = &self.base;
+            Failure::failed(text!(
+                "{base}: daftar isi cadangan tidak terbaca: {error}",
+                "{base}: the manifest of the backup cannot be read: {error}"
+            ))
+        })
+    }
+
+    /// Fetches what is missing, and completes the backup. Returns it with the number of fetched bytes.
+    pub(super) async fn bring(
+        &self,
+        directory: &mut BackupDirectory<RocksDisk>,
+        mut backup: Backup,
+    ) -> Result<(Backup, u64), Failure> {
+        let mut fetched = 0;
+        // A restarted node offers a new backup. Files already fetched are kept.
+        for _ in 0..ATTEMPTS_MAX {
+            directory.begin(&backup.manifest).map_err(|error| kept(&error))?;
+            match self.bring_all(directory, &backup.manifest, &mut fetched).await {
+                Ok(()) => {
+                    let manifest = directory.finish(&backup.manifest).map_err(|error| kept(&error))?;
+                    let url = format!("{}/api/v1/backup/{}/stored", self.base, backup.manifest.id);
+                    // Only the alert `BackupOld` needs this, and older releases answer 404.
+                    drop(self.send(Request::put(url)).await);
+                    return Ok((Backup { manifest, ..backup }, fetched));
+                }
+                Err(ChunkError::Failed(failure)) => return Err(failure),
+                Err(ChunkError::Gone) => backup = self.offer().await?,
+            }
+        }
+        Err(self.cut(&text!("cadangan ditarik berulang kali", "its backups were withdrawn again and again")))
+    }
+
+    async fn bring_all(
+        &self,
+        directory: &mut BackupDirectory<RocksDisk>,
+        manifest: &BackupManifest,
+        fetched: &mut u64,
+    ) -> Result<(), ChunkError> {
+        let bar = output::progress(Some(manifest.size()));
+        for object in &manifest.objects {
+            let placed = directory.placed(object).map_err(|error| kept(&error))?;
+            if let ObjectProgress::Partly(mut offset) = placed {
+                while offset < object.size {
+                    let piece = self.piece(manifest, object, offset).await?;
+                    directory.write(object, offset, &piece).map_err(|error| kept(&error))?;
+                    let length = units::to_u64(piece.len());
+                    offset = offset.saturating_add(length);
+                    *fetched = fetched.saturating_add(length);
+                }
+                directory.finish_object(object).map_err(|error| kept(&error))?;
+            }
+            bar.inc(object.size);
+        }
+        bar.finish_and_clear();
+        Ok(())
+    }
+
+    async fn piece(
+        &self,
+        manifest: &BackupManifest,
+        object: &BackupObject,
+        offset: u64,
+    ) -> Result<Bytes, ChunkError> {
+        let path = format!("/api/v1/backup/{}/objects/{}", manifest.id, hex(&object.sha256));
+        let mut last = String::new();
+        for attempt in 0..ATTEMPTS_MAX {
+            if attempt > 0 {
+                tokio::time::sleep(PAUSE).await;
+            }
+            let answer = match self.get(&path, Some(offset)).await {
+                Ok(answer) => answer,
+                Err(failure) => {
+                    last = failure.text;
+                    continue;
+                }
+            };
+            if answer.status() == StatusCode::NOT_FOUND {
+                return Err(ChunkError::Gone);
+            }
+            let begins = format!("bytes {offset}-");
+            let place = answer.headers().get(CONTENT_RANGE).and_then(|place| place.to_str().ok());
+            let fits = place.is_some_and(|place| place.starts_with(&begins)) && !answer.body().is_empty();
+            if answer.status() == StatusCode::PARTIAL_CONTENT && fits {
+                return Ok(answer.into_body());
+            }
+            last = self.refused(&answer).text;
+        }
+        Err(ChunkError::Failed(self.cut(&last)))
+    }
+
+    fn cut(&self, why: &str) -> Failure {
+        let base = &self.base;
+        Failure::unavailable(text!(
+            "{base}: terputus ({why}); jalankan lagi, cadangan dilanjutkan dari sini",
+            "{base}: cut off ({why}); run it again, the backup goes on from here"
+        ))
+    }
+
+    fn refused(&self, answer: &Response<Bytes>) -> Failure {
+        let (base, status) = (&self.base, answer.status());
+        let problem = serde_json::from_slice::<api_contract::error::ProblemBody>(answer.body());
+        let detail =
+            problem.map(|problem| translations::detail(&problem.code, &problem.detail)).unwrap_or_default();
+        let text = format!("{base}: {status} {detail}");
+        if status == StatusCode::CONFLICT { Failure::precondition(text) } else { Failure::unavailable(text) }
+    }
+
+    async fn get(&self, path: &str, offset: Option<u64>) -> Result<Response<Bytes>, Failure> {
+        let mut request = Request::get(format!("{}{path}", self.base));
+        if let Some(offset) = offset {
+            request = request.header(RANGE, format!("bytes={offset}-"));
+        }
+        self.send(request).await
+    }
+
+    async fn send(&self, request: http::request::Builder) -> Result<Response<Bytes>, Failure> {
+        let base = &self.base;
+        let request = request.body(Bytes::new()).map_err(|error| Failure::usage(error.to_string()))?;
+        let answer = tokio::time::timeout(ANSWER_MAX, self.transport.send(base, request)).await;
+        let silent = |why: &str| {
+            Failure::unavailable(text!("simpul tidak menjawab: {why}", "the node did not answer: {why}"))
+        };
+        answer.map_err(|_| silent(base))?.map_err(|error| silent(&error.to_string()))
+    }
+}

@@ -1,0 +1,110 @@
+//! A backup is current or says that it is not, and ordinary disks and damage do not stop it.
+
+use std::fs;
+use std::path::Path;
+
+use kit::command::CommandOutput;
+use kit::country::stations;
+use tests::cluster::Cluster;
+use tests::program::{rakit, write_file};
+
+use super::{flip, report, restore, text, verify};
+
+async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) -> CommandOutput {
+    let named = nodes.iter().flat_map(|node| ["--ops", &cluster.nodes()[*node].ops]);
+    tests::program::run(
+        tests::program::command().arg("backup").arg(dir).arg("--json").args(named).args(flags),
+    )
+    .await
+}
+
+async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
+    let metrics = cluster.ops(node, "/metrics").await.unwrap().text;
+    let value = metrics.lines().find_map(|line| line.strip_prefix("rakit_backup_last_stored_time_seconds "));
+    value.unwrap().parse().unwrap()
+}
+
+#[tokio::test]
+async fn a_backup_skips_a_removed_node_and_is_stale_only_on_request() {
+    let cluster = Cluster::with_register().await;
+    let (dir, file) = (cluster.folder().join("backups"), text(&cluster.file_path()));
+    let remove = ["node", "remove", "1", "--force", "--name", "rakit", "--cluster", &file];
+    drop(rakit(remove).await.expect_code(0));
+    let officer = cluster.admin(1).await;
+    for station in &stations()[..3] {
+        report(&officer, station).await;
+    }
+    let refused = take(&dir, &cluster, &[0], &[]).await.expect_code(4);
+    assert!(refused.stderr.contains("--allow-stale"), "{refused:?}");
+    assert_eq!(take(&dir, &cluster, &[0, 2], &[]).await.expect_code(0).json()["current"], true);
+    assert_eq!(verify(&dir).await.expect_code(0).json()["forms"], 3);
+    assert!(stored_time(&cluster, 2).await > 1.0);
+
+    report(&officer, &stations()[3]).await;
+    cluster.kill(2).await;
+    let stale = take(&dir, &cluster, &[0, 1], &["--allow-stale"]).await.expect_code(0);
+    assert!(stale.json()["current"] == false && stale.stderr.contains("no leader confirmed"), "{stale:?}");
+    assert_eq!(verify(&dir).await.expect_code(0).json()["forms"], 4, "the newer of the two states");
+    assert!(stored_time(&cluster, 1).await < 1.0, "a stale backup does not silence the alert");
+}
+
+#[tokio::test]
+async fn a_fresh_disk_and_a_damaged_manifest_stop_no_backup() {
+    let cluster = Cluster::with_register().await;
+    let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
+    for disk in [&dir, &target] {
+        fs::create_dir_all(disk.join("lost+found")).unwrap();
+    }
+    write_file(&dir.join("notes.txt"), "");
+    let refused = take(&dir, &cluster, &[0], &[]).await.expect_code(5);
+    assert!(refused.stderr.contains("it holds notes.txt;"), "{refused:?}");
+    fs::remove_file(dir.join("notes.txt")).unwrap();
+
+    let name = |taken: CommandOutput| taken.expect_code(0).json()["backup"].as_str().unwrap().to_owned();
+    let manifest = |id: &str| dir.join(format!("backups/{id}.manifest"));
+    let first = name(take(&dir, &cluster, &[0], &[]).await);
+    flip(&manifest(&first));
+    let damaged = fs::read(manifest(&first)).unwrap();
+    let prune =
+        async |keep| rakit(["backup", "prune", &text(&dir), "--keep", keep, "--json"]).await.expect_code(0);
+    assert_eq!(prune("1").await.json()["kept"][0], *first);
+    let second = take(&dir, &cluster, &[0], &[]).await;
+    assert!(second.stderr.contains(&format!("{first} is damaged")), "{second:?}");
+    let second = name(second);
+    assert_eq!(fs::read(manifest(&first)).unwrap(), damaged, "it is not overwritten");
+    assert_eq!(verify(&dir).await.expect_code(0).json()["backup"], *second);
+    assert_eq!(prune("1").await.json()["removed"][0], *first);
+    drop(restore(&dir, &target, 20_000).await.expect_code(0));
+}
+
+#[tokio::test]
+async fn a_restore_takes_over_the_old_settings_or_says_that_it_does_not() {
+    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let path = |name: &str| text(&cluster.folder().join(name));
+    drop(take(Path::new(&path("backups")), &cluster, &[0], &[]).await.expect_code(0));
+    let old = fs::read_to_string(cluster.nodes()[0].settings()).unwrap();
+    let old = old.replace("[listeners.officer]\n", "[listeners.officer]\nproxies = \"127.0.0.9\"\n")
+        + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n";
+    write_file(Path::new(&path("old.toml")), &old);
+    let plain = rakit(["restore", &path("backups"), "--cluster-dir", &path("plain")]).await.expect_code(0);
+    assert!(plain.stdout.contains("all settings have their defaults"), "{plain:?}");
+
+    let words = [
+        "restore",
+        &path("backups"),
+        "--json",
+        "--cluster-dir",
+        &path("new"),
+        "--settings",
+        &path("old.toml"),
+    ];
+    let made = rakit(words).await.expect_code(0).json();
+    let file = made["nodes"][1]["settings"].as_str().unwrap();
+    let new = rakit(["config", "show", file, "--json"]).await.expect_code(0).json();
+    let found =
+        ["/timers/profile", "/sms/numbers", "/listeners/officer/proxies", "/listeners/officer/address"];
+    assert_eq!(
+        found.map(|key| new.pointer(key).unwrap()),
+        ["wan", "+628110000001", "127.0.0.9", "127.0.0.1:8091"]
+    );
+}
