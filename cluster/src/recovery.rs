@@ -26,7 +26,7 @@ pub struct KnownMembers {
 /// The proposed recovery and its possible losses.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RecoveryPlan {
-    /// Position of the survivor to recover from. `None` if every survivor has a fault.
+    /// Position of the survivor to recover from. `None` if no survivor has a sound state.
     pub best: Option<usize>,
     /// Voters that did not survive.
     pub missing: BTreeSet<u64>,
@@ -90,9 +90,9 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
 
 /// Plans a recovery from survivors of one cluster and epoch, using the membership of the best survivor.
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
-    let sound = survivors.iter().enumerate().filter(|(_, survivor)| survivor.faults.is_empty());
+    let usable = survivors.iter().enumerate().filter(|(_, one)| one.faults.is_empty() || one.state_only);
     // Ties go to the first survivor: the operator lists the preferred one first.
-    let best = sound.rev().max_by_key(|(_, survivor)| survivor.last).map(|(place, _)| place);
+    let best = usable.rev().max_by_key(|(_, survivor)| survivor.last).map(|(place, _)| place);
     let kept = best.and_then(|place| survivors.get(place));
     let known =
         kept.map(|survivor| KnownMembers::read(&survivor.membership)).transpose()?.unwrap_or_default();
@@ -140,6 +140,7 @@ mod tests {
             hash: 0,
             membership: first_membership(&all).unwrap(),
             faults: Vec::new(),
+            state_only: false,
         }
     }
 
@@ -170,6 +171,19 @@ mod tests {
         longest.faults.push("broken".to_owned());
         let plan = plan(&[longest, survivor(3, 3, (3, 91))]).unwrap();
         assert_eq!((plan.best, plan.missing), (Some(1), BTreeSet::from([2])));
+        assert!(!plan.majority_lives && plan.acknowledged_may_be_lost);
+    }
+
+    #[test]
+    fn states_without_logs_can_be_recovered_but_promise_nothing() {
+        let without_log = |node, last| SurvivorReport {
+            faults: vec!["no log".to_owned()],
+            state_only: true,
+            ..survivor(node, 3, last)
+        };
+        let plan =
+            plan(&[without_log(1, (3, 90)), without_log(2, (3, 91)), survivor(3, 3, (3, 80))]).unwrap();
+        assert_eq!((plan.best, plan.kept.index, plan.missing.len()), (Some(1), 91, 0));
         assert!(!plan.majority_lives && plan.acknowledged_may_be_lost);
     }
 

@@ -1,4 +1,4 @@
-//! Background tasks of a serving node: founding, recovery and certificate reloads.
+//! Background tasks of a serving node: founding, recovery, certificate reloads and the check for deleted files.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,6 +21,20 @@ use tally::region::RegionCode;
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
 /// Timeout of one wait for recovery.
 const RECOVERY_MAX: Duration = Duration::from_secs(10);
+/// Interval between checks for deleted files.
+const FILES_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Resolves with the name of a file that was deleted from the data directory.
+pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
+    loop {
+        tokio::time::sleep(FILES_INTERVAL).await;
+        let log = cluster.log().clone();
+        // A disk that fails or hangs is the watchdog's to report.
+        if let Ok(Ok(Some(name))) = tokio::task::spawn_blocking(move || log.missing_file()).await {
+            return name;
+        }
+    }
+}
 
 /// Logs when this node has applied everything it may have served before its last stop, or why it has not yet.
 pub(crate) async fn recover(cluster: Cluster<RocksEngine>, advertised: String) {

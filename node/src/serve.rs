@@ -17,7 +17,7 @@ use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
 use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
-use crate::{descriptors, supervisor};
+use crate::{descriptors, duties, supervisor};
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
@@ -116,6 +116,16 @@ fn serve(running: Running, mut signals: Signals, runtimes: &Runtimes) -> Result<
                         Err(Failure::failed(text!("dihentikan seketika", "stopped at once")))
                     }
                 }
+            }
+            file = duties::missing_file(&cluster) => {
+                tracing::error!(file, "a file of the data directory was deleted; saving the state and stopping");
+                supervisor::stopping();
+                // The planned stop flushes the state, which may now be the only copy of the last forms.
+                running.stop().await?;
+                Err(Failure::precondition(text!(
+                    "{file} terhapus dari direktori data; ganti simpul ini, atau jalankan `rakit recover plan` bila mayoritas terkena",
+                    "{file} was deleted from the data directory; replace this node, or run `rakit recover plan` if a majority is affected"
+                )))
             }
             failure = cluster.stopped() => Err(Failure::precondition(text!(
                 "simpul berhenti: {failure}; lihat catatan di atas",

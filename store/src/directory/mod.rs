@@ -32,6 +32,8 @@ const IDENTITY: &str = "IDENTITY";
 pub(crate) const STATE_PREFIX: &str = "state-";
 /// The file that an owner holds; it may be there in an otherwise empty directory.
 pub(crate) const LOCK: &str = "LOCK";
+/// Files that keep their name for the life of the data. The last is RocksDB's.
+pub(crate) const FIXED_FILES: [&str; 4] = [marker::FILE, IDENTITY, CURRENT, "log/CURRENT"];
 
 pub(crate) fn state_directory(number: u64) -> String {
     format!("{STATE_PREFIX}{number:06}")
@@ -115,16 +117,20 @@ pub(crate) fn current<D: Disk>(disk: &D) -> Result<String, StoreError> {
 
 /// Reads the identity and the current state directory without opening a database.
 pub(crate) fn inspect<D: Disk>(disk: &D) -> Result<(Identity, String), StoreError> {
-    let failed = || StoreError::file(format!("reading {}", place(disk)));
-    let missing = |which| StoreError::HalfMissing { dir: place(disk), which };
+    let found = inspect_state(disk)?;
+    require(disk, LOG, "log").map(|()| found)
+}
+
+/// [`inspect`] for a directory that may lack its log.
+pub(crate) fn inspect_state<D: Disk>(disk: &D) -> Result<(Identity, String), StoreError> {
     let state = current(disk)?;
-    if !disk.exists(&state).map_err(failed())? {
-        return Err(missing("state"));
-    }
-    if !disk.exists(LOG).map_err(failed())? {
-        return Err(missing("log"));
-    }
+    require(disk, &state, "state")?;
     Ok((identity_in_file(disk)?, state))
+}
+
+fn require<D: Disk>(disk: &D, database: &str, which: &'static str) -> Result<(), StoreError> {
+    let exists = disk.exists(database).map_err(StoreError::file(format!("reading {}", place(disk))))?;
+    if exists { Ok(()) } else { Err(StoreError::HalfMissing { dir: place(disk), which }) }
 }
 
 /// An error that names a file of the directory.

@@ -7,6 +7,7 @@
 mod durations;
 mod mark;
 mod open;
+mod presence;
 mod read;
 mod scrub;
 mod segments;

@@ -1,7 +1,7 @@
 //! Examines the data directory of a stopped node for recovery.
 //!
-//! Invariant: the directory is locked and only read. Every entry and row is checked, and recovery never uses a survivor
-//! with a fault.
+//! Invariant: the directory is locked and only read. Every entry and row is checked, and recovery never uses a state
+//! or a log with a fault.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -52,17 +52,18 @@ pub struct SurvivorReport {
     pub hash: u128,
     /// The last membership it holds, committed or not, as the cluster layer encoded it.
     pub membership: Bytes,
-    /// Faults that rule it out for recovery; empty if there are none.
+    /// Its faults; empty if there are none. They rule it out for recovery, unless it is `state_only`.
     pub faults: Vec<String>,
+    /// Whether only its log has faults. The other fields then describe the state, which is committed.
+    pub state_only: bool,
 }
 
 /// The examined data directory of a stopped node. Holds its lock.
 pub struct Survivor<D: Disk> {
     disk: D,
     state: String,
-    log: StoredLog<D::Engine>,
-    /// First entry that is not in the state.
-    first: u64,
+    /// The log and its first entry that is not in the state; `None` if it has a fault.
+    log: Option<(StoredLog<D::Engine>, u64)>,
     report: SurvivorReport,
     _lock: Arc<D::Lock>,
 }
@@ -71,62 +72,44 @@ impl<D: Disk> Survivor<D> {
     /// Locks and examines the data directory of a stopped node.
     pub fn examine(disk: D) -> Result<Self, StoreError> {
         let lock = directory::lock_existing(&disk)?;
-        let (identity, state) = directory::inspect(&disk)?;
-        let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::ReadOnly)?;
-        let stored = StoredLog::open(log_engine, &disk, &identity)?;
+        let (identity, state) = directory::inspect_state(&disk)?;
         let rows = disk.open(&state, Purpose::State, OpenMode::ReadOnly)?;
-        let found = log::inspect(&stored)?.0;
         let record = read_applied(&rows)?;
         // If the node died before its first flush, the state is empty and everything is in the log.
-        let mut ledger = read_ledger(&rows)?.unwrap_or_default();
-        let mut faults = Vec::new();
-        faults.extend(found.broken.map(|detail| format!("its log lost flushed data: {detail}")));
-        let hash = sums(&rows)?.state;
-        if hash != record.hash {
-            faults.push("its rows do not match their stored hash".to_owned());
-        }
-        let applied = record.id.unwrap_or_default();
-        let last = found.last.unwrap_or_default().max(applied);
-        if found.purged.is_some_and(|purged| purged.index > applied.index) {
-            faults.push("its log begins after the end of its state".to_owned());
-        }
-        let mut membership = record.membership.unwrap_or_default();
-        // A log begins at 0 or 1, depending on how it was founded.
-        let first = match record.id {
-            Some(id) => id.index.saturating_add(1),
-            None => first_index(&stored)?,
-        };
-        let walked = walk(&stored, first, last.index, |round| {
-            for entry in round {
-                match entry.payload {
-                    Payload::Blank => {}
-                    Payload::Membership(frame) => membership = frame,
-                    Payload::Proposal(frame) => note(&mut ledger, entry.id.index, &frame)?,
-                }
-            }
-            Ok(())
-        });
-        if let Err(error) = walked {
-            faults.push(error.to_string());
-        }
-        if ledger.epoch == 0 {
-            faults.push("it belongs to no cluster: it was never founded".to_owned());
-        }
-        let committed = stored.committed()?;
-        let report = SurvivorReport {
+        let ledger = read_ledger(&rows)?.unwrap_or_default();
+        let (applied, hash) = (record.id.unwrap_or_default(), sums(&rows)?.state);
+        let mut report = SurvivorReport {
             identity,
-            name: ledger.name,
+            name: ledger.name.clone(),
             log_time: ledger.log_time,
             next_node: ledger.next_node,
-            vote: found.vote,
-            last,
-            committed: committed.unwrap_or_default().max(applied).min(last),
+            vote: None,
+            last: applied,
+            committed: applied,
             applied,
             hash,
-            membership,
-            faults,
+            membership: record.membership.unwrap_or_default(),
+            faults: Vec::new(),
+            state_only: false,
         };
-        Ok(Self { disk, state, log: stored, first, report, _lock: lock })
+        if hash != record.hash {
+            report.faults.push("its rows do not match their stored hash".to_owned());
+        }
+        let is_sound = report.faults.is_empty() && ledger.epoch > 0;
+        let log = match continue_with_log(&disk, record.id.is_some(), ledger, &mut report) {
+            Ok(log) => Some(log),
+            Err(LogFault { text, is_damage }) => {
+                report.state_only = is_sound && is_damage;
+                report.faults.push(text);
+                None
+            }
+        };
+        Ok(Self { disk, state, log, report, _lock: lock })
+    }
+
+    /// Visits the entries that the state lacks.
+    fn replay(&self, show: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>) -> Result<(), StoreError> {
+        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, self.report.last.index, show))
     }
 
     /// The result of the examination.
@@ -140,7 +123,7 @@ impl<D: Disk> Survivor<D> {
     pub fn lost_attachments(&self, holders: &[D]) -> Result<u64, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
         let mut only_in_log = BTreeSet::new();
-        walk(&self.log, self.first, self.report.last.index, |round| {
+        self.replay(|round| {
             for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
                 if rows.get(&keys::row(&RowKey::Attachment(id)))?.is_none() {
                     only_in_log.insert(id);
@@ -151,8 +134,11 @@ impl<D: Disk> Survivor<D> {
         Ok(lost_attachments(&self.disk, holders)? + tally::units::to_u64(only_in_log.len()))
     }
 
-    /// Copies its state to a directory of another disk and applies its whole log.
+    /// Copies its state to a directory of another disk and applies its whole log, if that is usable.
     pub(super) fn bring(&self, disk: &D, state: &str, lock: &Arc<D::Lock>) -> Result<Sums, StoreError> {
+        if !self.report.faults.is_empty() && !self.report.state_only {
+            return Err(StoreError::BackupRefused(self.report.faults.join("; ")));
+        }
         let failed = StoreError::file(format!("reading {}", self.state));
         for name in self.disk.list(&self.state).map_err(failed)? {
             if !incidental(&name) {
@@ -167,7 +153,7 @@ impl<D: Disk> Survivor<D> {
             (tally::Levels::KNOWN, StateMemory::default()),
             Arc::clone(lock),
         )?;
-        walk(&self.log, self.first, self.report.last.index, |round| machine.apply(round).map(drop))?;
+        self.replay(|round| machine.apply(round).map(drop))?;
         machine.flush()?;
         let sums = sums(&machine.engine()?)?;
         if sums.state != machine.state_hash().hash || machine.applied().id != Some(self.report.last) {
@@ -176,6 +162,77 @@ impl<D: Disk> Survivor<D> {
         }
         Ok(sums)
     }
+}
+
+/// Why a log cannot be used.
+struct LogFault {
+    text: String,
+    /// False if another release, user or attempt may be able to read it. Such a log must not be given up.
+    is_damage: bool,
+}
+
+impl From<StoreError> for LogFault {
+    fn from(error: StoreError) -> Self {
+        let text = error.to_string();
+        let is_foreign =
+            matches!(error, StoreError::Undecodable { .. } | StoreError::IdentitiesDiffer { .. });
+        // RocksDB reports the system's errors only as text.
+        let is_blocked = ["Permission denied", "Too many open files", "Cannot allocate memory"]
+            .iter()
+            .any(|cause| text.contains(cause));
+        Self { is_damage: !is_foreign && !is_blocked, text }
+    }
+}
+
+/// Checks the log, and moves the report from the end of the state to the end of the log. An error leaves it unchanged.
+fn continue_with_log<D: Disk>(
+    disk: &D,
+    has_state: bool,
+    mut ledger: Ledger,
+    report: &mut SurvivorReport,
+) -> Result<(StoredLog<D::Engine>, u64), LogFault> {
+    directory::inspect(disk)?;
+    let database = disk.open(directory::LOG, Purpose::Log, OpenMode::ReadOnly).map_err(StoreError::from)?;
+    let stored = StoredLog::open(database, disk, &report.identity)?;
+    let (found, applied) = (log::inspect(&stored)?.0, report.applied);
+    if let Some(detail) = found.broken {
+        return Err(LogFault { text: format!("its log lost flushed data: {detail}"), is_damage: true });
+    }
+    if found.purged.is_some_and(|purged| purged.index > applied.index) {
+        return Err(LogFault {
+            text: "its log begins after the end of its state".to_owned(),
+            is_damage: true,
+        });
+    }
+    let (last, mut membership) = (found.last.unwrap_or_default().max(applied), report.membership.clone());
+    // A log begins at 0 or 1, depending on how it was founded.
+    let first = if has_state { applied.index.saturating_add(1) } else { first_index(&stored)? };
+    walk(&stored, first, last.index, |round| {
+        for entry in round {
+            match entry.payload {
+                Payload::Blank => {}
+                Payload::Membership(frame) => membership = frame,
+                Payload::Proposal(frame) => note(&mut ledger, entry.id.index, &frame)?,
+            }
+        }
+        Ok(())
+    })?;
+    let committed = stored.committed()?.unwrap_or_default().max(applied).min(last);
+    if ledger.epoch == 0 {
+        report.faults.push("it belongs to no cluster: it was never founded".to_owned());
+    }
+    let Ledger { name, log_time, next_node, .. } = ledger;
+    *report = SurvivorReport {
+        name,
+        log_time,
+        next_node,
+        vote: found.vote,
+        last,
+        committed,
+        membership,
+        ..report.clone()
+    };
+    Ok((stored, first))
 }
 
 fn attachments_of(entry: &LogEntry) -> Vec<AttachmentId> {

@@ -271,7 +271,7 @@ fn two_backups_with_one_name_are_both_kept() {
 }
 
 #[test]
-fn a_survivor_with_a_hole_in_its_log_says_so() {
+fn a_survivor_with_a_hole_in_its_log_says_so_and_offers_its_state() {
     let place = tempfile::tempdir().unwrap();
     let disk = RocksDisk::new(&place.path().join("old"));
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
@@ -293,8 +293,25 @@ fn a_survivor_with_a_hole_in_its_log_says_so() {
     let survivor = Survivor::examine(disk).unwrap();
     assert!(survivor.report().faults[0].contains("index 6"), "{:?}", survivor.report());
     let target = RocksDisk::new(&place.path().join("new"));
-    let made = recover(&target, &survivor, &succession(EpochCause::Recovered, entries[9].id));
-    assert!(matches!(made, Err(StoreError::LogBroken { index: 6, .. })), "{made:?}");
-    let half_made = open_on(&target, None, Options::default()).map(drop).unwrap_err();
-    assert!(matches!(half_made, StoreError::FileMissing { .. }), "{half_made}");
+    assert_eq!((survivor.report().state_only, survivor.report().last), (true, entries[3].id));
+    let made = recover(&target, &survivor, &succession(EpochCause::Recovered, entries[3].id)).unwrap();
+    assert_eq!(made.position, leap(entries[3].id));
+    open_on(&target, None, Options::default()).unwrap();
+}
+
+#[test]
+fn a_deleted_file_of_an_open_log_is_named() {
+    for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
+        let place = tempfile::tempdir().unwrap();
+        let disk = RocksDisk::new(place.path());
+        let (log, _machine) =
+            create_on(&disk, &IDENTITY, Options { segment_bytes, ..Options::default() }).unwrap();
+        log.use_segments().unwrap();
+        let (callback, done) = flushed();
+        log.append(entries(1, &founding()), callback).unwrap();
+        wait(&done);
+        assert_eq!(log.missing_file().unwrap(), None);
+        disk.remove_tree(deleted).unwrap();
+        assert!(log.missing_file().unwrap().unwrap().starts_with(deleted));
+    }
 }

@@ -305,3 +305,29 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
     assert_eq!(epoch["given_up"], json!(given_up));
     ready(node).await;
 }
+
+#[tokio::test]
+async fn nodes_stop_when_their_logs_are_deleted_and_a_state_is_recovered() {
+    let cluster = Cluster::with_register().await;
+    let (officer, mut receipts) = (cluster.admin(0).await, Vec::new());
+    for station in &stations()[..5] {
+        receipts.push(report(&officer, station).await);
+    }
+    cluster.equal_state().await;
+    let folder = |node: usize, name: &str| cluster.nodes()[node].dir.join(name);
+    for node in 0..3 {
+        cluster.uses_segments(node).await;
+        fs::rename(folder(node, "data/segments"), folder(node, "deleted")).unwrap();
+    }
+    for node in 0..3 {
+        tests::process::gone(cluster.pid(node).unwrap()).await;
+        let log = fs::read_to_string(&cluster.nodes()[node].log).unwrap();
+        assert!(log.contains("segments/log-0000000001 was deleted"), "{log}");
+    }
+    let (node, old) = (&cluster.nodes()[0], folder(0, "data-old"));
+    fs::rename(folder(0, "data"), &old).unwrap();
+    let (name, _, given_up) = planned(&cluster, 0, &old).await;
+    drop(apply(&old, &text(&node.settings()), name.as_str().unwrap(), &given_up).await.expect_code(0));
+    let _process = serve(std::slice::from_ref(node)).await;
+    assert_eq!(shown(cluster.http(), &node.public, &receipts).await.len(), 5);
+}

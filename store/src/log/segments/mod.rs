@@ -83,6 +83,14 @@ impl Appender {
         SealedGroup { place, bytes, sequence: self.sequence, positions, frees_database }
     }
 
+    /// The paths of the segments that are on disk and still needed.
+    pub(super) fn needed_files(&self) -> Vec<String> {
+        let Place { segment, offset } = self.flushed;
+        let last = if offset == 0 { segment.saturating_sub(1) } else { segment };
+        let first = self.index.first().and_then(|first| self.index.place_of(first));
+        (first.map_or(last, |place| place.segment.min(last)).max(1)..=last).map(path).collect()
+    }
+
     /// Records that all sealed groups are on disk.
     pub(super) const fn note_flushed(&mut self) {
         self.flushed = self.place;

@@ -58,6 +58,7 @@ fn survivor(directory: &PathBuf, report: &SurvivorReport) -> Value {
         "hash": hex(&report.hash.to_be_bytes()),
         "log_time": api_contract::dto::text::time(report.log_time),
         "faults": report.faults,
+        "state_only": report.state_only,
     })
 }
 
@@ -108,8 +109,8 @@ pub(super) fn cost(judged: &RecoveryAssessment) -> String {
     lines.push('\n');
     lines.push_str(&if plan.acknowledged_may_be_lost {
         text!(
-            "HILANG: setiap tanda terima dengan indeks di atas {kept} yang diberikan simpul yang hilang",
-            "LOST: every receipt with an index above {kept} that the lost nodes gave"
+            "HILANG: setiap tanda terima dengan indeks di atas {kept}",
+            "LOST: every receipt with an index above {kept}"
         )
     } else {
         text!(
@@ -132,6 +133,12 @@ fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_
         ));
         for fault in &report.faults {
             lines.extend(["  ", fault.as_str(), "\n"]);
+        }
+        if report.state_only {
+            lines += &text!(
+                "  keadaannya utuh sampai indeks {applied} dan dapat dipulihkan tanpa log\n",
+                "  its state is sound up to index {applied}, and can be recovered without the log\n"
+            );
         }
     }
     let Some(best) = judged.plan.best.and_then(|place| directories.get(place)) else { return lines };
