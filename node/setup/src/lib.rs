@@ -11,6 +11,7 @@ pub mod file_system;
 pub mod founding;
 pub mod invitation;
 pub mod joining;
+pub mod log_key;
 pub mod messages;
 pub mod preflight;
 pub mod settings;

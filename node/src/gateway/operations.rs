@@ -155,6 +155,7 @@ impl Operations for Gateway {
             committed: status.committed,
             certificates: self.certificates(),
             equality: self.equality(),
+            log_key_damaged: self.signer.is_key_damaged(),
         }
     }
 

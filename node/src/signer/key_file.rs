@@ -1,36 +1,29 @@
-//! The node's signing key: the file `log.key` in its data directory.
+//! The node's signing key in memory.
 //!
 //! Invariant: a key is on disk before it is announced. It is in no backup and no snapshot.
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use arc_swap::ArcSwapOption;
-use node_setup::durable::{self, Access};
-use tally::ids::hex;
+use node_setup::log_key::{self, Seed};
 use tlog::key::{KeyRole, SigningKey};
 
-const FILE: &str = "log.key";
-
-type Seed = [u8; 32];
-
 pub(super) struct KeyFile {
-    path: PathBuf,
+    data: PathBuf,
     seed: ArcSwapOption<Seed>,
+    /// Whether the last attempt to read the file failed.
+    failed: AtomicBool,
     /// Held during file access, so that the file and `seed` agree.
     access: Mutex<()>,
 }
 
-fn parse(text: &str) -> Option<Seed> {
-    let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    let digits = Some(text.trim()).filter(|digits| digits.len() == 64)?;
-    digits.as_bytes().chunks(2).map(byte).collect::<Option<Vec<u8>>>()?.try_into().ok()
-}
-
 impl KeyFile {
     pub(super) fn new(data: &Path) -> Self {
-        Self { path: data.join(FILE), seed: ArcSwapOption::empty(), access: Mutex::default() }
+        let (seed, failed, access) = Default::default();
+        Self { data: data.to_owned(), seed, failed, access }
     }
 
     /// The key under a log's name, if the file was read.
@@ -40,7 +33,12 @@ impl KeyFile {
 
     /// The public key, if the file was read.
     pub(super) fn public(&self) -> Option<[u8; 32]> {
-        self.loaded(FILE).map(|key| key.verifier().public())
+        self.loaded("any").map(|key| key.verifier().public())
+    }
+
+    /// Whether the node needs the key and cannot read it.
+    pub(super) fn is_damaged(&self) -> bool {
+        self.failed.load(Ordering::Relaxed) && self.seed.load().is_none()
     }
 
     /// Reads the file once, and creates it if it is missing.
@@ -49,49 +47,17 @@ impl KeyFile {
         if self.seed.load().is_some() {
             return Ok(());
         }
-        let damaged = || io::Error::other(format!("{} is damaged; replace the key", self.path.display()));
-        match std::fs::read_to_string(&self.path) {
-            Ok(text) => self.seed.store(Some(parse(&text).ok_or_else(damaged)?.into())),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => self.create()?,
-            Err(error) => return Err(io::Error::other(format!("{}: {error}", self.path.display()))),
-        }
-        Ok(())
+        let found = log_key::read(&self.data);
+        self.failed.store(found.is_err(), Ordering::Relaxed);
+        let seed = found?.map_or_else(|| log_key::create(&self.data), Ok)?;
+        self.seed.store(Some(seed.into()));
+        log_key::add_checksum(&self.data)
     }
 
     /// Replaces the key with a new one.
     pub(super) fn replace(&self) -> io::Result<()> {
         let _access = self.access.lock().unwrap_or_else(PoisonError::into_inner);
-        self.create()
-    }
-
-    fn create(&self) -> io::Result<()> {
-        let mut seed = Seed::default();
-        getrandom::fill(&mut seed).map_err(|error| io::Error::other(error.to_string()))?;
-        durable::write(&self.path, format!("{}\n", hex(&seed)).as_bytes(), Access::Owner)?;
-        self.seed.store(Some(seed.into()));
+        self.seed.store(Some(log_key::create(&self.data)?.into()));
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
-    use super::*;
-
-    #[test]
-    fn a_key_survives_a_restart_and_a_damaged_one_can_be_replaced() {
-        let data = tempfile::tempdir().unwrap();
-        let started = || {
-            let file = KeyFile::new(data.path());
-            file.load().map(|()| file.public().unwrap())
-        };
-        let first = started().unwrap();
-        assert_eq!(started().unwrap(), first);
-        assert_eq!(data.path().join(FILE).metadata().unwrap().permissions().mode() & 0o777, 0o600);
-        durable::write(&data.path().join(FILE), b"12", Access::Owner).unwrap();
-        assert!(started().unwrap_err().to_string().contains("is damaged"));
-        KeyFile::new(data.path()).replace().unwrap();
-        assert_ne!(started().unwrap(), first);
     }
 }

@@ -66,6 +66,11 @@ impl Signer {
         self.refusals.load(Ordering::Relaxed)
     }
 
+    /// Whether this voter cannot sign because its key file is damaged.
+    pub(crate) fn is_key_damaged(&self) -> bool {
+        self.key.is_damaged()
+    }
+
     /// Whether the state may be signed.
     fn is_sound(&self) -> bool {
         self.cluster.is_recovered() && self.cluster.quarantine().is_none()

@@ -91,6 +91,9 @@ impl Signer {
             self.warn(&"another voter has the same log.key; replace this node's key");
             return Ok(None);
         }
+        if own.key.is_some() {
+            tracing::warn!("this node announces another log key; publish /log/keys again for verifiers");
+        }
         Ok(Some(LogCommand::SetKey { node, key }))
     }
 

@@ -32,7 +32,10 @@ async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     write(&officer, &stations[3..5], 0).await;
     assert_eq!(signatures(&checkpoint_of(&cluster, other, 5).await), 2);
 
-    write_file(&cluster.nodes()[first].dir.join("data/log.key"), "damaged");
+    let data = cluster.nodes()[first].dir.join("data");
+    write_file(&data.join("log.key"), &"07".repeat(32));
+    let checked = rakit(["fsck", data.to_str().unwrap()]).await.expect_code(3);
+    assert!(checked.stderr.contains("only the log key is damaged"), "{checked:?}");
     cluster.start(first);
     cluster.ready(first).await;
     let number = cluster.nodes()[first].id.to_string();
@@ -44,6 +47,10 @@ async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     assert_eq!(signatures(&totals_of(&cluster, 6).await), 2);
     assert_eq!(cluster.public(other, "/log/keys").await.text, keys);
 
+    for verb in ["health", "status"] {
+        let report = command(&cluster, &[verb]).await.expect_code(3);
+        assert!(report.stdout.contains(&format!("rakit node replace-key {number}")), "{report:?}");
+    }
     drop(command(&cluster, &["node", "replace-key", &number]).await.expect_code(0));
     wait::until("three signatures", async || {
         (signatures(&cluster.public(first, "/log/checkpoint").await.text) == 3).then_some(())

@@ -48,6 +48,9 @@ pub struct Cluster {
     pub certificates: Vec<CertificateLife>,
     /// Whether the members' states are equal.
     pub equality: Equality,
+    /// Whether this node cannot sign the transparency log because its key file is damaged.
+    #[serde(default)]
+    pub log_key_damaged: bool,
 }
 
 /// State hash agreement, as this node knows it.

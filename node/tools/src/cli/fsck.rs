@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use node_setup::failure::Failure;
-use node_setup::text;
+use node_setup::{log_key, text};
 use serde_json::json;
 use store::fsck::{Check, Report};
 use tally::ids::hex;
@@ -25,11 +25,21 @@ pub struct Arguments {
 /// Runs the command. Exits 3 on any finding, 5 if there is no data or a node has it open.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let report = store::fsck::fsck(&arguments.directory);
-    let report = report.map_err(|error| Failure::precondition(error.to_string()))?;
-    output.answer(&as_json(&report), || as_text(&report));
+    let mut report = report.map_err(|error| Failure::precondition(error.to_string()))?;
     let wrong = report.checks.iter().filter(|check| check.wrong > 0).count();
-    if wrong == 0 {
+    let key = log_key::read(&arguments.directory);
+    let (count, findings) =
+        (u64::from(!matches!(key, Ok(None))), Vec::from_iter(key.err().map(|error| error.to_string())));
+    report.checks.push(Check { name: "log key", count, wrong: units::to_u64(findings.len()), findings });
+    output.answer(&as_json(&report), || as_text(&report));
+    if report.sound() {
         return Ok(());
+    }
+    if wrong == 0 {
+        return Err(Failure::unhealthy(text!(
+            "hanya kunci log yang rusak; nyalakan simpul ini, lalu jalankan `rakit node replace-key`",
+            "only the log key is damaged; start this node, then run `rakit node replace-key`"
+        )));
     }
     Err(Failure::unhealthy(text!(
         "{wrong} pemeriksaan menemukan kerusakan; jangan jalankan simpul ini lagi dengan data ini",

@@ -14,6 +14,7 @@ use crate::operator::{Operator, block_on};
 use crate::output::Output;
 use crate::rollout::{Answers, NodePoller, words};
 use crate::translations;
+use crate::upgrade::Concern;
 
 #[derive(Serialize)]
 struct NodeHealth {
@@ -29,7 +30,10 @@ impl NodeHealth {
         let node = NodeId(member.id);
         let asked = !answers.unasked().contains(&node);
         let reasons = match own {
-            Some(own) => own.not_ready.clone(),
+            Some(own) => {
+                let key = own.log_key_damaged.then(|| words::concern(&Concern::LogKey { node }));
+                own.not_ready.iter().cloned().chain(key).collect()
+            }
             None if asked => {
                 let silent =
                     answers.silent.iter().filter(|(known, ..)| known.is_none_or(|known| known == node));

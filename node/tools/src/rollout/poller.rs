@@ -264,6 +264,7 @@ fn seen(reported: &Cluster) -> NodeReport {
         committed: reported.committed,
         draining: own.is_some_and(|own| own.draining),
         not_ready: reported.not_ready.clone(),
+        log_key_damaged: reported.log_key_damaged,
         room: own.map_or(DiskState::Plenty, |own| own.disk),
         certificates: reported
             .certificates

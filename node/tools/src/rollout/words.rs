@@ -22,6 +22,7 @@ pub const fn code(concern: &Concern) -> &'static str {
         Concern::Room { .. } => "disk",
         Concern::Certificate { .. } => "certificate",
         Concern::Level { .. } => "level",
+        Concern::LogKey { .. } => "log-key",
         Concern::Releases(_) => "releases",
     }
 }
@@ -35,6 +36,7 @@ pub const fn node(concern: &Concern) -> Option<u64> {
         | Concern::Behind { node, .. }
         | Concern::Room { node, .. }
         | Concern::Certificate { node, .. }
+        | Concern::LogKey { node }
         | Concern::Level { node, .. } => Some(node.0),
         Concern::NoLeader | Concern::NoMajority { .. } | Concern::NoSuccessor | Concern::Releases(_) => None,
     }
@@ -90,6 +92,10 @@ pub fn concern(concern: &Concern) -> String {
                 "the release of node {id} knows levels {oldest} to {newest}, {level} is in force"
             )
         }
+        Concern::LogKey { .. } => text!(
+            "log.key simpul {id} rusak, jadi ia tidak dapat menandatangani; jalankan `rakit node replace-key {id}`",
+            "log.key of node {id} is damaged, so it cannot sign; run `rakit node replace-key {id}`"
+        ),
         Concern::Releases(releases) => {
             let releases = releases.join(", ");
             text!("rilis berbeda-beda: {releases}", "releases differ: {releases}")

@@ -80,6 +80,11 @@ pub enum Concern {
         /// The levels its release supports.
         levels: Levels,
     },
+    /// A voter's key for the transparency log is damaged.
+    LogKey {
+        /// The voter.
+        node: NodeId,
+    },
     /// Members run different releases.
     Releases(Vec<String>),
 }
@@ -90,7 +95,11 @@ impl Concern {
     pub const fn stops(&self) -> bool {
         match self {
             Self::Silent { votes, .. } | Self::NotReady { votes, .. } | Self::Behind { votes, .. } => *votes,
-            Self::NoLeader | Self::NoMajority { .. } | Self::NoSuccessor | Self::Level { .. } => true,
+            Self::NoLeader
+            | Self::NoMajority { .. }
+            | Self::NoSuccessor
+            | Self::Level { .. }
+            | Self::LogKey { .. } => true,
             Self::Room { room, .. } => matches!(room, DiskState::Scarce | DiskState::Critical),
             Self::Certificate { days, .. } => *days < 0,
             Self::Releases(_) => false,
@@ -179,6 +188,7 @@ fn of_member(survey: &Survey, node: NodeId, role: NodeRole) -> Vec<Concern> {
         concerns.push(Concern::Behind { node, entries, votes });
     }
     concerns.extend(of_room(seen));
+    concerns.extend(seen.log_key_damaged.then_some(Concern::LogKey { node }));
     let ending = seen.certificates.iter().filter(|certificate| certificate.days < CERTIFICATE_DAYS);
     concerns.extend(ending.map(|certificate| Concern::Certificate {
         node,

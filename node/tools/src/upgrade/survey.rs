@@ -36,6 +36,8 @@ pub struct NodeReport {
     pub draining: bool,
     /// Reasons why it is not ready, one line each.
     pub not_ready: Vec<String>,
+    /// Whether its key for the transparency log is damaged.
+    pub log_key_damaged: bool,
     /// Its disk space level.
     pub room: DiskState,
     /// Its certificates.

@@ -181,6 +181,7 @@ impl World {
             committed: 10,
             draining: node.draining,
             not_ready: (!ready).then(|| "not ready".to_owned()).into_iter().collect(),
+            log_key_damaged: false,
             room: node.room,
             certificates: vec![Certificate {
                 name: "peer".into(),
