@@ -16,10 +16,7 @@ use node_setup::ca::{self, Authority};
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use node_setup::founding::{Administrator, Founding, FoundingMember};
-use node_setup::settings::{
-    Attachments, Limits, Listener, Listeners, Log, Node, Peer, ProxiedListener, Scanner, Scrub, Settings,
-    Telemetry, Timers, Tls,
-};
+use node_setup::settings::{Listener, Listeners, Node, Peer, ProxiedListener, Settings, Tls};
 use node_setup::tls::identity::NodeName;
 use node_setup::{data, file_system, text};
 use tally::ids::NodeId;
@@ -46,8 +43,8 @@ pub struct Blueprint {
     pub hosts: Vec<String>,
     /// First port; on one machine node `i` takes `base_port + 10 i` and the three after it.
     pub base_port: u16,
-    /// Timer profile.
-    pub profile: String,
+    /// Settings to take over, except for names, addresses and the files of the authority; without any, the defaults.
+    pub model: Option<Settings>,
     /// Names nodes by their position from 0 instead of their id, as releases before 0.3.0 did.
     pub names_from_zero: bool,
 }
@@ -129,10 +126,7 @@ impl Blueprint {
             let directory = self.directory.join(&settings.node.name);
             let name = NodeName { cluster: authority.cluster, node: NodeId(id), edge: false };
             authority.issue(name, &self.names(place), &directory.join("tls"))?;
-            let content = toml::to_string(&settings).map_err(|error| Failure::failed(error.to_string()))?;
-            // The node's machine may have another number of cores. Without the line the node uses its own default.
-            let content: String =
-                content.split_inclusive('\n').filter(|line| !line.starts_with("public_threads = ")).collect();
+            let content = settings.to_file()?;
             let file = directory.join("rakit.toml");
             durable::write(&file, content.as_bytes(), Access::Everyone).map_err(|error| {
                 let shown = file.display();
@@ -214,36 +208,42 @@ impl Blueprint {
             })
         };
         let file = |name: &str| Path::new("tls").join(name);
-        let fronted =
-            |address, url| ProxiedListener { address, url, proxies: String::new(), proxy_protocol: false };
-        Ok(Settings {
-            node: Node { name: String::new(), data: PathBuf::from("data") },
-            listeners: Listeners {
-                public: fronted(address(any, public)?, format!("http://{shown}:{public}")),
-                officer: Some(fronted(address(any, officer)?, format!("https://{shown}:{officer}"))),
-                peer: Peer { address: address(any, peer)?, advertised: format!("{shown}:{peer}") },
-                ops: Listener { address: address("127.0.0.1", ops)?, url: format!("http://127.0.0.1:{ops}") },
-            },
-            tls: Tls {
-                ca: file(ca::AUTHORITY_CERTIFICATE),
-                peer_certificate: file(ca::PEER_CERTIFICATE),
-                peer_key: file(ca::PEER_KEY),
-                server_certificate: file(ca::SERVER_CERTIFICATE),
-                server_key: file(ca::SERVER_KEY),
-                public: false,
-                crl: None,
-                common_url: None,
-                common_certificate: None,
-                common_key: None,
-            },
-            timers: Timers { profile: self.profile.clone() },
-            limits: Limits::default(),
-            log: Log::default(),
-            scrub: Scrub::default(),
-            attachments: Attachments::default(),
-            scanner: Scanner::default(),
-            sms: node_setup::settings::Sms::default(),
-            telemetry: Telemetry::default(),
+        let fronted = |address, url, model: Option<&ProxiedListener>| ProxiedListener {
+            address,
+            url,
+            proxies: model.map(|model| model.proxies.clone()).unwrap_or_default(),
+            proxy_protocol: model.is_some_and(|model| model.proxy_protocol),
+        };
+        let (listeners, tls) = self.model.as_ref().map(|model| (&model.listeners, &model.tls)).unzip();
+        let is_public_tls = tls.is_some_and(|tls| tls.public);
+        let public_url = format!("{}://{shown}:{public}", if is_public_tls { "https" } else { "http" });
+        let officer_url = format!("https://{shown}:{officer}");
+        let node = Node { name: String::new(), data: PathBuf::from("data") };
+        let listeners = Listeners {
+            public: fronted(address(any, public)?, public_url, listeners.map(|model| &model.public)),
+            officer: Some(fronted(
+                address(any, officer)?,
+                officer_url,
+                listeners.and_then(|model| model.officer.as_ref()),
+            )),
+            peer: Peer { address: address(any, peer)?, advertised: format!("{shown}:{peer}") },
+            ops: Listener { address: address("127.0.0.1", ops)?, url: format!("http://127.0.0.1:{ops}") },
+        };
+        let tls = Tls {
+            ca: file(ca::AUTHORITY_CERTIFICATE),
+            peer_certificate: file(ca::PEER_CERTIFICATE),
+            peer_key: file(ca::PEER_KEY),
+            server_certificate: file(ca::SERVER_CERTIFICATE),
+            server_key: file(ca::SERVER_KEY),
+            public: is_public_tls,
+            crl: None,
+            common_url: tls.and_then(|tls| tls.common_url.clone()),
+            common_certificate: tls.and_then(|tls| tls.common_certificate.clone()),
+            common_key: tls.and_then(|tls| tls.common_key.clone()),
+        };
+        Ok(match self.model.clone() {
+            Some(model) => Settings { node, listeners, tls, ..model },
+            None => Settings::with_defaults(node, listeners, tls),
         })
     }
 }

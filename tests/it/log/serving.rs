@@ -2,7 +2,7 @@
 
 use kit::country::{CONTEST, stations};
 use tests::cluster::Cluster;
-use tests::program::write_file;
+use tests::program::{rakit, write_file};
 use tests::{client, wait};
 
 use super::go_client::{checkpoint_of, write};

@@ -9,6 +9,7 @@ mod load;
 pub mod log_filter;
 pub mod scanner_address;
 mod sections;
+mod write;
 
 pub use keys::KEYS;
 pub use load::{Override, load, parse};

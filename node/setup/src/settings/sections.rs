@@ -44,6 +44,15 @@ pub struct Settings {
     pub telemetry: Telemetry,
 }
 
+impl Settings {
+    /// The settings of a file that has only the required sections.
+    #[must_use]
+    pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
+        let (timers, limits, log, scrub, attachments, scanner, sms, telemetry) = Default::default();
+        Self { node, listeners, tls, timers, limits, log, scrub, attachments, scanner, sms, telemetry }
+    }
+}
+
 /// Which node this is and where its data lies.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]

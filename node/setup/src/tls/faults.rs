@@ -77,7 +77,7 @@ pub fn of_peer(error: &io::Error) -> String {
         None if cause(error).is_some() => "the other side does not speak the peer protocol".to_owned(),
         None => error.to_string(),
         Some(Fault::Untrusted | Fault::Names { .. }) => {
-            "its certificate is of an authority that tls.ca lacks; after `rakit ca rotate`, copy ca.pem to every node".to_owned()
+            "its certificate is of an authority that tls.ca lacks; after `rakit ca rotate`, copy ca.pem to every node; after `rakit restore`, stop the old cluster's nodes".to_owned()
         }
         Some(Fault::Time) => {
             format!("its certificate is not valid at {now}; check this machine's clock, or run `rakit ca issue`")

@@ -71,7 +71,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         nodes: arguments.nodes,
         hosts: arguments.host.clone(),
         base_port: arguments.base_port,
-        profile: settings::Timers::default().profile,
+        model: None,
         names_from_zero: arguments.names_from_zero,
     };
     let made = blueprint.make(&arguments.admin, &password, arguments.level)?;

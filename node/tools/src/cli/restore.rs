@@ -45,6 +45,12 @@ pub struct Arguments {
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
     #[arg(long, value_name = "P", default_value_t = 8080)]
     base_port: u16,
+    /// The rakit.toml of an old node, whose settings the new nodes take over; default: the defaults
+    #[arg(long, value_name = "FILE")]
+    settings: Option<PathBuf>,
+    /// Administrator for the new context.json
+    #[arg(long, value_name = "NAME", default_value = "admin")]
+    admin: String,
     /// End every session and SMS secret, after a break-in; officers then need new codes
     #[arg(long)]
     end_sessions: bool,
@@ -56,6 +62,7 @@ pub struct Arguments {
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
+    let model = arguments.settings.as_deref().map(old_settings).transpose()?;
     let checked = check(&arguments.dir, arguments.id.as_deref())?;
     let manifest = checked.verified.manifest.clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
@@ -65,7 +72,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         nodes: arguments.nodes,
         hosts: arguments.host.clone(),
         base_port: arguments.base_port,
-        profile: settings::Timers::default().profile,
+        model,
         names_from_zero: arguments.names_from_zero,
     };
     let first = checked.verified.ledger.next_node.0.saturating_add(NODE_LEAP);
@@ -78,7 +85,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let photos = planned.first().map(|node| photos::copy(&arguments.dir, &node.data, output)).transpose()?;
     let photos_lost = planned.first().map_or(Ok(0), |node| count_lost_photos(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
-    let (context, tunnels) = blueprint.context(&made, ContextAccount::default());
+    let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
+    let (context, tunnels) = blueprint.context(&made, admin);
     let context = context.save(&arguments.cluster_dir)?;
     let cluster = planned.first().map(|node| hex(&node.name.cluster)).unwrap_or_default();
     let content_hash = hex(&sums.content.to_be_bytes());
@@ -89,6 +97,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     });
     output.answer(&value, || {
         let mut lines = lost_photos_line(photos_lost) + &sessions_line(arguments.end_sessions);
+        lines += &settings_line(blueprint.model.as_ref());
         lines += &text!(
             "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
             "new cluster {cluster}, epoch {epoch}; now run:"
@@ -100,6 +109,24 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         lines + &finding_hint(&context, false, &tunnels)
     });
     Ok(())
+}
+
+/// The file alone: this machine's environment and directories mean nothing to the new nodes.
+fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
+    const FILE_BYTES_MAX: u64 = 1024 * 1024;
+    settings::parse(&crate::table_file::read_text(file, FILE_BYTES_MAX)?, &file.display().to_string(), &[])
+}
+
+/// What the operator must still do about the settings, with its line break.
+fn settings_line(model: Option<&settings::Settings>) -> String {
+    let Some(model) = model else {
+        return text!(
+            "semua pengaturan kembali ke bawaan, juga proksi, batas dan nomor SMS; --settings BERKAS mengambil yang lama\n",
+            "all settings have their defaults, also proxies, limits and SMS numbers; --settings FILE takes over the old ones\n"
+        );
+    };
+    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key).map(|path| path.display());
+    files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()
 }
 
 /// Counts the photos that the new data names and lacks.

@@ -19,7 +19,6 @@ use std::path::{Path, PathBuf};
 
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
-use node_setup::settings::Timers;
 use node_setup::text;
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
@@ -127,7 +126,7 @@ impl Directory {
             nodes: usize::from(self.mark.nodes),
             hosts: vec!["127.0.0.1".to_owned()],
             base_port: self.mark.base_port,
-            profile: Timers::default().profile,
+            model: None,
             names_from_zero: self.names_from_zero,
         };
         blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST)?;

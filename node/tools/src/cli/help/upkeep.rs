@@ -3,6 +3,11 @@
 /// Indonesian and English.
 pub(super) const PAIRS: &[(&str, &str)] = &[
     (
+        "rakit.toml sebuah simpul lama, yang pengaturannya dipakai simpul baru; bawaan: pengaturan bawaan",
+        "The rakit.toml of an old node, whose settings the new nodes take over; default: the defaults",
+    ),
+    ("Administrator untuk context.json yang baru", "Administrator for the new context.json"),
+    (
         "Menerima keadaan yang tidak dipastikan pemimpin, sesudah mayoritas hilang",
         "Accept a state that no leader confirms, after the loss of a majority",
     ),
