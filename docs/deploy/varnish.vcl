@@ -6,10 +6,10 @@ vcl 4.1;
 import directors;
 import std;
 
-# Readiness is told at `ops`, which nobody but its own machine reaches. `/` stands for it: it comes from what the node
-# has rendered, costs next to nothing, and is 503 while the node has set itself apart; `/status` is never.
+# 503 on a node that is drained, removed, quarantined or without data. One without a leader stays: old results are
+# better than none. Releases up to 0.3.0 lack this path: probe `/` until all nodes are upgraded.
 probe alive {
-    .request = "HEAD / HTTP/1.1" "Host: rakit" "Connection: close";
+    .request = "HEAD /readyz HTTP/1.1" "Host: rakit" "Connection: close";
     .interval = 1s;
     .timeout = 2s;
     .window = 3;

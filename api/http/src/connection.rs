@@ -187,6 +187,7 @@ where
             result = connection.as_mut() => return ended(&result),
             () = stopped(&mut stopping) => break,
             () = old.as_mut() => break,
+            () = activity.closing.notified() => break,
             () = tokio::time::sleep(limits.idle_timeout) => {
                 // Idle means no request in flight and none since the last check. Pings do not count.
                 if !activity.busy() && begun.replace(activity.begun()) == Some(activity.begun()) {
@@ -285,8 +286,15 @@ where
                 unread.discard().await;
             }
             drop(ending);
-            if closing.is_some_and(|closing| *closing.borrow()) {
-                response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+            match closing {
+                Some(closing) if *closing.borrow() => {
+                    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+                }
+                // HTTP/2 forbids the header, and says the same with GOAWAY.
+                None if response.headers_mut().remove(header::CONNECTION).is_some() => {
+                    activity.closing.notify_one();
+                }
+                Some(_) | None => {}
             }
             Ok(response.map(|body| AnswerBody { body, activity }))
         })

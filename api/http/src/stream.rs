@@ -15,6 +15,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::Notify;
 use tokio::time::{Instant, Sleep};
 
 use super::BoxedStream;
@@ -26,6 +27,8 @@ pub(super) struct Activity {
     ended: AtomicU64,
     /// Response body frames that hyper has polled.
     taken: AtomicU64,
+    /// Notified when a response asks to close an HTTP/2 connection.
+    pub(super) closing: Notify,
 }
 
 impl Activity {

@@ -6,11 +6,12 @@
 use std::net::IpAddr;
 
 use api_contract::error::{Code, Problem};
+use api_http::Pacer;
 use axum::response::{IntoResponse as _, Response};
 use http_body::Body as _;
 use tokio::task::JoinSet;
 
-use super::Api;
+use super::{Api, health};
 
 /// Marks the response to a request that had a valid session, or has opened one.
 #[derive(Clone, Copy)]
@@ -25,9 +26,9 @@ pub(super) fn is_guarded(path: &str) -> bool {
     path == "/openapi.json" || is_below(path, "/api/v1")
 }
 
-/// Whether a path is neither of the API, nor of the entry app's files, nor of the back office.
+/// Whether a path is neither of the API, nor of the entry app's files, nor of the back office, nor the health check.
 pub(super) fn is_public(path: &str) -> bool {
-    !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja")
+    !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja") && path != health::READY
 }
 
 /// Runs a handler on the readers' thread. Dropping the future cancels it.
@@ -45,11 +46,17 @@ pub(super) async fn on_readers(
         .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
 }
 
+/// The queue for a path. Health checks have their own: behind large pages they would time out, and a flood would take
+/// every node out of the officers' rotation.
+pub(super) fn pacer(api: &Api, is_check: bool) -> &Pacer {
+    if is_check { &api.0.health_checks } else { &api.0.anonymous }
+}
+
 /// Delays a response unless its request had a valid session.
-pub(super) async fn paced(api: &Api, address: IpAddr, response: Response) -> Response {
+pub(super) async fn paced(pacer: &Pacer, address: IpAddr, response: Response) -> Response {
     if response.extensions().get::<Authenticated>().is_none() {
         let bytes = response.body().size_hint().lower();
-        api.0.anonymous.wait(address, bytes).await;
+        pacer.wait(address, bytes).await;
     }
     response
 }

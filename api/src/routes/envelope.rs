@@ -11,7 +11,7 @@ use axum::body::Body;
 use axum::extract::{MatchedPath, Request, State};
 use axum::http::header::{
     ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ALLOW, CACHE_CONTROL,
-    CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
+    CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
 };
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
@@ -26,6 +26,9 @@ use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compre
 
 /// Public responses expire quickly, but caches may serve them while revalidating, and for a day if no node answers.
 const PUBLIC_CACHING: &str = "public, max-age=2, stale-while-revalidate=15, stale-if-error=86400";
+
+/// A node that refuses a request, and has not heard a leader for this many milliseconds, counts as cut off.
+const CUT_OFF_MS: i64 = 1_500;
 
 const KEY: &str = "idempotency-key";
 
@@ -163,7 +166,13 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     let index = pinned.map_or(freshness.index, |pinned| pinned.index);
     let age_ms = pinned.map_or(freshness.leader_age_ms, |pinned| freshness.age_of(index, pinned.confirmed));
     let fresh = matches!(response.status(), StatusCode::OK | StatusCode::NOT_MODIFIED);
+    let is_unavailable = response.status() == StatusCode::SERVICE_UNAVAILABLE;
+    let is_cut_off = is_unavailable && !(0..CUT_OFF_MS).contains(&freshness.leader_age_ms);
     let headers = response.headers_mut();
+    // A phone retries on its open connection. Only a new one can reach another node.
+    if state.listener == Listener::Officer && (freshness.draining || is_cut_off) {
+        headers.insert(CONNECTION, HeaderValue::from_static("close"));
+    }
     headers.insert("rakit-node", HeaderValue::from(freshness.node.0));
     headers.insert("rakit-index", HeaderValue::from(index));
     headers.insert("rakit-leader-age-ms", HeaderValue::from(age_ms));

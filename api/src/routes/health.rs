@@ -5,11 +5,14 @@ use std::fmt::Write as _;
 use api_reads::exposition::Exposition;
 use api_reads::ports::HealthCheck;
 use axum::extract::State;
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 
-use super::{HandlerState, PlainTextError};
+use super::{HandlerState, Listener, PlainTextError};
+
+/// Where `public` and `officer` report their own readiness.
+pub(super) const READY: &str = "/readyz";
 
 fn plain(status: StatusCode, text: String) -> Response {
     let mut response = (status, text).into_response();
@@ -66,6 +69,22 @@ pub(super) async fn ready_public(State(state): State<HandlerState>) -> Response 
 /// `GET /readyz/officer`.
 pub(super) async fn ready_officer(State(state): State<HandlerState>) -> Response {
     report(&state.ports().operations.ready_officer())
+}
+
+/// `GET /readyz` of `public` and `officer`. It needs no account, so it gives no reasons.
+pub(super) async fn ready_here(State(state): State<HandlerState>) -> Response {
+    let operations = &state.ports().operations;
+    let checks = match state.listener {
+        Listener::Officer => operations.ready_officer(),
+        Listener::Public | Listener::Ops => operations.ready_public(),
+    };
+    let mut response = if checks.iter().all(|check| check.failure.is_none()) {
+        plain(StatusCode::OK, "ready\n".to_owned())
+    } else {
+        plain(StatusCode::SERVICE_UNAVAILABLE, "not ready\n".to_owned())
+    };
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
 }
 
 /// `GET /metrics`.

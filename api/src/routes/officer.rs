@@ -17,8 +17,8 @@ use tally::command::{Command, Item};
 use super::envelope::envelope;
 use super::{
     Api, HandlerState, Listener, accounts, amendments, anonymous, attachments, audit, batches, complaints,
-    forms, joining, lapor, master, own, own_credentials, reading, requests, session, sms, steps, tallies,
-    upkeep, witnesses,
+    forms, health, joining, lapor, master, own, own_credentials, reading, requests, session, sms, steps,
+    tallies, upkeep, witnesses,
 };
 use crate::auth::{self, Caller};
 
@@ -42,6 +42,7 @@ pub(crate) fn router(api: &Api) -> Router {
 /// The calls under `/api/v1`, behind token authentication.
 fn calls(state: &HandlerState) -> Router {
     reading::router()
+        .route(health::READY, get(health::ready_here))
         .route("/log/cosignatures", post(witnesses::cosign))
         .route("/api/v1/session", post(session::open).delete(session::close))
         .route(joining::JOIN, post(joining::join))

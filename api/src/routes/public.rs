@@ -15,9 +15,10 @@ use axum::extract::{Request, State};
 use axum::http::header::CONTENT_TYPE;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
+use axum::routing::get;
 
 use super::envelope::envelope;
-use super::{Api, ApiState, HandlerState, Listener, downloads, events, lapor, reading};
+use super::{Api, ApiState, HandlerState, Listener, downloads, events, health, lapor, reading};
 
 pub(crate) fn router(api: &Api) -> Router {
     let state = HandlerState::new(api, Listener::Public);
@@ -27,6 +28,8 @@ pub(crate) fn router(api: &Api) -> Router {
         .merge(lapor::elsewhere(&state))
         .fallback(api_site::web::nowhere)
         .layer(from_fn_with_state(state.clone(), share))
+        // Outside the limit for each address, which a proxy's other requests may have used up.
+        .route(health::READY, get(health::ready_here).with_state(state.clone()))
         .layer(from_fn_with_state(state, envelope))
 }
 

@@ -19,7 +19,7 @@ use tally::region::StationCode;
 use tower::Service;
 
 use super::precheck::Parser;
-use super::{Api, HandlerState, Listener, RequestId, anonymous, batches, envelope, officer, tallies};
+use super::{Api, HandlerState, Listener, RequestId, anonymous, batches, envelope, health, officer, tallies};
 
 /// The service of the `officer` listener: its router, with a short path for forms in front of it.
 #[derive(Clone)]
@@ -91,13 +91,14 @@ where
         let (state, request) = (self.state.clone(), request.map(Body::new));
         let address = client_address(request.extensions());
         let Some(call) = call.filter(|_| !tracing::enabled!(tracing::Level::DEBUG)) else {
-            let is_public = anonymous::is_public(request.uri().path());
+            let path = request.uri().path();
+            let (is_public, is_check) = (anonymous::is_public(path), path == health::READY);
             let mut router = self.router.clone();
             let handler = async move { router.call(request).await.into_response() };
             return Box::pin(async move {
                 let response =
                     if is_public { anonymous::on_readers(&state.api, handler).await } else { handler.await };
-                Ok(anonymous::paced(&state.api, address, response).await)
+                Ok(anonymous::paced(anonymous::pacer(&state.api, is_check), address, response).await)
             });
         };
         Box::pin(async move {

@@ -161,3 +161,14 @@ async fn the_cluster_is_shown_and_changed() {
     assert_eq!((&told["now"]["index"], &told["equality"]["differing"]), (&json!(9), &json!([])));
     refused(&call(&world.ops, "GET", "/api/v1/state-hash?index=2", &[], None).await, 409, "invalid-state");
 }
+
+#[tokio::test]
+async fn each_listener_reports_its_own_readiness_without_reasons() {
+    let world = World::founded();
+    world.node.failing_check.store(true, Ordering::Relaxed);
+    for (listener, expected) in [(&world.public, (200, "ready\n")), (&world.officer, (503, "not ready\n"))] {
+        let answer = call(listener, "GET", "/readyz", &[], None).await;
+        assert_eq!((answer.status, answer.text.as_str()), expected);
+        assert_eq!(answer.headers["cache-control"], "no-store");
+    }
+}

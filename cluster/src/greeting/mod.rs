@@ -125,6 +125,8 @@ pub(crate) struct Greetings<E: Engine> {
     presence: Presence,
     /// Whether a peer's refusal of this node was already logged.
     refusal_logged: AtomicBool,
+    /// When a leader last refused this node because it is not a member.
+    expelled_at: Mutex<Option<Instant>>,
 }
 
 impl<E: Engine> Greetings<E> {
@@ -138,6 +140,7 @@ impl<E: Engine> Greetings<E> {
             early_rounds: AtomicU32::new(EARLY_ROUNDS),
             presence: Presence::default(),
             refusal_logged: AtomicBool::new(false),
+            expelled_at: Mutex::default(),
         }
     }
 
@@ -200,6 +203,10 @@ impl<E: Engine> Greetings<E> {
             }
             // A removed node is refused every two seconds.
             Err(PeerError::Refused(why)) => {
+                // The protocol has no code for it, and every release begins its reason with these words.
+                if why.starts_with(&format!("node {} is not a member", self.node.id().0)) {
+                    *self.expelled_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(runtime::now());
+                }
                 if !self.refusal_logged.swap(true, Ordering::Relaxed) {
                     tracing::error!(peer = member.id.0, why, "a peer refuses this node");
                 }
@@ -212,6 +219,15 @@ impl<E: Engine> Greetings<E> {
             }
         }
         None
+    }
+
+    /// The time since a leader last refused this node because it is not a member.
+    pub(crate) fn since_expelled(&self) -> Option<Duration> {
+        // Every public request asks, so the usual case takes no lock.
+        if !self.refusal_logged.load(Ordering::Relaxed) {
+            return None;
+        }
+        self.expelled_at.lock().unwrap_or_else(PoisonError::into_inner).map(runtime::since)
     }
 
     fn compare_lag(&self, peer: NodeId) {

@@ -51,6 +51,18 @@ impl<E: Engine> Cluster<E> {
         self.features().node.machine().quarantine()
     }
 
+    /// False for a node whose log has not reached its own joining, and for a removed one. A partition changes nothing.
+    #[must_use]
+    pub fn is_member(&self) -> bool {
+        // A removed node seldom gets the entry that removes it. A deposed leader may refuse a new member, so a later
+        // confirmation outweighs a refusal.
+        let is_confirmed_since = |since: Duration| {
+            u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
+        };
+        self.features().node.is_listed()
+            && self.features().greetings.since_expelled().is_none_or(is_confirmed_since)
+    }
+
     /// An upper bound on the staleness of the local state: every write acknowledged at least this many milliseconds ago
     /// is applied here. Returns -1 if no leader has confirmed the state yet.
     #[must_use]

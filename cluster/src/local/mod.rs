@@ -33,6 +33,7 @@ pub(crate) struct LocalNode<E: Engine> {
     machine: Machine<E>,
     peers: Arc<Peers>,
     applied: watch::Receiver<u64>,
+    server_metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     reminders: Reminders<(NodeId, &'static str)>,
     lifecycle: Lifecycle,
 }
@@ -47,6 +48,7 @@ impl<E: Engine> LocalNode<E> {
         applied: watch::Receiver<u64>,
     ) -> Self {
         Self {
+            server_metrics: raft.server_metrics(),
             settings,
             raft,
             log,
@@ -142,6 +144,11 @@ impl<E: Engine> LocalNode<E> {
         let mut member = metrics.membership_config.membership().get_node(&id.0)?.clone();
         member.id = id;
         Some(member)
+    }
+
+    /// Whether the effective membership has this node.
+    pub(crate) fn is_listed(&self) -> bool {
+        self.server_metrics.borrow_watched().membership_config.membership().get_node(&self.id().0).is_some()
     }
 
     /// The voters of each active configuration.

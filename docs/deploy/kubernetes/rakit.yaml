@@ -104,7 +104,8 @@ spec:
   ports:
     - {name: public, port: 80, targetPort: public}
 ---
-# Bytes of TLS, passed on as they are: nodes end it themselves. One client stays with one node, as far as that is possible.
+# Bytes of TLS, passed on as they are: nodes end it themselves. No session affinity: a node without a leader
+# closes its connections, and the next one must be able to reach another pod.
 apiVersion: v1
 kind: Service
 metadata:
@@ -113,7 +114,6 @@ metadata:
 spec:
   type: LoadBalancer
   externalTrafficPolicy: Local
-  sessionAffinity: ClientIP
   selector:
     app.kubernetes.io/name: rakit
   ports:
@@ -286,7 +286,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           # /readyz/public and not /readyz/officer: a node that has lost its leader goes on showing results, and a service without
-          # pods would show none. An officer who comes to such a node gets 503 and is sent on by the app's next attempt.
+          # pods would show none. Such a node answers an officer with 503 and closes the connection.
           readinessProbe:
             exec:
               command: [rakit-probe, /readyz/public]

@@ -8,6 +8,7 @@ mod backups;
 mod form_rate;
 mod metrics;
 mod operations;
+mod readiness;
 mod view;
 
 use std::path::Path;
@@ -148,14 +149,17 @@ impl Queries for Gateway {
     }
 
     fn local(&self) -> Result<Arc<dyn StateView>, ReadError> {
-        if self.withheld() {
+        if self.cluster.machine().is_quarantined() {
             return Err(ReadError::Quarantined);
+        }
+        if !self.cluster.is_member() {
+            return Err(ReadError::Stale);
         }
         Ok(Arc::new(NodeView::pin(&self.cluster, &self.public_url, &self.signer)))
     }
 
     fn withheld(&self) -> bool {
-        self.cluster.machine().is_quarantined()
+        self.cluster.machine().is_quarantined() || !self.cluster.is_member()
     }
 
     fn freshness(&self) -> Freshness {

@@ -1,7 +1,6 @@
 //! Implements the operators' port of `api` on top of the cluster and the store.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use api_contract::dto;
@@ -21,21 +20,10 @@ use tally::query::StateQueries as _;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the node reports not ready to officers.
-const LEADER_AGE_MS_MAX: i64 = 5_000;
 /// Half the time that the shipped probe waits for `/livez`.
 const RAFT_ANSWER_MAX: Duration = Duration::from_secs(1);
 
 impl Gateway {
-    fn check(name: &'static str, fine: bool, failure: impl FnOnce() -> String) -> HealthCheck {
-        HealthCheck { name, failure: (!fine).then(failure) }
-    }
-
-    fn staying(&self) -> HealthCheck {
-        let stopping = self.stopping.load(Ordering::Relaxed);
-        Self::check("stopping", !stopping, || "this node is about to stop".to_owned())
-    }
-
     /// Days until each certificate of this node expires.
     fn certificates(&self) -> Vec<CertificateLife> {
         let now_s = i64::try_from(self.cluster.now().0.div_euclid(1_000)).unwrap_or(i64::MAX);
@@ -47,35 +35,6 @@ impl Gateway {
             sha256: hex(&end.sha256),
         };
         tls.ends.iter().map(life).collect()
-    }
-
-    /// Reasons for not being ready that apply to every listener.
-    fn not_ready(&self) -> Vec<String> {
-        let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
-        let failed = self.ready_public().into_iter().chain(officer);
-        let failed = failed.filter_map(|check| Some(format!("{}: {}", check.name, check.failure?)));
-        let mut lines: Vec<String> = failed.collect();
-        lines.sort();
-        lines.dedup();
-        lines
-    }
-
-    fn in_use(&self) -> HealthCheck {
-        let draining = self.cluster.is_draining();
-        Self::check("draining", !draining, || {
-            "an operator is draining this node; `rakit node resume` takes that back".to_owned()
-        })
-    }
-
-    /// Fails on a quarantined node: a node whose state has diverged must not serve.
-    fn equal(&self) -> HealthCheck {
-        let quarantine = self.cluster.quarantine();
-        Self::check("equality", quarantine.is_none(), || {
-            let reason = quarantine.as_deref().map_or("", String::as_str);
-            format!(
-                "this node's state is quarantined: {reason}; remove the node and let it join under a new number"
-            )
-        })
     }
 
     fn equality(&self) -> Equality {
@@ -171,50 +130,11 @@ impl Operations for Gateway {
     }
 
     fn ready_public(&self) -> Vec<HealthCheck> {
-        let published = self.publisher().is_some_and(|publisher| publisher.ready());
-        vec![
-            self.staying(),
-            self.in_use(),
-            self.equal(),
-            Self::check("state", self.cluster.failure().is_none(), || {
-                self.cluster.failure().unwrap_or_default()
-            }),
-            Self::check("pages", published, || "the top pages are not rendered yet".to_owned()),
-        ]
+        self.public_checks()
     }
 
     fn ready_officer(&self) -> Vec<HealthCheck> {
-        let age_ms = self.cluster.leader_age_ms();
-        // The check `apply` reports an unreadable state.
-        let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
-        vec![
-            Self::check("role", self.serves_officers(), || {
-                "this node is an edge and only reads; send officers to a voter".to_owned()
-            }),
-            self.staying(),
-            self.in_use(),
-            self.equal(),
-            Self::check("founded", !unfounded, || {
-                "this node has not seen the cluster's founding yet, which needs the first node and a majority"
-                    .to_owned()
-            }),
-            Self::check("recovered", self.cluster.is_recovered(), || {
-                "this node has not caught up with what it may have answered before its last stop".to_owned()
-            }),
-            Self::check("leader", (0..=LEADER_AGE_MS_MAX).contains(&age_ms), || {
-                if age_ms < 0 {
-                    "no leader was heard since the start".to_owned()
-                } else {
-                    format!("a leader with a majority was last heard {age_ms} ms ago")
-                }
-            }),
-            Self::check("disk", self.cluster.room() < cluster::DiskLevel::Critical, || {
-                format!("{} bytes are free; make room", self.cluster.free_bytes())
-            }),
-            Self::check("apply", self.cluster.failure().is_none(), || {
-                self.cluster.failure().unwrap_or_default()
-            }),
-        ]
+        self.officer_checks()
     }
 
     fn allocate_node(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {

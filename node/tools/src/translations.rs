@@ -93,6 +93,19 @@ const TEMPLATES: &[(&str, &str)] = &[
         "pendirian: simpul ini belum melihat pendirian klaster, yang memerlukan simpul pertama dan mayoritas",
         "founded: this node has not seen the cluster's founding yet, which needs the first node and a majority",
     ),
+    (
+        "pendirian: simpul ini belum melihat pendirian klaster, yang memerlukan simpul 1 dan mayoritas",
+        "founded: this node has not seen the cluster's founding yet, which needs node 1 and a majority",
+    ),
+    (
+        "anggota: simpul ini sudah dikeluarkan, atau belum menyusul saat ia bergabung",
+        "member: this node was removed, or has not caught up with its joining",
+    ),
+    ("anggota: simpul ini belum punya keadaan", "member: this node has no state yet"),
+    (
+        "anggota: simpul ini sedang menerima keadaan pertamanya, sudah {} bita",
+        "member: this node is receiving its first state, {} bytes so far",
+    ),
     ("halaman: halaman utama belum dibuat", "pages: the top pages are not rendered yet"),
     ("berhenti: simpul ini akan berhenti", "stopping: this node is about to stop"),
     (

@@ -10,10 +10,10 @@ use super::{
     OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
 };
 
-const PROGRAM: &str = "/usr/sbin/haproxy";
+pub(super) const PROGRAM: &str = "/usr/sbin/haproxy";
 const OTHERS: &str = "    user haproxy\n    group haproxy\n    chroot /var/lib/haproxy\n";
 
-async fn start(cluster: &Cluster) -> Proxy {
+pub(super) async fn start(cluster: &Cluster) -> Proxy {
     let place = ProxySetup::new();
     let mut changes = addresses_in_place(cluster);
     let others = if geteuid().is_root() { OTHERS } else { "" };

@@ -6,6 +6,7 @@
 mod haproxy;
 mod nginx;
 mod promises;
+mod rotation;
 mod varnish;
 
 use std::fs::{self, Permissions};

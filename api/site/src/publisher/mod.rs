@@ -165,7 +165,8 @@ impl Publisher {
                 Ok(Err(error)) => Some(error.to_string()),
                 Err(error) => Some(error.to_string()),
             };
-            if let Some(error) = failed {
+            // Readiness reports a withheld state.
+            if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
             let rest = began.elapsed().saturating_mul(REST_FACTOR).max(ROUND_INTERVAL);

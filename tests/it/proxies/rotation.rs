@@ -1,0 +1,135 @@
+//! Behind `haproxy`, an officer who retries once does not fail while a node is drained, cut off or removed.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use kit::country::stations;
+use kit::form;
+use serde_json::json;
+use tests::client::{self, Officer, send};
+use tests::cluster::Cluster;
+use tests::program::rakit;
+use tests::wait;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::{JoinHandle, JoinSet};
+use tokio::time::{MissedTickBehavior, interval};
+use uuid::Uuid;
+
+use super::haproxy::{PROGRAM, start};
+use super::{installed, nodes, page};
+
+const OFFICERS: usize = 6;
+const STATIONS_EACH: usize = 40;
+/// The position of the node that leaves, and its number.
+const NODE: usize = 2;
+const NUMBER: &str = "3";
+
+/// The node that answered each officer's last form; empty before the first.
+type Served = RefCell<[String; OFFICERS]>;
+
+/// Passes peers' connections on to a node. Aborting it cuts the node off from its leader.
+async fn relay(from: String, to: String) -> JoinHandle<()> {
+    let listener = TcpListener::bind(from).await.unwrap();
+    tokio::spawn(async move {
+        let mut connections = JoinSet::new();
+        while let Ok((mut peer, _)) = listener.accept().await {
+            let Ok(mut node) = TcpStream::connect(&to).await else { continue };
+            peer.set_nodelay(true).and(node.set_nodelay(true)).unwrap();
+            connections.spawn(async move { tokio::io::copy_bidirectional(&mut peer, &mut node).await });
+        }
+    })
+}
+
+/// Writes forms until `done`. Keeps its connection, as a phone does, except while `roaming`.
+async fn write(
+    place: usize,
+    officer: impl Fn() -> Officer,
+    served: &Served,
+    [roaming, done]: [&Cell<bool>; 2],
+) {
+    let (stations, mut phone, mut ticks) = (stations(), officer(), interval(Duration::from_millis(200)));
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    for turn in (0..).take_while(|_| !done.get()) {
+        if roaming.get() && served.borrow()[place] != NUMBER {
+            phone = officer();
+        }
+        let (station, revision) =
+            (&stations[turn % STATIONS_EACH * OFFICERS + place], (turn / STATIONS_EACH) as u64);
+        let body =
+            json!({"form": form::of_votes([30, 20, 10], u32::try_from(revision).unwrap()), "reason": "uji"});
+        let (key, mut failures) = (Uuid::new_v4(), Vec::new());
+        let answer = loop {
+            ticks.tick().await;
+            match send(phone.put_request(station, revision, key, &body)).await {
+                Ok(answer) if answer.status < 300 => break answer,
+                failure => {
+                    // The entry app waits as long as a node asks.
+                    let asked =
+                        failure.as_ref().ok().and_then(|answer| answer.header("retry-after").parse().ok());
+                    ticks.reset_after(Duration::from_secs(asked.unwrap_or(0)));
+                    failures.push(failure);
+                }
+            }
+            assert!(failures.len() < 2, "{failures:?}");
+        };
+        answer.header("rakit-node").clone_into(&mut served.borrow_mut()[place]);
+    }
+}
+
+async fn node_command(cluster: &Cluster, words: &[&str]) {
+    let file = cluster.file_path();
+    drop(rakit([&["node"], words, &["--cluster", file.to_str().unwrap()]].concat()).await.expect_code(0));
+}
+
+#[tokio::test]
+async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
+    if !installed(&[PROGRAM]) {
+        return;
+    }
+    let cluster = nodes().await;
+    cluster.terminate(NODE).await;
+    // The proxy may get the same range, since the node binds its port later.
+    let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
+    let mut node = cluster.nodes()[NODE].clone();
+    node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));
+    let (_process, link) = (node.start().unwrap(), relay(cluster.peer_address(NODE), hidden.clone()).await);
+    let (proxy, admin) = (start(&cluster).await, cluster.admin(0).await);
+    let authority = std::fs::read(cluster.authority_path()).unwrap();
+    let officer = || admin.over(client::trusting(&authority)).at(&proxy.officers());
+    let (served, roaming, done) = (Served::default(), Cell::new(false), Cell::new(false));
+    let until_used = async |is_used: bool| {
+        roaming.set(is_used);
+        let used = || served.borrow().iter().any(|node| node == NUMBER);
+        wait::until(&format!("node {NUMBER} in use: {is_used}"), async || (used() == is_used).then_some(()))
+            .await;
+        roaming.set(false);
+    };
+    let operator = async {
+        until_used(true).await;
+        node_command(&cluster, &["drain", NUMBER]).await;
+        until_used(false).await;
+        node_command(&cluster, &["resume", NUMBER]).await;
+
+        until_used(true).await;
+        // A leader is not cut off by the loss of its inbound connections.
+        node_command(&cluster, &["transfer", "1"]).await;
+        link.abort();
+        drop(link.await);
+        until_used(false).await;
+        assert_eq!(cluster.public(NODE, "/readyz").await.status, 200, "old pages stay");
+        let _link = relay(cluster.peer_address(NODE), hidden).await;
+
+        until_used(true).await;
+        node_command(&cluster, &["remove", NUMBER, "--force", "--name", "rakit"]).await;
+        until_used(false).await;
+        for path in ["/readyz", &page()] {
+            wait::until(path, async || (cluster.public(NODE, path).await.status == 503).then_some(())).await;
+        }
+        done.set(true);
+    };
+    tokio::join!(
+        operator,
+        join_all((0..OFFICERS).map(|place| write(place, officer, &served, [&roaming, &done])))
+    );
+}
