@@ -9,7 +9,7 @@ use node_setup::failure::{Failure, Obstacle};
 use node_setup::settings::{self, Settings};
 use node_setup::shutdown::Signals;
 use node_setup::tls::live::LiveTls;
-use node_setup::{data, file_system, joining, preflight, text, tls};
+use node_setup::{data, file_system, joining, preflight, shutdown, text, tls};
 use node_tools::cli::serve::Arguments;
 
 use crate::compose::{self, Running, Runtimes};
@@ -24,6 +24,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     // Before any thread: it changes the environment.
     let inherited = InheritedSockets::take()?;
     let runtimes = Runtimes::start()?;
+    shutdown::survive_hangups(runtimes.main().handle())?;
     let mut waiter = Waiter::new(runtimes.main(), arguments.wait.map(Duration::from_secs));
     let mut settings = match waiter.until(|| read_settings(arguments)) {
         Ok(settings) => settings,
@@ -31,6 +32,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     };
     let (traces, log) = telemetry::install(&settings)?;
     waiter.logging = true;
+    for finding in settings::misspelt_variables() {
+        tracing::warn!(finding, "check the environment");
+    }
     descriptors::share_out(&mut settings.limits)?;
     let result = match start(&settings, (inherited, log), &runtimes, &mut waiter) {
         Ok(running) => waiter.into_signals().and_then(|signals| serve(running, signals, &runtimes)),

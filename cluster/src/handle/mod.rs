@@ -162,7 +162,9 @@ impl<E: Engine> Cluster<E> {
             _ if status.members.is_empty() && received > 0 => {
                 format!("receiving a snapshot, {received} bytes so far")
             }
-            _ if status.members.is_empty() => "waiting for the first contact from the cluster".to_owned(),
+            _ if status.members.is_empty() => {
+                "waiting for the first contact from the cluster; a new one is founded by node 1".to_owned()
+            }
             _ if !silent.is_empty() => format!("waiting for a leader; no answer from {}", silent.join(", ")),
             None => "waiting for a leader".to_owned(),
             Some(leader) => format!("catching up with leader {}, at index {}", leader.0, status.applied),

@@ -3,6 +3,7 @@
 //! Invariant: a graceful stop reports not ready, transfers leadership, finishes open requests and flushes, in that
 //! order. A second signal ends the process at once.
 
+use tokio::runtime::Handle;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::failure::Failure;
@@ -33,4 +34,18 @@ impl Signals {
 /// Resolves with the name of the first such signal from now on.
 pub async fn asked() -> Result<&'static str, Failure> {
     Ok(Signals::listen()?.next().await)
+}
+
+/// Keeps SIGHUP from ending a server. Log rotation sends it, and so do operators who expect a reload.
+pub fn survive_hangups(runtime: &Handle) -> Result<(), Failure> {
+    let _inside = runtime.enter();
+    let mut hangups = signal(SignalKind::hangup()).map_err(|error| Failure::failed(error.to_string()))?;
+    runtime.spawn(async move {
+        while hangups.recv().await.is_some() {
+            tracing::info!(
+                "SIGHUP is ignored: certificates are reloaded by themselves, and settings at a restart"
+            );
+        }
+    });
+    Ok(())
 }

@@ -115,3 +115,30 @@ async fn a_file_system_without_hard_links_is_refused() {
     let check = inside("config check c/node-1/rakit.toml --set node.data=../../q").await.expect_code(5);
     assert!(check.stdout.contains("no hard links"), "{check:?}");
 }
+
+#[tokio::test]
+async fn a_node_reports_a_misspelt_variable_and_survives_a_hangup() {
+    let workplace = Workplace::init(1).await;
+    let node = workplace.serving("").env("RAKIT_LIMITS_DRAIN_MSEC", "1").spawn().unwrap();
+    workplace.logged("did you mean RAKIT_LIMITS_DRAIN_MS?").await;
+    process::signal(node.id().unwrap().try_into().unwrap(), Signal::HUP);
+    workplace.logged("SIGHUP is ignored").await;
+    wait::until("pages", async || workplace.public_status().await.filter(|status| *status == 200))
+        .await;
+}
+
+#[tokio::test]
+async fn a_new_cluster_without_its_founder_names_it_and_shows_no_empty_pages() {
+    let workplace = Workplace::init(3).await;
+    let mut serve = workplace.command("serve --config c/node-2/rakit.toml");
+    let _node = serve.stderr(std::process::Stdio::null()).kill_on_drop(true).spawn().unwrap();
+    let health = wait::until("an answer", async || {
+        Some(workplace.rakit("health").await).filter(|ended| ended.code == 3)
+    });
+    assert!(health.await.stdout.contains("waits for node 1"));
+    for path in ["/", "/readyz", "/api/v1/results/ppwp/0"] {
+        let request =
+            tests::client::trusting(&[]).get(format!("http://127.0.0.1:{}{path}", workplace.port + 10));
+        assert_eq!(tests::client::send(request).await.unwrap().status, 503, "{path}");
+    }
+}

@@ -2,6 +2,8 @@
 //!
 //! Invariant: the list matches the file's structure exactly. A test compares it with a serialised [`super::Settings`].
 
+use crate::text;
+
 /// Every settings key, in the order of the file. Its variable is `RAKIT_` and the name in capitals with `_` for `.`.
 pub const KEYS: [&str; 47] = [
     "node.name",
@@ -52,6 +54,45 @@ pub const KEYS: [&str; 47] = [
     "telemetry.otlp_endpoint",
     "telemetry.otlp_percent",
 ];
+/// Variables of the commands, and those that a rollout passes to its hook.
+const OTHER_VARIABLES: [&str; 9] = [
+    "RAKIT_CLUSTER",
+    "RAKIT_HOST",
+    "RAKIT_NAMES_FROM_ZERO",
+    "RAKIT_NODE",
+    "RAKIT_OPS",
+    "RAKIT_PASSWORD",
+    "RAKIT_RELEASE",
+    "RAKIT_SEND_URL",
+    "RAKIT_WAIT_S",
+];
+
+/// A warning for each variable of this process that looks like one of Rakit's and has no effect.
+#[must_use]
+pub fn misspelt_variables() -> Vec<String> {
+    std::env::vars_os().filter_map(|(name, _)| misspelt(name.to_str()?)).collect()
+}
+
+/// Scripts have variables of their own, so only a name near a known one or in a section of the settings counts.
+fn misspelt(name: &str) -> Option<String> {
+    let capitals = name.to_uppercase();
+    let rest = capitals.strip_prefix("RAKIT_")?;
+    let known: Vec<String> =
+        KEYS.into_iter().map(variable).chain(OTHER_VARIABLES.map(str::to_owned)).collect();
+    if known.iter().any(|known| known == name) {
+        return None;
+    }
+    if let Some(meant) = nearest(rest, known.iter().filter_map(|known| known.strip_prefix("RAKIT_"))) {
+        return Some(text!(
+            "variabel {name} tidak dikenal dan diabaikan; maksudnya RAKIT_{meant}?",
+            "the variable {name} is unknown and is ignored; did you mean RAKIT_{meant}?"
+        ));
+    }
+    let section = rest.split_once('_')?.0.to_lowercase() + ".";
+    KEYS.iter().any(|key| key.starts_with(&section)).then(|| {
+        text!("variabel {name} tidak dikenal dan diabaikan", "the variable {name} is unknown and is ignored")
+    })
+}
 
 /// The environment variable of a key.
 #[must_use]
@@ -71,6 +112,21 @@ pub(super) fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>)
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_misspelt_variable_is_reported_and_a_foreign_one_is_not() {
+        for (name, meant) in [
+            ("RAKIT_LIMITS_OFFICER_CONNECTION", "RAKIT_LIMITS_OFFICER_CONNECTIONS?"),
+            ("RAKIT_CLUSTR", "RAKIT_CLUSTER?"),
+            ("rakit_ops", "RAKIT_OPS?"),
+            ("RAKIT_TLS_VERSION_MIN", ""),
+        ] {
+            assert!(misspelt(name).is_some_and(|warning| warning.ends_with(meant)), "{name}");
+        }
+        for name in ["RAKIT_TLS_CA", "RAKIT_WAIT_S", "RAKIT_BIN_DIR", "PATH"] {
+            assert_eq!(misspelt(name), None);
+        }
+    }
 
     #[test]
     fn a_near_word_is_suggested_and_a_far_one_is_not() {

@@ -11,7 +11,7 @@ pub mod scanner_address;
 mod sections;
 mod write;
 
-pub use keys::KEYS;
+pub use keys::{KEYS, misspelt_variables};
 pub use load::{Override, load, parse};
 pub use sections::{
     Attachments, Limits, Listener, Listeners, Log, Node, Peer, ProxiedListener, Scanner, Scrub, Settings,

@@ -56,6 +56,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Check(File { file, set }) => return check(file, set, output),
         Verb::Show(File { file, set }) => {
+            for warning in settings::misspelt_variables() { output.note(&warning); }
             let settings = settings::load(file, set)?;
             let shown = toml::to_string(&settings).map_err(|error| Failure::failed(error.to_string()))?;
             output.answer(&settings, || shown.trim_end().to_owned());
@@ -85,7 +86,7 @@ fn check(file: &Path, set: &[String], output: &Output) -> Result<(), Failure> {
 }
 
 fn findings(settings: &Settings) -> Findings {
-    let mut findings = Findings::default();
+    let mut findings = Findings { warnings: settings::misspelt_variables(), ..Findings::default() };
     findings.faults.extend(file_system::check(&settings.node.data).err().map(|failure| failure.to_string()));
     if let Some((path, error)) =
         settings.tls.paths().find_map(|path| Some((path, OpenFile::open(path).err()?)))

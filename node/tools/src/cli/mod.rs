@@ -158,6 +158,12 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
             return exit_code(if failed || !printed { Some(Exit::Usage) } else { None });
         }
     };
+    // These two report them in their own format.
+    if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
+        node_setup::settings::misspelt_variables()
+            .iter()
+            .for_each(|line| node_setup::messages::complain(line));
+    }
     let output = Output::new(cli.json);
     let result = match cli.verb {
         Verb::Demo(arguments) => demo::run(&arguments),

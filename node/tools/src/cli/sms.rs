@@ -7,7 +7,7 @@ use std::sync::Arc;
 use clap::{ArgGroup, Args};
 use node_setup::failure::Failure;
 use node_setup::messages::complain;
-use node_setup::shutdown::Signals;
+use node_setup::shutdown::{Signals, survive_hangups};
 use node_setup::stderr;
 use serde_json::json;
 
@@ -67,6 +67,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let rate = usize::try_from(arguments.rate).unwrap_or(usize::MAX);
     block_on(async {
         let mut signals = Signals::listen()?;
+        survive_hangups(&tokio::runtime::Handle::current())?;
         let engine =
             Engine::open(&arguments.dir, arguments.gammu.as_deref(), rate, Arc::clone(&nodes), send_url)?;
         tokio::select! {

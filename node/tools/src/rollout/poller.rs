@@ -212,12 +212,13 @@ impl Answers {
         self.nodes.values().max_by_key(|reported| reported.index)
     }
 
-    /// Advice for each member that neither this command nor the other nodes reach.
+    /// Advice for each member that neither this command nor the other nodes reach, and for each node that is no member.
     #[must_use]
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());
-        silent.filter_map(|(member, _)| super::words::unreachable(member, cluster)).collect()
+        let advice = silent.filter_map(|(member, _)| super::words::unreachable(member, cluster));
+        advice.chain(self.nodes.keys().filter_map(|node| super::words::outsider(node.0, cluster))).collect()
     }
 
     /// All members with their responses. A member that did not respond is described by its peers.

@@ -110,6 +110,23 @@ pub fn has_majority(cluster: &Cluster) -> bool {
     voters().filter(|member| member.reachable).count() > voters().count().div_euclid(2)
 }
 
+/// What to do about a node that answers and is not among the members; `None` for a member.
+#[must_use]
+pub fn outsider(id: u64, cluster: &Cluster) -> Option<String> {
+    if cluster.nodes.is_empty() {
+        return Some(text!(
+            "simpul {id} belum dihubungi klasternya; klaster baru menunggu simpul 1, yang mendirikannya",
+            "node {id} has had no contact with its cluster; a new cluster waits for node 1, which founds it"
+        ));
+    }
+    cluster.nodes.iter().all(|member| member.id != id).then(|| {
+        text!(
+            "simpul {id} berjalan tetapi bukan anggota; hentikan, lalu hapus dari proksi dan context.json",
+            "node {id} runs and is not a member; stop it, and take it out of the proxies and context.json"
+        )
+    })
+}
+
 /// What to do about a member that the answering node cannot reach; `None` for one that it reaches.
 #[must_use]
 pub fn unreachable(member: &Member, cluster: &Cluster) -> Option<String> {
