@@ -8,6 +8,7 @@ use std::time::Duration;
 use clap::{ArgGroup, Args, ValueEnum};
 use futures_util::future::select_all;
 use node_setup::failure::Failure;
+use node_setup::messages::complain;
 use node_setup::text;
 use serde_json::{Value, json};
 use tally::Levels;
@@ -20,10 +21,13 @@ use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome,
 
 /// Interval for polling the nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// An unfinished rollout of this age may belong to another change.
+const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
 /// Arguments of `rakit rollout`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("mode").required(true).args(["plan", "apply", "back"]))]
+#[expect(clippy::struct_excessive_bools, reason = "switches of a command line")]
 pub struct Arguments {
     /// Show the order of the nodes and any obstacles; changes nothing
     #[arg(long)]
@@ -51,6 +55,12 @@ pub struct Arguments {
     /// File that stores the rollout's progress
     #[arg(long, value_name = "FILE", default_value = "rakit-rollout.json")]
     state: PathBuf,
+    /// Continue a rollout of settings or certificates that was left more than an hour ago
+    #[arg(long, conflicts_with = "back")]
+    resume: bool,
+    /// Begin an unfinished rollout of settings or certificates again, with every node
+    #[arg(long, conflicts_with_all = ["back", "resume"])]
+    start_over: bool,
     /// Pause after this number of nodes, for a manual check
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pause_after: Option<u16>,
@@ -131,13 +141,49 @@ fn chosen(
         refuse_below_level(release, file, level)?;
     }
     match kept {
-        Some(kept) if kept.goal == goal => Ok((kept, addresses)),
+        Some(kept) if kept.goal == goal => Ok((continued(kept, arguments, file)?, addresses)),
         Some(_) => Err(Failure::precondition(text!(
             "{shown} menyimpan pergantian lain yang belum selesai; teruskan, kembali dengan --back, atau sebutkan berkas lain",
             "{shown} holds another rollout that is under way; go on with it, return with --back, or name another file"
         ))),
         None => Ok((Rollout::new(cluster.to_owned(), goal), addresses)),
     }
+}
+
+/// Names the nodes that an unfinished rollout would skip. Only a release can be checked on them: whether they have the
+/// settings or certificates that are meant now, the operator must know.
+fn continued(mut kept: Rollout, arguments: &Arguments, file: &StateFile) -> Result<Rollout, Failure> {
+    let is_checked = matches!(kept.goal, Goal::Release(_));
+    if arguments.start_over && !is_checked {
+        // The current node keeps its turn, since it may be drained.
+        (kept.done, kept.restarting) = Default::default();
+        kept.before.retain(|node, _| Some(*node) == kept.current && kept.goal == Goal::Settings);
+    }
+    if kept.done.is_empty() {
+        return Ok(kept);
+    }
+    let age =
+        file.0.metadata().ok().and_then(|found| found.modified().ok()?.elapsed().ok()).unwrap_or_default();
+    let (shown, minutes) = (file.0.display(), age.as_secs() / 60);
+    let nodes = kept.done.iter().map(|node| node.0.to_string()).collect::<Vec<_>>().join(", ");
+    let finding = text!(
+        "{shown} menyimpan pergantian yang berhenti {minutes} menit lalu; simpul yang sudah selesai: {nodes}",
+        "{shown} holds a rollout that stopped {minutes} minutes ago; nodes that are done: {nodes}"
+    );
+    if is_checked {
+        complain(&finding);
+    } else if age > FORGOTTEN_AFTER && !arguments.resume && !arguments.plan {
+        return Err(Failure::precondition(text!(
+            "{finding}; --resume melewati simpul itu, --start-over mengikutkannya",
+            "{finding}; --resume skips them, and --start-over includes them"
+        )));
+    } else {
+        complain(&text!(
+            "{finding}; simpul itu dilewati, jadi untuk perubahan yang lebih baru pakai --start-over",
+            "{finding}; they are skipped, so use --start-over for a newer change"
+        ));
+    }
+    Ok(kept)
 }
 
 fn wanted(arguments: &Arguments) -> String {

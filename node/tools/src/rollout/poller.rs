@@ -275,7 +275,7 @@ fn seen(reported: &Cluster) -> NodeReport {
         members: reported
             .nodes
             .iter()
-            .map(|member| Peer { node: NodeId(member.id), role: member.role })
+            .map(|member| Peer { node: NodeId(member.id), role: member.role, reachable: member.reachable })
             .collect(),
     }
 }

@@ -159,7 +159,8 @@ pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
 
 /// Lists the concerns that block the rollout from working on `node`.
 pub(super) fn against(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Concern> {
-    if rollout.mends(survey) {
+    // Starting a node that is down takes nothing away.
+    if rollout.mends(survey) || (rollout.restarts() && survey.is_down(node)) {
         return Vec::new();
     }
     let mut concerns = without(survey, node);

@@ -356,6 +356,10 @@ impl<F: Fleet> Turn<'_, F> {
             // The node may be unable to reach its peers until they have new certificates too.
             return Ok(None);
         }
+        if survey.leader().is_none() && self.rest.first().is_some_and(|next| survey.is_down(*next)) {
+            // It cannot become ready before the next node is started too.
+            return Ok(None);
+        }
         if seen.draining && self.use_again().await.is_err() {
             return Ok(Some("it is drained".to_owned()));
         }

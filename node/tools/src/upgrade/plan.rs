@@ -161,16 +161,23 @@ impl Rollout {
         }
     }
 
-    /// The remaining nodes in order: the current node, non-voters, voters, the leader.
+    /// The remaining nodes in order: in a rollback those that are down or not ready, then the current node, non-voters,
+    /// voters, the leader.
     #[must_use]
     pub fn waiting(&self, survey: &Survey) -> Vec<NodeId> {
         let leader = survey.leader();
         let place = |node: NodeId, role: NodeRole| match role {
-            _ if self.current == Some(node) => 0_u8,
-            NodeRole::Edge => 1,
-            NodeRole::Learner => 2,
-            NodeRole::Voter if leader != Some(node) => 3,
-            NodeRole::Voter => 4,
+            _ if self.goal == Goal::Back && survey.is_down(node) => 0_u8,
+            _ if self.goal == Goal::Back
+                && survey.heard(node).is_some_and(|seen| !seen.not_ready.is_empty()) =>
+            {
+                1
+            }
+            _ if self.current == Some(node) => 2,
+            NodeRole::Edge => 3,
+            NodeRole::Learner => 4,
+            NodeRole::Voter if leader != Some(node) => 5,
+            NodeRole::Voter => 6,
         };
         let mut waiting: Vec<(u8, NodeId)> = survey
             .members()
@@ -185,7 +192,13 @@ impl Rollout {
         if self.current == Some(node) {
             return true;
         }
-        if self.done.contains(&node) || (self.goal == Goal::Back && !self.before.contains_key(&node)) {
+        if self.done.contains(&node) {
+            // Its release may have been changed again since.
+            let running =
+                survey.heard(node).map(|seen| seen.release.as_str()).filter(|release| !release.is_empty());
+            return running.zip(self.release_for(node)).is_some_and(|(running, wanted)| running != wanted);
+        }
+        if self.goal == Goal::Back && !self.before.contains_key(&node) {
             return false;
         }
         // Skip a node that reached the goal outside this rollout, unless it is drained.

@@ -64,6 +64,8 @@ pub struct Peer {
     pub node: NodeId,
     /// Its role.
     pub role: NodeRole,
+    /// Whether that member reaches it.
+    pub reachable: bool,
 }
 
 /// The status of all members at about the same time.
@@ -115,6 +117,13 @@ impl Survey {
     #[must_use]
     pub fn heard(&self, node: NodeId) -> Option<&NodeReport> {
         self.node(node)?.as_ref().ok()
+    }
+
+    /// Whether neither this command nor any responding member reaches a node. A broken tunnel is not enough.
+    #[must_use]
+    pub fn is_down(&self, node: NodeId) -> bool {
+        let mut listed = self.seen().flat_map(|(_, seen)| &seen.members).filter(|peer| peer.node == node);
+        matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)
     }
 
     /// The leader of the highest reported term, if a majority of the voters agrees on it.

@@ -3,6 +3,14 @@
 /// Indonesian and English.
 pub(super) const PAIRS: &[(&str, &str)] = &[
     (
+        "Meneruskan pergantian pengaturan atau sertifikat yang ditinggalkan lebih dari satu jam",
+        "Continue a rollout of settings or certificates that was left more than an hour ago",
+    ),
+    (
+        "Mengulang pergantian pengaturan atau sertifikat yang belum selesai, dengan semua simpul",
+        "Begin an unfinished rollout of settings or certificates again, with every node",
+    ),
+    (
         "Berkas context.json atau cluster.json; tanpa ini dicari sendiri",
         "A context.json or cluster.json; default: found automatically",
     ),

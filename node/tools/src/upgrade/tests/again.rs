@@ -3,7 +3,7 @@
 use tally::ids::NodeId;
 
 use super::super::*;
-use super::world::{NEW, Start, World, attempt, to_new};
+use super::world::{NEW, OLD, PACE, Start, World, attempt, to_new};
 
 fn settings() -> Rollout {
     Rollout::new("c".into(), Goal::Settings)
@@ -113,4 +113,33 @@ async fn an_answer_that_gets_lost_is_no_death() {
     world.unheard = Some(2);
     assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
     assert_eq!(world.restarted, [2, 3, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rollback_starts_upgraded_nodes_that_are_down_before_the_others() {
+    for (voters, upgraded, crashed, order) in [
+        (5, 3, vec![3, 4], vec![3, 4, 2]),
+        (5, 3, vec![2, 3, 4], vec![2, 3, 4]),
+        (3, 2, vec![2, 3], vec![2, 3]),
+    ] {
+        let (mut world, mut rollout) = (World::new(voters, 0), to_new());
+        let pace = RolloutTiming { pause_after: Some(upgraded), ..PACE };
+        assert_eq!(run(&mut world, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
+        for id in &crashed {
+            world.change(*id, |node| node.up = false);
+        }
+        (world.crashed, world.restarted, world.saved) = (crashed, Vec::new(), rollout.back(1).ok());
+        assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
+        assert_eq!(world.restarted, order);
+        assert!(world.nodes.values().all(|node| node.up && node.release == OLD));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_was_done_and_has_its_old_release_again_gets_another_turn() {
+    let (mut world, pace) = (World::new(3, 0), RolloutTiming { pause_after: Some(1), ..PACE });
+    assert_eq!(run(&mut world, &mut to_new(), &pace).await, Ok(RolloutOutcome::Paused));
+    world.change(2, |node| node.release = OLD.to_owned());
+    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(world.restarted, [2, 2, 3, 1]);
 }

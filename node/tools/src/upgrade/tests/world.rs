@@ -70,6 +70,8 @@ pub(super) struct World {
     pub(super) renews: bool,
     /// A node that crashes when another node is drained.
     pub(super) dies: Option<u64>,
+    /// Nodes that have crashed by themselves.
+    pub(super) crashed: Vec<u64>,
     /// Whether resume requests fail.
     pub(super) deaf: bool,
     /// Number of saves that succeed before the disk is full.
@@ -108,6 +110,7 @@ impl World {
             level: 1,
             renews: false,
             dies: None,
+            crashed: Vec::new(),
             deaf: false,
             saves_left: u32::MAX,
             unheard: None,
@@ -122,8 +125,8 @@ impl World {
 
     /// Whether a majority has valid certificates and can communicate.
     fn hear_each_other(&self) -> bool {
-        let fit = self.nodes.values().filter(|node| node.certificate_days >= 0).count();
-        fit.saturating_mul(2) > self.nodes.len()
+        let voters = || self.nodes.values().filter(|node| node.role == NodeRole::Voter);
+        voters().filter(|node| node.certificate_days >= 0 && node.up).count() * 2 > voters().count()
     }
 
     /// A point at which the driver can be killed.
@@ -136,7 +139,9 @@ impl World {
         }
         let out = |node: &&Model| !node.up || node.draining || !node.ready;
         for role in [NodeRole::Voter, NodeRole::Edge] {
-            let of_role = self.nodes.iter().filter(|(id, node)| node.role == role && self.dies != Some(**id));
+            let is_excused =
+                |id: u64, node: &Model| self.dies == Some(id) || (self.crashed.contains(&id) && !node.up);
+            let of_role = self.nodes.iter().filter(|(id, node)| node.role == role && !is_excused(**id, node));
             assert!(of_role.map(|(_, node)| node).filter(out).count() <= 1, "{:?}", self.nodes);
         }
     }
@@ -166,7 +171,11 @@ impl World {
     }
 
     pub(super) fn seen(&self, id: u64, node: &Model) -> NodeReport {
-        let members = self.nodes.iter().map(|(id, node)| Peer { node: NodeId(*id), role: node.role });
+        let members = self.nodes.iter().map(|(id, node)| Peer {
+            node: NodeId(*id),
+            role: node.role,
+            reachable: node.up,
+        });
         let ready = node.ready && !node.draining && self.hear_each_other();
         NodeReport {
             node: NodeId(id),
