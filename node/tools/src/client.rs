@@ -152,12 +152,6 @@ impl Client {
         Self::with_attempts(endpoints, ca, credentials, (patience, MASTER_DATA_ATTEMPT_MAX))
     }
 
-    /// A client without credentials.
-    #[must_use]
-    pub fn through(transport: HttpTransport, endpoints: Vec<String>, patience: Duration) -> Self {
-        Self::over(transport, endpoints, None, (patience, ATTEMPT_MAX))
-    }
-
     fn with_attempts(
         endpoints: Vec<String>,
         ca: Option<&Path>,

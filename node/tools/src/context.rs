@@ -160,11 +160,6 @@ impl Context {
         Self { ca: Some(tls.ca.clone()), certificate, key, nodes, ..Self::default() }
     }
 
-    /// One URL of each node that has it.
-    pub fn urls(&self, url: impl Fn(&ContextNode) -> &String) -> Vec<String> {
-        self.nodes.iter().map(url).filter(|url| !url.is_empty()).cloned().collect()
-    }
-
     /// Writes it into a directory, and returns the path.
     pub fn save(self, directory: &Path) -> Result<PathBuf, Failure> {
         let path = directory.join(CONTEXT_FILE);

@@ -21,6 +21,7 @@ pub mod publish;
 pub mod rollout;
 mod sms;
 pub mod table_file;
+mod target;
 mod translations;
 pub mod upgrade;
 mod witness;

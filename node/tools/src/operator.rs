@@ -2,7 +2,6 @@
 //!
 //! Invariant: plain HTTP is used only for an `http` URL (loopback). TLS uses a certificate of this cluster.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,29 +9,17 @@ use api_contract::client::{Client, ClientSettings};
 use clap::Args;
 use futures_util::future::LocalBoxFuture;
 use node_setup::failure::Failure;
+use node_setup::text;
 use tally::units;
 
 use crate::client_transport::HttpTransport;
-use crate::context::{Context, ContextNode};
+use crate::target::{Listener, Target};
 
-/// The flags that every operator's command takes.
+/// A cluster for an operator's command.
 #[derive(Clone, Debug, Args)]
 pub struct Operator {
-    /// A context.json or cluster.json; default: found automatically
-    #[arg(long, value_name = "FILE", conflicts_with = "ops")]
-    cluster: Option<PathBuf>,
-    /// URL of the ops listener of a running node; may be repeated
-    #[arg(long, value_name = "URL")]
-    ops: Vec<String>,
-    /// Certificate of the authority to trust (PEM)
-    #[arg(long, value_name = "FILE", requires = "certificate")]
-    ca: Option<PathBuf>,
-    /// Client certificate for the ops listener, issued by this cluster's authority (PEM)
-    #[arg(long, value_name = "FILE", requires = "key")]
-    certificate: Option<PathBuf>,
-    /// Key of that certificate (PEM)
-    #[arg(long, value_name = "FILE", requires = "ca")]
-    key: Option<PathBuf>,
+    #[command(flatten)]
+    target: Target,
 }
 
 /// A client of ops listeners.
@@ -41,21 +28,7 @@ pub type OperatorClient = Client<HttpTransport>;
 impl Operator {
     /// URLs of the ops listeners, with the node's number where it is known.
     pub fn endpoints(&self) -> Result<Vec<(Option<u64>, String)>, Failure> {
-        let nodes = self.context()?.nodes.into_iter().filter(|node| !node.ops.is_empty());
-        Ok(nodes.map(|node| (node.id, node.ops)).collect())
-    }
-
-    /// The listeners of `--ops`, else of `RAKIT_OPS`, else those of the named or discovered context.
-    fn context(&self) -> Result<Context, Failure> {
-        let listed =
-            std::env::var("RAKIT_OPS").ok().filter(|_| self.ops.is_empty() && self.cluster.is_none());
-        let listed = listed.iter().flat_map(|urls| urls.split([',', ' '])).filter(|url| !url.is_empty());
-        let urls = self.ops.iter().cloned().chain(listed.map(str::to_owned));
-        let nodes: Vec<_> = urls.map(|ops| ContextNode { ops, ..ContextNode::default() }).collect();
-        if nodes.is_empty() {
-            return Context::find(self.cluster.as_deref(), "--ops URL");
-        }
-        Ok(Context { nodes, ..Context::default() })
+        Ok(self.target.context(Listener::Ops)?.nodes.into_iter().map(|node| (node.id, node.ops)).collect())
     }
 
     /// URLs of the ops listeners.
@@ -65,10 +38,16 @@ impl Operator {
 
     /// The HTTP transport for the ops listeners.
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
-        let own = self.certificate.as_deref().zip(self.key.as_deref());
-        let context = self.context()?;
-        let identity = own.or(context.certificate.as_deref().zip(context.key.as_deref()));
-        let ca = self.ca.as_deref().or(context.ca.as_deref().filter(|_| identity.is_some()));
+        let context = self.target.context(Listener::Ops)?;
+        let identity = context.certificate.as_deref().zip(context.key.as_deref());
+        // Plain HTTP needs no authority, and this user may be unable to read the context's.
+        let ca = if identity.is_some() { context.ca.as_deref() } else { self.target.named_authority() };
+        if identity.is_some() && ca.is_none() {
+            return Err(Failure::usage(text!(
+                "--certificate perlu --ca FILE",
+                "--certificate needs --ca FILE"
+            )));
+        }
         Ok(Arc::new(HttpTransport::with_identity(ca, identity)?))
     }
 

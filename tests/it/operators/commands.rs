@@ -120,3 +120,20 @@ async fn certificates_fail_with_a_cure_and_keep_to_their_names() {
     );
     place.ok("ca rotate --finish --force --dir c/ca").await;
 }
+
+#[tokio::test]
+async fn one_set_of_options_names_the_cluster_for_every_verb() {
+    let workplace = Workplace::init(1).await;
+    let _node = workplace.serve("").await;
+    let [public, officer, ops] = [0, 1, 3].map(|offset| format!("127.0.0.1:{}", workplace.port + offset));
+    let account = "--ca c/ca/ca.pem --username admin --password-file password";
+    let all = format!("--public http://{public} --officer https://{officer} --ops http://{ops} {account}");
+    for verb in ["accounts list", "node list", "state-hash", "backup b"] {
+        workplace.ok(&format!("{verb} {all}")).await;
+    }
+    workplace.ok(&format!("accounts list --endpoint https://{officer} {account}")).await;
+    workplace.ok(&format!("state-hash --endpoint http://{ops} {account}")).await;
+    // The default context must not stand in for the missing listener.
+    let refused = workplace.rakit(&format!("node list --officer https://{officer}")).await.expect_code(2);
+    assert!(refused.stderr.contains("needs --ops URL"), "{refused:?}");
+}

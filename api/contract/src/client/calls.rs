@@ -9,7 +9,7 @@ use crate::dto::attachments::{Rescanned, Uploaded};
 use crate::dto::batch::{BatchBody, BatchResults};
 use crate::dto::changes::Changes;
 use crate::dto::cluster::{
-    Cluster, Leader, Level, MemberBody, NodeNumber, ReplacementBody, Snapshot, StateHash,
+    Cluster, HashPoints, Leader, Level, MemberBody, NodeNumber, ReplacementBody, Snapshot, StateHash,
 };
 use crate::dto::contests::Contests;
 use crate::dto::joining::{Invitation, InvitationBody, JoinAnswer, JoinBody, JoinStep};
@@ -365,6 +365,11 @@ impl<T: Transport> Client<T> {
     ) -> Answer<crate::dto::attachments::LostAttachments> {
         let query = next.map_or_else(String::new, |next| format!("?next={next}"));
         self.read(format!("/api/v1/attachments/lost{query}")).await
+    }
+
+    /// The state hashes that the node remembers.
+    pub async fn hash_points(&self) -> Answer<HashPoints> {
+        self.read("/api/v1/state-hash/points".to_owned()).await
     }
 
     /// The current state hash, or the one retained for an index.

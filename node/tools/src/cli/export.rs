@@ -12,11 +12,11 @@ use node_setup::{durable, text};
 use serde_json::json;
 use tempfile::NamedTempFile;
 
-use super::public::Public;
 use crate::client_transport::HttpTransport;
 use crate::download::{Download, DownloadError, DownloadRequest, Downloads, unwritten};
 use crate::operator::block_on;
 use crate::output::{Output, progress};
+use crate::target::{Listener, Target};
 
 /// Arguments of `rakit export`.
 #[derive(Debug, Args)]
@@ -34,7 +34,7 @@ pub struct Arguments {
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
-    public: Public,
+    target: Target,
     /// Seconds to wait for the file before the command gives up
     #[arg(long, value_name = "S", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     patience: u32,
@@ -126,7 +126,7 @@ fn pour(fetched: ExportDownload) -> Result<(), Failure> {
 
 /// Downloads the file into `folder`.
 async fn fetch(arguments: &Arguments, folder: &Path) -> Result<ExportDownload, Failure> {
-    let (endpoints, ca) = arguments.public.endpoints()?;
+    let (endpoints, ca) = arguments.target.endpoints(Listener::Public)?;
     let Arguments { contest, region, format, .. } = arguments;
     let address = format!("/api/v1/exports/{contest}/{region}.{}", format.ending());
     let patience = Duration::from_secs(u64::from(arguments.patience));

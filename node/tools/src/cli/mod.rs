@@ -25,7 +25,6 @@ pub mod log;
 pub mod manual;
 pub mod node;
 mod profile;
-pub mod public;
 pub mod publish;
 pub mod recover;
 pub mod restore;
@@ -160,9 +159,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     };
     // These two report them in their own format.
     if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
-        node_setup::settings::misspelt_variables()
-            .iter()
-            .for_each(|line| node_setup::messages::complain(line));
+        for line in node_setup::settings::misspelt_variables() { node_setup::messages::complain(&line); }
     }
     let output = Output::new(cli.json);
     let result = match cli.verb {

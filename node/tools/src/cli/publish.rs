@@ -10,7 +10,6 @@ use node_setup::failure::{Exit, Failure};
 use node_setup::messages::complain;
 use node_setup::{shutdown, text};
 
-use super::public::Public;
 use crate::operator::block_on;
 use crate::output::Output;
 use crate::publish::SiteFiles;
@@ -18,6 +17,7 @@ use crate::publish::depth::Depth;
 use crate::publish::round::{Publication, Report};
 use crate::publish::source::Source;
 use crate::publish::walk::Plan;
+use crate::target::{Listener, Target};
 
 /// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
 const FILES_MAX: Duration = Duration::from_mins(1);
@@ -31,7 +31,7 @@ pub struct Arguments {
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     #[command(flatten)]
-    public: Public,
+    target: Target,
     /// Deepest level to publish; a district's page lists its villages, and the next level has ten times as many files
     #[arg(
         long,
@@ -73,7 +73,7 @@ pub struct Arguments {
 
 impl Arguments {
     fn source(&self) -> Result<Source, Failure> {
-        let (endpoints, ca) = self.public.endpoints()?;
+        let (endpoints, ca) = self.target.endpoints(Listener::Public)?;
         Source::new(endpoints, ca.as_deref(), Duration::from_secs(u64::from(self.patience)))
     }
 

@@ -15,29 +15,21 @@ use crate::operator::block_on;
 use crate::output::Output;
 use crate::password;
 use crate::sms::engine::{Engine, Event};
-use crate::sms::listener::Listener;
+use crate::sms::listener::Listener as PostListener;
 use crate::sms::nodes::Nodes;
 use crate::sms::send_url::SendUrl;
+use crate::target::{Listener, Target};
 
 /// Arguments of `rakit sms`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").args(["gammu", "listen"]).required(true).multiple(true)))]
+#[command(mut_arg("username", |arg| arg.required(true).help("The gateway's own account")))]
+#[command(mut_arg("password_file", |arg| arg.required(true).help("File with the password of the gateway's account")))]
+#[command(mut_arg("ca", |arg| arg.help("Certificates of the authorities to trust (PEM); default: those of the system")))]
 pub struct Arguments {
     /// Directory of the gateway's journal; created if missing
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// URL of a node's officer listener; repeat it for each node
-    #[arg(long = "officer", value_name = "URL", required = true)]
-    officers: Vec<String>,
-    /// Certificates of the authorities to trust (PEM); default: those of the system
-    #[arg(long, value_name = "FILE")]
-    ca: Option<PathBuf>,
-    /// The gateway's own account
-    #[arg(long, value_name = "NAME")]
-    username: String,
-    /// File with the password of the gateway's account
-    #[arg(long, value_name = "FILE")]
-    password_file: PathBuf,
     /// Directory with the inbox/ and outbox/ of gammu-smsd
     #[arg(long, value_name = "SPOOL")]
     gammu: Option<PathBuf>,
@@ -53,16 +45,21 @@ pub struct Arguments {
     /// Messages of one sender in 10 minutes; further ones wait
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: u32,
+    #[command(flatten)]
+    target: Target,
 }
 
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let password = password::read(Some(&arguments.password_file), None)?;
-    let nodes =
-        Arc::new(Nodes::new(&arguments.officers, arguments.ca.as_deref(), &arguments.username, password)?);
+    let target = &arguments.target;
+    let password = password::read(target.password_file.as_deref(), None)?;
+    let (urls, ca) = target.endpoints(Listener::Officer)?;
+    let username = target.username.as_deref().unwrap_or_default();
+    let nodes = Arc::new(Nodes::new(&urls, ca.as_deref(), username, password)?);
     let send_url = arguments.send_url.as_deref().map(SendUrl::parse).transpose()?;
     let listener = arguments.listen.zip(arguments.token_file.as_deref());
-    let listener = listener.map(|(address, token_file)| Listener::bind(address, token_file)).transpose()?;
+    let listener =
+        listener.map(|(address, token_file)| PostListener::bind(address, token_file)).transpose()?;
     stderr::start_queue(|lines| complain(&format!("dropped lines={lines} cause=slow-stderr")))?;
     let rate = usize::try_from(arguments.rate).unwrap_or(usize::MAX);
     block_on(async {
@@ -74,7 +71,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             _ = signals.next() => return Ok(()),
             checked = Box::pin(nodes.check()) => checked?,
         }
-        let (events, address) = (engine.events(), listener.as_ref().and_then(Listener::address));
+        let (events, address) = (engine.events(), listener.as_ref().and_then(PostListener::address));
         let engine = tokio::task::spawn_blocking(|| engine.run());
         output.line(&json!({"ready": true, "listen": address}), || {
             address.map_or_else(|| "ready".to_owned(), |address| format!("ready {address}"))

@@ -4,7 +4,6 @@
 //! nodes are not reported as equal.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use api_contract::dto::cluster::HashPoints;
@@ -15,8 +14,8 @@ use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::client::Client;
-use crate::connection::Connection;
+use crate::client::CallError;
+use crate::operator::{Operator, OperatorClient, block_on};
 use crate::output::Output;
 
 /// A node that has not answered after this is shown as silent.
@@ -28,19 +27,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Arguments of `rakit state-hash`.
 #[derive(Debug, Args)]
-#[command(mut_arg("endpoint", |arg| arg.help("URL of a node's ops listener; may be repeated")))]
 pub struct Arguments {
     /// Query all nodes and compare; default: one node
     #[arg(long)]
     all: bool,
     #[command(flatten)]
-    connection: Connection,
-    /// Client certificate for the ops listener, issued by this cluster's authority (PEM)
-    #[arg(long, value_name = "FILE", requires = "key")]
-    certificate: Option<PathBuf>,
-    /// Key of that certificate (PEM)
-    #[arg(long, value_name = "FILE", requires = "ca")]
-    key: Option<PathBuf>,
+    operator: Operator,
 }
 
 /// A node's URL and its response or error.
@@ -48,28 +40,23 @@ type NodeHashes = (String, Result<HashPoints, Failure>);
 
 /// Runs the command. Exits 3 if a node differs, is quarantined or does not respond, 4 if nothing could be compared.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let identity = arguments.certificate.as_deref().zip(arguments.key.as_deref());
-    let mut clients = arguments.connection.operators(identity, ANSWER_MAX)?;
+    let mut clients = arguments.operator.each(ANSWER_MAX)?;
     if !arguments.all {
         clients.truncate(1);
     }
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| Failure::failed(error.to_string()))?;
-    let (reports, index) = runtime.block_on(hear(&clients, arguments.all));
+    let (reports, index) = block_on(async { Ok(hear(&clients, arguments.all).await) })?;
     let verdict = HashComparison::of(&reports, index);
     output.answer(&verdict.as_json(&reports), || verdict.as_text(&reports));
     verdict.outcome(&reports)
 }
 
 /// Polls all nodes until the responding ones have a hash at a common index.
-async fn hear(clients: &[(String, Client)], all: bool) -> (Vec<NodeHashes>, Option<u64>) {
+async fn hear(clients: &[(String, OperatorClient)], all: bool) -> (Vec<NodeHashes>, Option<u64>) {
     let began = Instant::now();
     loop {
         let reports = join_all(clients.iter().map(|(url, client)| async move {
-            let answer = client.get::<HashPoints>("/api/v1/state-hash/points").await;
-            (url.clone(), answer.map(|answer| answer.value).map_err(Failure::from))
+            let answer = client.hash_points().await;
+            (url.clone(), answer.map(|answer| answer.value).map_err(|error| CallError::from(error).into()))
         }))
         .await;
         let answered: Vec<&HashPoints> =

@@ -8,13 +8,13 @@ use node_setup::text;
 use serde_json::json;
 use tlog::key::{KeyRole, VerifierKey};
 
-use super::public::Public;
 use crate::audit::signed::{ListedWitness, SignedCheckpoint, WITNESSES, witnesses};
 use crate::audit::site::Site;
 use crate::client::CallError;
 use crate::client_transport::HttpTransport;
 use crate::operator::{Operator, block_on};
 use crate::output::Output;
+use crate::target::{Listener, Target};
 
 /// A change waits for a majority.
 const CALL_MAX: Duration = Duration::from_secs(15);
@@ -29,11 +29,11 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// List the witnesses and what each has cosigned
-    List(Public),
+    List(Target),
     /// Register a witness, or replace its key
     Add {
         /// The line that rakit witness --print-key prints
-        #[arg(value_name = "KEY")]
+        #[arg(id = "witness", value_name = "KEY")]
         key: String,
         #[command(flatten)]
         operator: Operator,
@@ -51,7 +51,7 @@ enum Verb {
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
-        Verb::List(public) => list(public, output),
+        Verb::List(target) => list(target, output),
         Verb::Add { key, operator } => add(key.trim(), operator, output),
         Verb::Remove { name, operator } => {
             let client = operator.any(CALL_MAX)?;
@@ -80,8 +80,8 @@ fn add(key: &str, operator: &Operator, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-fn list(public: &Public, output: &Output) -> Result<(), Failure> {
-    let (urls, ca) = public.endpoints()?;
+fn list(target: &Target, output: &Output) -> Result<(), Failure> {
+    let (urls, ca) = target.endpoints(Listener::Public)?;
     let site = Site::web(&HttpTransport::new(ca.as_deref())?, &urls, CALL_MAX);
     let listed = block_on(witnesses(&site))?.ok_or_else(|| {
         Failure::precondition(text!(

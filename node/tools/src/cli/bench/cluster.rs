@@ -74,7 +74,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     block_on(async {
         let clients = arguments.connection.officer_at_each(PATIENCE)?;
         let clients: Vec<Arc<Client>> = clients.into_iter().map(Arc::new).collect();
-        let first = clients.first().ok_or_else(|| Failure::usage("--endpoint"))?;
+        let first = clients.first().ok_or_else(|| Failure::usage("--officer"))?;
         let (contest, station) = target(first).await?;
         let path = format!("/api/v1/tallies/{}/{station}", contest.id);
         let form = Kind::Write { path, body: Box::new(body(&contest)) };

@@ -92,10 +92,34 @@ mod tests {
         }
     }
 
+    /// The checks of `Command::debug_assert` are compiled out in every profile of this project.
+    fn check_options(command: &Command) {
+        let ids: Vec<&str> = command.get_arguments().map(|argument| argument.get_id().as_str()).collect();
+        let longs: Vec<&str> = command.get_arguments().filter_map(Arg::get_long).collect();
+        for names in [&ids, &longs] {
+            let distinct = std::collections::BTreeSet::from_iter(names);
+            assert_eq!(distinct.len(), names.len(), "{}: {names:?}", command.get_name());
+        }
+        if longs.contains(&"endpoint") {
+            let shared = [
+                "cluster",
+                "ops",
+                "officer",
+                "public",
+                "ca",
+                "certificate",
+                "key",
+                "username",
+                "password-file",
+            ];
+            assert!(shared.iter().all(|long| longs.contains(long)), "{}: {longs:?}", command.get_name());
+        }
+        command.get_subcommands().for_each(check_options);
+    }
+
     #[test]
-    fn the_command_is_well_formed() {
-        super::super::Cli::command().debug_assert();
-        into_language(super::super::Cli::command(), Language::Indonesian).debug_assert();
+    fn options_are_unique_and_name_a_cluster_alike() {
+        check_options(&into_language(super::super::Cli::command(), Language::Indonesian));
     }
 
     #[test]

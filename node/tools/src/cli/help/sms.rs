@@ -10,10 +10,6 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Direktori jurnal gerbang; dibuat bila belum ada",
         "Directory of the gateway's journal; created if missing",
     ),
-    (
-        "URL layanan petugas sebuah simpul; ulangi untuk tiap simpul",
-        "URL of a node's officer listener; repeat it for each node",
-    ),
     ("Akun milik gerbang", "The gateway's own account"),
     ("Berkas berisi kata sandi akun gerbang", "File with the password of the gateway's account"),
     (

@@ -40,10 +40,6 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
     ("Memulihkan klaster setelah mayoritas hilang", "Recover after the loss of a majority"),
     ("Direktori cadangan; dibuat bila belum ada", "Directory of backups; created if missing"),
     ("Direktori cadangan", "Directory of backups"),
-    (
-        "URL listener ops dari simpul yang berjalan; boleh berulang, yang pertama menjawab dipakai",
-        "URL of the ops listener of a running node; may be repeated, the first that answers is used",
-    ),
     ("Memeriksa setiap bita dan baris sebuah cadangan", "Check every byte and row of a backup"),
     ("Nama cadangan; tanpa ini yang terbaru", "Name of the backup; default: the newest"),
     ("Nama klaster baru; tanpa ini nama klaster lama", "Name of the new cluster; default: the old name"),
@@ -140,10 +136,6 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Settings of the first node, for a cluster of one",
     ),
     (
-        "URL listener ops dari simpul yang berjalan; boleh berulang",
-        "URL of the ops listener of a running node; may be repeated",
-    ),
-    (
         "Sertifikat yang ditunjukkan kepada listener ops, dari otoritas klaster ini (PEM)",
         "Client certificate for the ops listener, issued by this cluster's authority (PEM)",
     ),
@@ -191,13 +183,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Move existing data and certificates aside and join as a new node",
     ),
     ("Pengaturan simpul baru", "Settings of the new node"),
-    (
-        "URL petugas sebuah simpul; boleh berulang, yang lain dipakai bila satu mati",
-        "Officer URL of a node; may be repeated, another is used when one dies",
-    ),
+    ("URL petugas sebuah simpul; boleh berulang", "URL of a node's officer listener; may be repeated"),
     ("URL ops sebuah simpul; boleh berulang", "URL of a node's ops listener; may be repeated"),
     ("Sertifikat otoritas yang dipercaya (PEM)", "Certificate of the authority to trust (PEM)"),
-    ("Nama pengguna", "User name"),
+    ("Akun untuk listener petugas", "Account for the officer listener"),
     (
         "Berkas kata sandi; tanpa ini dari RAKIT_PASSWORD, lalu masukan standar",
         "File with the password; default: RAKIT_PASSWORD, then standard input",
@@ -288,10 +277,7 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Direktori situs; akar server web adalah DIR/current",
         "Directory of the site; a web server's root is DIR/current",
     ),
-    (
-        "URL publik sebuah simpul; boleh berulang, yang lain dipakai bila satu mati",
-        "Public URL of a node; may be repeated, another is used when one dies",
-    ),
+    ("URL publik sebuah simpul; boleh berulang", "URL of a node's public listener; may be repeated"),
     (
         "Halaman terbawah; halaman kecamatan memuat semua kelurahannya, di bawahnya berkas sepuluh kali lebih banyak",
         "Deepest level to publish; a district's page lists its villages, and the next level has ten times as many files",

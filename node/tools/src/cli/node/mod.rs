@@ -48,6 +48,9 @@ enum Verb {
         operator: Operator,
     },
     /// Change a node's addresses in the cluster
+    // Here `--officer` and `--public` are the new addresses.
+    #[command(mut_arg("officer_urls", |arg| arg.long("officer-listener").hide(true)))]
+    #[command(mut_arg("public_urls", |arg| arg.long("public-listener").hide(true)))]
     Move {
         #[command(flatten)]
         one: One,
