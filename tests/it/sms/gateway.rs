@@ -10,14 +10,14 @@ use tests::{client, wait};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpListener;
 
-const OFFICER: &str = "+6281234567890";
+pub(super) const OFFICER: &str = "+6281234567890";
 
 /// The message of a new officer with the votes 41, 99 and 60.
-async fn typed(cluster: &Cluster, station: &str) -> String {
+pub(super) async fn typed(cluster: &Cluster, station: &str) -> String {
     format!("{} 41 99 60 5 205", sms::officer(cluster, &format!("kpps{station}"), station).await.sms_code)
 }
 
-async fn revision(cluster: &Cluster, station: &str) -> Value {
+pub(super) async fn revision(cluster: &Cluster, station: &str) -> Value {
     let path = format!("/api/v1/stations/{station}/ppwp");
     cluster.admin(0).await.get(&path).await.expect_status(200).json()["revision"].clone()
 }

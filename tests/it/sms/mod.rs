@@ -1,5 +1,6 @@
-//! Forms by SMS, with the real gateway and `gammu-smsd`.
+//! Forms by SMS, with the real gateway, `gammu-smsd` and Kannel.
 
 mod faults;
 mod gateway;
+mod kannel;
 mod phone;

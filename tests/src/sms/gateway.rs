@@ -29,7 +29,8 @@ impl Gateway {
     #[must_use]
     pub fn command(cluster: &Cluster, (username, password): (&str, &str), flags: &[&str]) -> Command {
         let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
-        command.arg(path_of("rakit")).args(["sms", "--username", username, "--listen", "127.0.0.1:0"]);
+        command.arg(path_of("rakit")).args(["sms", "--username", username]);
+        command.args(if flags.contains(&"--listen") { &[][..] } else { &["--listen", "127.0.0.1:0"] });
         command.arg("--dir").arg(cluster.folder().join("gateway")).arg("--ca").arg(cluster.authority_path());
         for (name, secret) in [("password", password), ("token", TOKEN)] {
             let file = cluster.folder().join(format!("gateway.{name}"));

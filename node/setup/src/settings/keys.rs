@@ -54,8 +54,8 @@ pub const KEYS: [&str; 47] = [
     "telemetry.otlp_endpoint",
     "telemetry.otlp_percent",
 ];
-/// Variables of the commands, and those that a rollout passes to its hook.
-const OTHER_VARIABLES: [&str; 9] = [
+/// Variables of the commands and the tests, and those that a rollout passes to its hook.
+const OTHER_VARIABLES: [&str; 12] = [
     "RAKIT_CLUSTER",
     "RAKIT_HOST",
     "RAKIT_NAMES_FROM_ZERO",
@@ -63,6 +63,9 @@ const OTHER_VARIABLES: [&str; 9] = [
     "RAKIT_OPS",
     "RAKIT_PASSWORD",
     "RAKIT_RELEASE",
+    "RAKIT_RELEASES",
+    "RAKIT_SEND_BODY",
+    "RAKIT_SEND_HEADER",
     "RAKIT_SEND_URL",
     "RAKIT_WAIT_S",
 ];

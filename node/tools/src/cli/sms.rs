@@ -17,7 +17,7 @@ use crate::password;
 use crate::sms::engine::{Engine, Event};
 use crate::sms::listener::Listener as PostListener;
 use crate::sms::nodes::Nodes;
-use crate::sms::send_url::SendUrl;
+use crate::sms::send_url::SendOptions;
 use crate::target::{Listener, Target};
 
 /// Arguments of `rakit sms`.
@@ -39,9 +39,8 @@ pub struct Arguments {
     /// File with the token that each post must have
     #[arg(long, value_name = "FILE", requires = "listen")]
     token_file: Option<PathBuf>,
-    /// The provider's URL for late answers and reminders, with {to} and {text}
-    #[arg(long, value_name = "URL", env = "RAKIT_SEND_URL", hide_env_values = true, requires = "listen")]
-    send_url: Option<String>,
+    #[command(flatten)]
+    send: SendOptions,
     /// Messages of one sender in 10 minutes; further ones wait
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: u32,
@@ -56,7 +55,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let (urls, ca) = target.endpoints(Listener::Officer)?;
     let username = target.username.as_deref().unwrap_or_default();
     let nodes = Arc::new(Nodes::new(&urls, ca.as_deref(), username, password)?);
-    let send_url = arguments.send_url.as_deref().map(SendUrl::parse).transpose()?;
+    let send_url = arguments.send.parse()?;
     let listener = arguments.listen.zip(arguments.token_file.as_deref());
     let listener =
         listener.map(|(address, token_file)| PostListener::bind(address, token_file)).transpose()?;

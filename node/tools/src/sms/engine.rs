@@ -336,7 +336,7 @@ impl Engine {
         }
         let backlogs = self.gammu.as_mut().map(|(inbox, outbox)| (inbox.backlog(), outbox.backlog()));
         let (inbox, outbox) = backlogs.unwrap_or_default();
-        let report = self.messages.report(inbox, outbox, now);
+        let report = self.messages.state().report(inbox, outbox, now);
         if *self.reports.borrow() != report {
             self.reports.send_replace(report);
         }

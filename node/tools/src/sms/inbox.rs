@@ -6,6 +6,7 @@
 //! Invariant: a file is read only after it has stopped changing, and a sender's later files wait for it. One listing
 //! serves all its files.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _};
@@ -13,15 +14,17 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use jiff::civil::DateTime;
 use node_setup::failure::Failure;
 use node_setup::text;
 use rustix::fs::Access;
 
+use super::backlog::Backlog;
 use super::log::Warnings;
-use super::messages::{Backlog, Message};
+use super::messages::Message;
 use super::sender::Sender;
 use super::state::{Identity, Route, is_within};
-use super::{now_ms, unusable};
+use super::{now_ms, unusable, utf16};
 
 /// Most names of one listing: the oldest ones.
 const NAMES_MAX: usize = 200_000;
@@ -32,16 +35,19 @@ const LISTING_PAUSE: Duration = Duration::from_millis(200);
 /// How long a file must be unchanged. An empty one may belong to a stalled daemon, so it waits longer.
 const SETTLE_MS: u64 = 1_000;
 const EMPTY_SETTLE_MS: u64 = 60_000;
+/// Most messages that one part is compared with.
+const CANDIDATES_MAX: usize = 64;
 /// Most bytes that are read of a file: more than the longest text of a node, in UTF-16.
 const FILE_BYTES_MAX: u64 = 4_096;
 
-/// The fields of a file's name, in the order that puts the parts of a message next to each other.
+/// The fields of a file's name. The parts of a message share sender and serial, but each has its own time.
 #[derive(Eq, Ord, PartialEq, PartialOrd)]
 struct FileName<'a> {
     sender: &'a str,
     serial: &'a str,
-    time: (&'a str, &'a str),
     part: u32,
+    /// Seconds on the SMS centre's clock.
+    time: i64,
     whole: &'a str,
 }
 
@@ -68,15 +74,42 @@ impl<'a> FileName<'a> {
         let stem = whole.strip_suffix(".txt").or_else(|| whole.strip_suffix(".bin"))?.strip_prefix("IN")?;
         let (stem, part) = stem.rsplit_once('_')?;
         let mut fields = stem.splitn(4, '_');
-        let (time, serial, sender) = ((fields.next()?, fields.next()?), fields.next()?, fields.next()?);
-        Some(Self { sender, serial, time, part: part.parse().ok()?, whole })
+        let time = DateTime::strptime("%Y%m%d%H%M%S", [fields.next()?, fields.next()?].concat());
+        let time = time.map_or(0, |time| time.duration_since(DateTime::ZERO).as_secs());
+        let (serial, sender) = (fields.next()?, fields.next()?);
+        Some(Self { sender, serial, part: part.parse().ok()?, time, whole })
     }
+}
 
-    /// The parts of a message share sender and serial, but each has its own time.
-    fn continues(&self, earlier: &Self) -> bool {
-        (self.sender, self.serial) == (earlier.sender, earlier.serial)
-            && self.part.checked_sub(1) == Some(earlier.part)
+/// Sorts files of one sender and serial into messages. `files` is in the order of parts.
+///
+/// A later part can have an earlier time. The daemon writes a message's parts in order and at once, so a part follows
+/// the previous part that was written last before it. Among files of one tick of the file system, the nearest earlier time wins.
+fn joined<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
+    let mut messages: Vec<Vec<&str>> = Vec::new();
+    let (mut ends, mut previous) = (BTreeSet::<(u64, i64, usize)>::new(), None);
+    let has_parts = files.last().is_some_and(|file| file.part > 0);
+    for parts in files.chunk_by(|one, other| one.part == other.part) {
+        let part = parts.first().map(|file| file.part);
+        let mut open = std::mem::take(&mut ends);
+        if part.and_then(|part| part.checked_sub(1)) != std::mem::replace(&mut previous, part) {
+            open.clear();
+        }
+        for file in parts {
+            let written = if has_parts { written_ms(file.whole) } else { 0 };
+            let near = open.range(..=(written, i64::MAX, usize::MAX)).rev().take(CANDIDATES_MAX);
+            let end =
+                near.min_by_key(|(at, time, _)| (Reverse(*at), *time > file.time, time.abs_diff(file.time)));
+            let end = end.or_else(|| open.first()).copied().and_then(|end| open.take(&end));
+            let index = end.map_or(messages.len(), |(_, _, index)| index);
+            match messages.get_mut(index) {
+                Some(names) => names.push(file.whole),
+                None => messages.push(vec![file.whole]),
+            }
+            ends.insert((written, file.time, index));
+        }
     }
+    messages
 }
 
 /// Checks that a folder of the spool exists, and that the gateway may change it.
@@ -101,9 +134,6 @@ pub(super) fn modified_ms(metadata: &Metadata) -> u64 {
 
 /// The text of a file in gammu's `unicode` or `standard` format. The former may have a zero and garbage after it.
 fn decoded(bytes: &[u8]) -> String {
-    let utf16 = |units: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&units.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
-    };
     let text = match bytes {
         [0xfe, 0xff, units @ ..] => utf16(units, u16::from_be_bytes),
         [0xff, 0xfe, units @ ..] => utf16(units, u16::from_le_bytes),
@@ -168,12 +198,14 @@ impl Inbox {
             }
         }
         files.sort_unstable();
-        let message = |parts: &[FileName<'_>]| Files {
-            sender: Sender::parse(parts.first().map_or("", |first| first.sender)),
-            names: parts.iter().map(|part| part.whole.to_owned()).collect(),
-        };
-        let mut unread: Vec<Files> =
-            files.chunk_by(|earlier, next| next.continues(earlier)).map(message).collect();
+        let mut unread = Vec::new();
+        for files in files.chunk_by(|one, other| (one.sender, one.serial) == (other.sender, other.serial)) {
+            let sender = Sender::parse(files.first().map_or("", |first| first.sender));
+            for names in joined(files, |name| self.since(name).unwrap_or(0)) {
+                let names = names.into_iter().map(str::to_owned).collect();
+                unread.push(Files { sender: sender.clone(), names });
+            }
+        }
         unread.sort_unstable_by(|one, other| one.names.cmp(&other.names));
         self.unread = unread.into();
         let pause = began.elapsed().saturating_mul(5).max(LISTING_PAUSE);
@@ -208,6 +240,7 @@ impl Inbox {
             text: texts.concat(),
             // The time in the file's name has no zone.
             sent_at: arrived_at,
+            segment: None,
         }))
     }
 

@@ -3,7 +3,7 @@
 //! Invariant: every change of the state is also a record for the next commit. This module knows no file, socket or
 //! clock.
 
-use api_contract::dto::sms::{GatewayReport, SmsOutcome, SmsRejection, SmsResult};
+use api_contract::dto::sms::{SmsOutcome, SmsRejection, SmsResult};
 use api_contract::dto::text::time;
 use sms::part::Part;
 use tally::ids::LogTime;
@@ -28,6 +28,9 @@ const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
 /// The time after a group's last new part at which its sender is reminded.
 const REMINDER_MS: u64 = 10 * 60 * 1_000;
 
+/// The start of the name of a group of segments.
+pub(super) const SEGMENTS: &str = "segments";
+
 /// A message from a modem or provider.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Message {
@@ -36,6 +39,17 @@ pub(super) struct Message {
     pub(super) sender: Sender,
     pub(super) text: String,
     pub(super) sent_at: Option<u64>,
+    /// Set if the provider posts each segment of a concatenated SMS by itself.
+    pub(super) segment: Option<Place>,
+}
+
+/// A place in a group: of a form's part, or of a concatenated SMS's segment.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) struct Place {
+    pub(super) group: String,
+    /// From 1 to `count`.
+    pub(super) number: usize,
+    pub(super) count: usize,
 }
 
 /// The state, and its changes since the last commit.
@@ -50,6 +64,11 @@ pub(super) struct Messages {
 
 fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
+}
+
+/// Shortens a long text. The rest is still too long for a node, which then calls it unknown.
+fn cut(text: &mut String) {
+    text.truncate(text.ceil_char_boundary(sms::TEXT_BYTES_MAX.saturating_add(1)));
 }
 
 fn group_name(part: &Part) -> String {
@@ -108,18 +127,25 @@ impl Messages {
     /// Takes a message, unless it has arrived before. `waiting` counts its sender's submissions. Returns the number of
     /// a new one.
     pub(super) fn receive(&mut self, message: Message, waiting: usize, now: u64) -> Option<u64> {
-        let Message { identity, route, sender, mut text, sent_at } = message;
+        let Message { identity, route, sender, mut text, sent_at, segment } = message;
         if self.state.arrivals.contains_key(&identity) {
             return None;
         }
         add(&mut self.state.totals.received, 1);
-        // The rest is still too long for a node, which then calls it unknown.
-        text.truncate(text.ceil_char_boundary(sms::TEXT_BYTES_MAX.saturating_add(1)));
-        let texts = match Part::parse(&text) {
+        cut(&mut text);
+        let from = (&sender, route);
+        let text = match segment {
             _ if waiting >= self.sender_waiting_max => self.drop_message(&sender, &text, now),
-            Ok(part) if part.count > 1 => self.collect(&part, text, (&sender, route), now),
-            Ok(_) | Err(_) => Some(vec![text]),
+            Some(place) => self.join(place, text, from, now),
+            None => Some(text),
         };
+        let texts = text.and_then(|text| match Part::parse(&text) {
+            Ok(part) if part.count > 1 => {
+                let place = Place { group: group_name(&part), number: part.number, count: part.count };
+                self.collect(place, text, from, now)
+            }
+            Ok(_) | Err(_) => Some(vec![text]),
+        });
         self.set_reply(&identity, if texts.is_some() { Reply::Pending } else { Reply::Empty }, now);
         let (number, texts) = (self.state.totals.number.saturating_add(1), texts?);
         self.record(Record::Submission(Submission {
@@ -144,16 +170,31 @@ impl Messages {
         None
     }
 
-    /// Stores a part. Returns all parts of its form if it was the last.
+    /// Stores a segment. Returns the whole text if it was the last.
+    fn join(&mut self, place: Place, text: String, from: (&Sender, Route), now: u64) -> Option<String> {
+        // Phones reuse references, so an old or different segment belongs to a message that stays incomplete.
+        let is_other = |group: &&Group| {
+            let stored = place.number.checked_sub(1).and_then(|index| group.parts.get(index)?.as_ref());
+            !is_within(group.at, now, HOUR_MS) || stored.is_some_and(|stored| *stored != text)
+        };
+        if let Some(group) = self.state.groups.get(&(from.0.clone(), place.group.clone())).filter(is_other) {
+            add(&mut self.state.totals.rejected, group.missed_parts());
+            self.record(Record::GroupEnded(from.0.clone(), place.group.clone()));
+        }
+        let mut whole = self.collect(place, text, from, now)?.concat();
+        cut(&mut whole);
+        Some(whole)
+    }
+
+    /// Stores a part. Returns all parts of its group if it was the last.
     fn collect(
         &mut self,
-        part: &Part,
+        place: Place,
         text: String,
         from: (&Sender, Route),
         now: u64,
     ) -> Option<Vec<String>> {
-        let (sender, route) = (from.0.clone(), from.1);
-        let name = group_name(part);
+        let (sender, route, name) = (from.0.clone(), from.1, place.group);
         let completion = completion(&sender, &name);
         let mut group = if let Some(group) = self.state.groups.get(&(sender.clone(), name.clone())) {
             group.clone()
@@ -163,10 +204,10 @@ impl Messages {
             if open.count() >= self.sender_waiting_max {
                 return self.drop_message(&sender, &text, now);
             }
-            let (parts, repeat) = (vec![None; part.count], self.state.arrivals.contains_key(&completion));
+            let (parts, repeat) = (vec![None; place.count], self.state.arrivals.contains_key(&completion));
             Group { sender, name, at: now, route, parts, reminded: false, repeat }
         };
-        if group.parts.get_mut(part.number.checked_sub(1)?)?.replace(text).is_none() {
+        if group.parts.get_mut(place.number.checked_sub(1)?)?.replace(text).is_none() {
             group.at = now;
         }
         let Some(texts) = group.parts.iter().cloned().collect() else {
@@ -194,7 +235,7 @@ impl Messages {
         let mut groups: Vec<&Group> = self.state.groups.values().collect();
         groups.sort_by_key(|group| (!group.repeat, group.at));
         for group in groups.into_iter().take(GROUPS_MAX / 10).cloned().collect::<Vec<_>>() {
-            add(&mut self.state.totals.dropped, missed_parts(&group));
+            add(&mut self.state.totals.dropped, group.missed_parts());
             self.record(Record::GroupEnded(group.sender, group.name));
         }
     }
@@ -307,8 +348,11 @@ impl Messages {
             let places = (1..).zip(&group.parts);
             let missing: Vec<usize> =
                 places.filter_map(|(number, part)| part.is_none().then_some(number)).collect();
-            let answer = sms::answer::parts_missing(&missing, group.parts.len());
-            if self.can_send(group.route) && self.use_quota(&group.sender, false, now) {
+            // A phone cannot send one segment again, so a long SMS is only recorded.
+            let is_form = !group.name.starts_with(SEGMENTS);
+            let answer =
+                if is_form { sms::answer::parts_missing(&missing, group.parts.len()) } else { String::new() };
+            if is_form && self.can_send(group.route) && self.use_quota(&group.sender, false, now) {
                 self.queue_answer(group.route, group.sender.clone(), answer.clone(), now);
             }
             let rejection = rejection(&group.sender, group.parts.iter().flatten().next(), "incomplete", now);
@@ -323,61 +367,12 @@ impl Messages {
         let is_over =
             |group: &&Group| !is_within(group.at, now, if group.repeat { REMINDER_MS } else { RETENTION_MS });
         for group in self.state.groups.values().filter(is_over).cloned().collect::<Vec<_>>() {
-            add(&mut self.state.totals.rejected, missed_parts(&group));
+            add(&mut self.state.totals.rejected, group.missed_parts());
             self.record(Record::GroupEnded(group.sender, group.name));
         }
         let old = self.state.answers.values().filter(|answer| !is_within(answer.at, now, RETENTION_MS));
         for number in old.map(|answer| answer.number).collect::<Vec<_>>() {
             self.end_answer(number, false);
         }
-    }
-
-    /// The report, with the files that wait in gammu's inbox and outbox.
-    pub(super) fn report(&self, inbox: Backlog, outbox: Backlog, now: u64) -> GatewayReport {
-        let Totals { received, accepted, rejected, unknown, dropped, answered, .. } = self.state.totals;
-        let (mut waiting, mut unsent) = (inbox, outbox);
-        for submission in self.state.submissions.values() {
-            waiting.add(submission.texts.len(), Some(submission.at));
-        }
-        for answer in self.state.answers.values() {
-            unsent.add(1, Some(answer.at));
-        }
-        GatewayReport {
-            received,
-            accepted,
-            rejected,
-            unknown,
-            dropped,
-            answered,
-            waiting: waiting.count,
-            waiting_s: waiting.age_s(now),
-            incomplete: units::to_u64(self.state.groups.values().map(missed_parts).sum()),
-            answers_waiting: unsent.count,
-            answers_waiting_s: unsent.age_s(now),
-            rejections: self.state.rejections.iter().cloned().collect(),
-        }
-    }
-}
-
-/// The parts of a group that the cluster has not seen.
-fn missed_parts(group: &Group) -> usize {
-    if group.repeat { 0 } else { group.parts.iter().flatten().count() }
-}
-
-/// A number of waiting items, and since when the oldest has waited.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(super) struct Backlog {
-    pub(super) count: u64,
-    since: Option<u64>,
-}
-
-impl Backlog {
-    pub(super) fn add(&mut self, count: usize, since: Option<u64>) {
-        add(&mut self.count, count);
-        self.since = self.since.into_iter().chain(since).min();
-    }
-
-    fn age_s(self, now: u64) -> u64 {
-        self.since.map_or(0, |since| now.saturating_sub(since) / 1_000)
     }
 }

@@ -9,6 +9,7 @@
 //! `send_url` speak HTTP on another thread.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+mod backlog;
 pub(crate) mod engine;
 mod inbox;
 mod journal;
@@ -34,6 +35,11 @@ use node_setup::failure::Failure;
 /// A file or directory that the gateway cannot use.
 fn unusable(path: &Path, fault: &dyn Display) -> Failure {
     Failure::precondition(format!("{}: {fault}", path.display()))
+}
+
+/// Decodes UTF-16. A last odd byte is left out.
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
+    String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
 }
 
 /// Wall time, in milliseconds since 1970.

@@ -15,8 +15,8 @@ use std::path::{Path, PathBuf};
 use node_setup::durable;
 use node_setup::failure::Failure;
 
+use super::backlog::Backlog;
 use super::inbox::{modified_ms, spool_folder};
-use super::messages::Backlog;
 use super::state::Answer;
 use super::{journal, unusable};
 

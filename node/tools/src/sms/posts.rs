@@ -11,9 +11,10 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::request::Parts;
 use serde_json::{Value, json};
 
-use super::messages::Message;
+use super::messages::{Message, Place, SEGMENTS};
 use super::sender::Sender;
 use super::state::{Identity, Route};
+use super::utf16;
 
 /// Field names in lower case, in the order of preference.
 const SENDER_FIELDS: [&str; 4] = ["from", "sender", "msisdn", "phonenumber"];
@@ -24,6 +25,8 @@ const SENT_AT_FIELDS: [&str; 2] = ["sent_at", "receivedat"];
 const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
 /// Without an id or a time, equal texts of a sender in one such period are one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
+/// The longest text of a node fits into this many segments of UCS-2.
+const SEGMENTS_MAX: usize = 32;
 
 /// How a response carries the answer.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -47,21 +50,26 @@ pub(super) enum PostError {
     Incomplete,
 }
 
-/// The fields of a request by their lower-case names. The first value of a name counts.
+/// The fields of a request.
 #[derive(Default)]
-struct Fields(BTreeMap<String, String>);
+struct Fields {
+    /// By lower-case name. The first value of a name counts.
+    texts: BTreeMap<String, String>,
+    /// The user data header of the SMS, which is binary.
+    udh: Vec<u8>,
+}
 
 impl Fields {
     fn add(&mut self, name: &str, value: String) {
-        self.0.entry(name.to_ascii_lowercase()).or_insert(value);
+        self.texts.entry(name.to_ascii_lowercase()).or_insert(value);
     }
 
     fn add_form(&mut self, form: &str) {
-        let decoded = |text: &str| {
-            percent_encoding::percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
-        };
         for (name, value) in form.split('&').filter_map(|pair| pair.split_once('=')) {
-            self.add(&decoded(name), decoded(value));
+            if name == "udh" {
+                self.udh = unescaped(value);
+            }
+            self.add(&text_of(&unescaped(name)), text_of(&unescaped(value)));
         }
     }
 
@@ -77,7 +85,48 @@ impl Fields {
 
     /// The first of these fields that is not empty.
     fn any(&self, names: &[&str]) -> Option<&str> {
-        names.iter().filter_map(|name| self.0.get(*name)).map(String::as_str).find(|value| !value.is_empty())
+        names
+            .iter()
+            .filter_map(|name| self.texts.get(*name))
+            .map(String::as_str)
+            .find(|value| !value.is_empty())
+    }
+
+    /// The place of a segment: in Vonage's fields, or in the user data header.
+    fn segment(&self) -> Option<Place> {
+        let field = |name: &str| self.any(&[name])?.parse::<u16>().ok();
+        let named = || Some([field("concat-ref")?, field("concat-part")?, field("concat-total")?]);
+        let [reference, number, count] = named().or_else(|| concatenation(&self.udh))?;
+        let (group, number, count) = (format!("{SEGMENTS} {reference} {count}"), number.into(), count.into());
+        (count <= SEGMENTS_MAX && (1..=count).contains(&number)).then_some(Place { group, number, count })
+    }
+}
+
+/// The reference, number and count in a user data header (3GPP TS 23.040, 9.2.3.24.1 and 9.2.3.24.8).
+fn concatenation(udh: &[u8]) -> Option<[u16; 3]> {
+    let mut elements = udh.get(1..)?;
+    loop {
+        match *elements {
+            [0, 3, reference, count, number, ..] => return Some([reference, number, count].map(u16::from)),
+            [8, 4, high, low, count, number, ..] => {
+                return Some([u16::from_be_bytes([high, low]), number.into(), count.into()]);
+            }
+            [_, length, ref rest @ ..] => elements = rest.get(usize::from(length)..)?,
+            _ => return None,
+        }
+    }
+}
+
+fn unescaped(text: &str) -> Vec<u8> {
+    percent_encoding::percent_decode_str(&text.replace('+', " ")).collect()
+}
+
+/// Decodes UTF-8, or UCS-2 as Kannel passes it on without `mo-recode`. Only UCS-2 has a zero before a character.
+fn text_of(bytes: &[u8]) -> String {
+    if bytes.as_chunks().0.iter().any(|[high, low]| *high == 0 && *low != 0) {
+        utf16(bytes, u16::from_be_bytes)
+    } else {
+        String::from_utf8_lossy(bytes).into_owned()
     }
 }
 
@@ -98,12 +147,12 @@ pub(super) fn tokens(head: &Parts) -> Vec<String> {
     let mut query = Fields::default();
     // A token has no spaces, so a plus sign stands for itself.
     query.add_form(&head.uri.query().unwrap_or_default().replace('+', "%2B"));
-    in_header.into_iter().chain(query.0.remove("token")).collect()
+    in_header.into_iter().chain(query.texts.remove("token")).collect()
 }
 
 /// The fields of a request, and the format that its body's type suggests.
 fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
-    let (mut fields, text) = (Fields::default(), String::from_utf8_lossy(body));
+    let (mut fields, text) = (Fields::default(), text_of(body));
     fields.add_form(head.uri.query().unwrap_or_default());
     let is_plain = header(head, CONTENT_TYPE.as_str()).is_some_and(|kind| kind.starts_with("text/plain"));
     let kannel_sender = header(head, "x-kannel-from");
@@ -118,7 +167,7 @@ fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
     if is_plain || kannel_sender.is_some() {
         fields.add("from", kannel_sender.unwrap_or_default().to_owned());
         fields.add("time", header(head, "x-kannel-time").unwrap_or_default().to_owned());
-        fields.add("text", text.into_owned());
+        fields.add("text", text);
     } else {
         fields.add_form(&text);
     }
@@ -128,7 +177,7 @@ fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
 /// The message of a request.
 pub(super) fn parse(head: &Parts, body: &[u8], now: u64) -> Result<(Message, Format), PostError> {
     let (fields, format) = fields(head, body);
-    let has = |name: &str| fields.0.contains_key(name);
+    let has = |name: &str| fields.texts.contains_key(name);
     let event =
         fields.any(&["event"]).filter(|event| event.starts_with("sms:") || event.starts_with("system:"));
     if event.is_some_and(|event| event != "sms:received") {
@@ -147,10 +196,15 @@ pub(super) fn parse(head: &Parts, body: &[u8], now: u64) -> Result<(Message, For
     };
     let (sent_at, period) = (fields.any(&SENT_AT_FIELDS), (now / REPEAT_PERIOD_MS).to_string());
     let mark = fields.any(&ID_FIELDS).or(sent_at).or_else(|| fields.any(&TIME_FIELDS)).unwrap_or(&period);
+    let segment = fields.segment();
+    let source = segment
+        .as_ref()
+        .map_or_else(|| "http".to_owned(), |place| format!("{} {}", place.group, place.number));
     // A provider's counter can restart, so an id alone could hide another message.
-    let identity = Identity::of(&["http", mark, sender.as_str(), text]);
+    let identity = Identity::of(&[&source, mark, sender.as_str(), text]);
     let sent_at = sent_at.and_then(parse_time).map(|at| at.0);
-    Ok((Message { identity, route: Route::Http, sender, text: text.to_owned(), sent_at }, format))
+    let text = text.to_owned();
+    Ok((Message { identity, route: Route::Http, sender, text, sent_at, segment }, format))
 }
 
 impl Format {

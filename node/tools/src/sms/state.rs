@@ -68,6 +68,13 @@ pub(super) struct Group {
     pub(super) repeat: bool,
 }
 
+impl Group {
+    /// The parts that the cluster has not seen.
+    pub(super) fn missed_parts(&self) -> usize {
+        if self.repeat { 0 } else { self.parts.iter().flatten().count() }
+    }
+}
+
 /// A message that has arrived, or a form of several parts that was accepted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Arrival {

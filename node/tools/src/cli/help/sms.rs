@@ -26,6 +26,18 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "The provider's URL for late answers and reminders, with {to} and {text}",
     ),
     (
+        "Kirim dengan POST berisi JSON atau formulir ini; {to} dan {text} boleh ada di sini",
+        "Send by POST with this JSON or form; {to} and {text} may stand here",
+    ),
+    (
+        "Header untuk penyedia, misalnya 'Authorization: Bearer TOKEN'",
+        "A header for the provider, such as 'Authorization: Bearer TOKEN'",
+    ),
+    (
+        "Anggap jawaban terkirim hanya bila respons penyedia memuat teks ini; spasi diabaikan",
+        "Count an answer as sent only if the provider's response has this text; spaces are ignored",
+    ),
+    (
         "Jumlah pesan satu pengirim dalam 10 menit; selebihnya menunggu",
         "Messages of one sender in 10 minutes; further ones wait",
     ),

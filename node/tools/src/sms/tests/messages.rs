@@ -1,7 +1,8 @@
 //! Duplicates, parts, and which messages get an answer.
 
 use super::{NOW, OFFICER, PARTS, TYPED, message, result};
-use crate::sms::messages::{Backlog, Message, Messages};
+use crate::sms::backlog::Backlog;
+use crate::sms::messages::{Message, Messages};
 use crate::sms::state::{HOUR_MS, Route, State};
 
 const MINUTE_MS: u64 = 60_000;
@@ -41,7 +42,7 @@ fn a_whole_form_gets_one_answer_and_a_late_duplicate_no_reminder() {
     messages.decide(number, Some(result("")), false, NOW);
     assert_eq!(messages.receive(message("d", OFFICER, PARTS[0]), 0, NOW), None);
     messages.remind(NOW + HOUR_MS);
-    let report = messages.report(Backlog::default(), Backlog::default(), NOW);
+    let report = messages.state().report(Backlog::default(), Backlog::default(), NOW);
     assert_eq!((answers(&messages), report.incomplete, report.accepted), (vec!["answer "], 0, 2));
     assert!(messages.receive(message("e", OFFICER, PARTS[1]), 0, NOW).is_some(), "the form was sent again");
 }
@@ -95,7 +96,7 @@ fn a_flood_is_dropped_and_gives_one_rejection() {
     for waiting in 0..10 {
         messages.receive(message(&waiting.to_string(), OFFICER, &"\u{e9}".repeat(900)), waiting, NOW);
     }
-    let report = messages.report(Backlog::default(), Backlog::default(), NOW + MINUTE_MS);
+    let report = messages.state().report(Backlog::default(), Backlog::default(), NOW + MINUTE_MS);
     assert_eq!((report.received, report.dropped, report.waiting, report.waiting_s), (10, 7, 3, 60));
     assert_eq!(report.rejections.iter().map(|rejection| &rejection.cause).collect::<Vec<_>>(), ["rate"]);
     assert_eq!(messages.state().submissions[&1].texts[0].len(), sms::TEXT_BYTES_MAX + 2);

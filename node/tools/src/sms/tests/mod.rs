@@ -26,7 +26,7 @@ const PARTS: [&str; 2] = [
 
 fn message(id: &str, sender: &str, text: &str) -> Message {
     let (identity, sender) = (Identity::of(&[id]), Sender::parse(sender));
-    Message { identity, route: Route::Gammu, sender, text: text.to_owned(), sent_at: None }
+    Message { identity, route: Route::Gammu, sender, text: text.to_owned(), sent_at: None, segment: None }
 }
 
 /// A node's result with this cause; an acceptance for an empty one.

@@ -1,12 +1,15 @@
 //! The requests of providers, with the fields that their documentation names.
 
-use http::Request;
 use http::request::Parts;
+use http::{Request, StatusCode};
 use serde_json::json;
 
 use super::{NOW, OFFICER};
+use crate::sms::lanes::Attempt;
+use crate::sms::messages::Messages;
 use crate::sms::posts::{Format, PostError, parse, tokens};
-use crate::sms::send_url::{SendUrl, filled};
+use crate::sms::send_url::SendOptions;
+use crate::sms::state::State;
 
 fn head(query: &str, headers: &[(&str, &str)]) -> Parts {
     let request = Request::post(format!("/sms?{query}"));
@@ -32,6 +35,8 @@ fn each_provider_gives_the_same_message() {
         (head(vonage, &[]), "", Format::Silent),
         (head("from=+6281234567890&text=1%20%26+2", &[]), "", Format::Plain),
         (head("", &kannel), "1 & 2", Format::Plain),
+        (head("from=+6281234567890&text=%001%00+%00%26%00+%002", &[]), "", Format::Plain),
+        (head("", &kannel), "\x001\0 \0&\0 \x002", Format::Plain),
     ] {
         let (message, found) = parse(&head, body.as_bytes(), NOW).unwrap();
         assert_eq!(
@@ -78,11 +83,70 @@ fn an_answer_stays_text() {
     );
     assert!(Format::Twiml.body(None).1.ends_with("<Response></Response>"));
     assert_eq!(Format::Json.body(None).1, r#"{"answer":null}"#);
-    assert_eq!(filled("?to={to}&text={text}", "+62", "a&{to}"), "?to=%2B62&text=a%26%7Bto%7D");
-    for template in ["http://host/?to={to}", "host/{to}{text}", "http://user:secret@host/{to}{text}"] {
-        assert!(
-            SendUrl::parse(template).is_err_and(|failure| !failure.text.contains("secret")),
-            "{template}"
-        );
+}
+
+fn options(url: &str, body: Option<&str>) -> SendOptions {
+    SendOptions { url: Some(url.to_owned()), body: body.map(str::to_owned), ..SendOptions::default() }
+}
+
+#[test]
+fn an_answer_is_escaped_for_query_form_and_json() {
+    let request =
+        |url, body| options(url, body).parse().unwrap().unwrap().request("+62", "a&\"{to}").unwrap();
+    let (places, escaped) = ("to={to}&text={text}", "to=%2B62&text=a%26%22%7Bto%7D");
+    let get = request("http://127.0.0.1/?to={to}&text={text}", None);
+    assert_eq!((get.method().as_str(), get.uri().query()), ("GET", Some(escaped)));
+    let form = request("http://127.0.0.1/", Some(places));
+    assert_eq!((form.method().as_str(), &**form.body()), ("POST", escaped.as_bytes()));
+    let json = request("http://127.0.0.1/", Some(r#"{"to":["{to}"],"text":"{text}"}"#));
+    assert_eq!(json.body(), r#"{"to":["+62"],"text":"a&\"{to}"}"#);
+    assert_eq!(json.headers()["content-type"], "application/json");
+}
+
+#[test]
+fn wrong_send_options_are_refused_without_their_secret() {
+    for options in [
+        options("http://host/?to={to}", None),
+        options("host/{to}{text}", None),
+        options("http://user:secret@host/{to}{text}", None),
+        options("http://host/", Some(r#"{"secret": {to}, "text": "{text}"}"#)),
+        SendOptions { header: Some("secret".to_owned()), ..options("http://host/{to}{text}", None) },
+    ] {
+        assert!(options.parse().is_err_and(|failure| !failure.text.contains("secret")), "{options:?}");
     }
+}
+
+#[test]
+fn a_response_without_the_expected_text_is_not_sent() {
+    let expect = Some(r#""status": "0""#.to_owned());
+    let url =
+        SendOptions { expect, ..options("http://127.0.0.1/{to}{text}", None) }.parse().unwrap().unwrap();
+    assert!(matches!(url.judge(StatusCode::OK, br#"{"messages":[{"status":"0"}]}"#), Attempt::Done(())));
+    assert!(matches!(url.judge(StatusCode::OK, br#"{"messages":[{"status":"9"}]}"#), Attempt::Invalid(_)));
+    assert!(matches!(url.judge(StatusCode::BAD_GATEWAY, br#""status":"0""#), Attempt::Failed(_)));
+}
+
+#[test]
+fn segments_are_joined_in_any_order_and_never_with_an_older_message() {
+    let whole = |segments: &[(u32, &str, u64)]| {
+        let mut messages = Messages::new(State::default(), 600, true);
+        for (id, (number, text, later)) in segments.iter().enumerate() {
+            let query =
+                format!("id={id}&from=1&concat-ref=7&concat-total=3&concat-part={number}&text={text}");
+            messages.receive(parse(&head(&query, &[]), b"", NOW).unwrap().0, 0, NOW + later);
+        }
+        messages.state().submissions.values().map(|submission| submission.texts.join("|")).collect::<Vec<_>>()
+    };
+    let (a, b, c) = ((1, "a", 0), (2, "b", 0), (3, "c", 0));
+    for order in [[a, b, c], [a, c, b], [b, a, c], [b, c, a], [c, a, b], [c, b, a]] {
+        assert_eq!(whole(&order), ["abc"]);
+    }
+    assert_eq!(whole(&[(1, "x", 0), (2, "y", 0), a, c, c, b]), ["abc"]);
+    assert!(whole(&[a, b, (3, "c", 3_600_000)]).is_empty());
+    for udh in ["%05%00%03%07%03%02", "%0A%01%02%00%00%08%04%00%07%03%02"] {
+        let place =
+            parse(&head(&format!("from=1&text=b&udh={udh}"), &[]), b"", NOW).unwrap().0.segment.unwrap();
+        assert_eq!((place.group.as_str(), place.number, place.count), ("segments 7 3", 2, 3));
+    }
+    assert_eq!(whole(&[(4, "d", 0)]), ["d"], "an impossible place makes a plain message");
 }

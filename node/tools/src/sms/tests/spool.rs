@@ -62,6 +62,24 @@ fn the_inbox_gives_whole_messages_in_their_order() {
 }
 
 #[test]
+fn parts_are_joined_whatever_their_times() {
+    let spool = spool();
+    for (name, text, age_ms) in [
+        ("153009_00_+6281234567890_00.txt", "a1", 9_000),
+        ("153001_00_+6281234567890_01.txt", "a2", 9_000),
+        ("153005_00_+6281234567890_02.txt", "a3", 9_000),
+        ("153002_00_+6281234567890_00.txt", "short", 7_000),
+        ("153020_00_+6281234567890_00.txt", "b1", 5_000),
+        ("153008_00_+6281234567890_01.txt", "b2", 5_000),
+    ] {
+        put(&spool, name, text.as_bytes(), age_ms);
+    }
+    let texts: Vec<_> =
+        Inbox::open(spool.path()).unwrap().take().into_iter().map(|taken| taken.0.text).collect();
+    assert_eq!(texts, ["short", "a1a2a3", "b1b2"]);
+}
+
+#[test]
 fn after_a_crash_only_marked_answers_enter_the_outbox() {
     let spool = spool();
     let answer = |number| Answer {
