@@ -25,7 +25,7 @@ rule_files:
 #         - targets: ['127.0.0.1:9093']
 
 scrape_configs:
-  # The rules go by this name: one job for each cluster.
+  # The rules go by this name. Give a further cluster its own job, called rakit-cluster-NAME.
   - job_name: rakit
     scheme: https
     tls_config:

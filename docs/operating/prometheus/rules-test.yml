@@ -590,6 +590,21 @@ tests:
             exp_annotations:
               summary: 'The SMS gateway g gets more rejected messages than accepted ones'
               runbook_url: docs/operating/alerts.md#smsrejected
+  - name: SmsDropped
+    interval: 1m
+    input_series:
+      - series: 'rakit_sms_dropped_total{job="rakit",instance="a:9443",gateway="g"}'
+        values: '0x29 1x40'
+    alert_rule_test:
+      - {eval_time: 29m, alertname: SmsDropped, exp_alerts: []}
+      - eval_time: 31m
+        alertname: SmsDropped
+        exp_alerts:
+          - exp_labels: {job: rakit, gateway: g, severity: warning}
+            exp_annotations:
+              summary: 'The SMS gateway g drops answers or messages'
+              runbook_url: docs/operating/alerts.md#smsdropped
+      - {eval_time: 50m, alertname: SmsDropped, exp_alerts: []}
   - name: CertificateEndsSoon
     interval: 1m
     input_series:
@@ -711,3 +726,52 @@ tests:
         values: '0x90'
     alert_rule_test:
       - {eval_time: 60m, alertname: HeartbeatsUnanswered, exp_alerts: []}
+  - name: LogUnsigned, when a rehearsal has ended and forms keep coming
+    interval: 1m
+    input_series:
+      - series: 'rakit_transparency_entries{job="rakit",instance="a:9443",stage="logged"}'
+        values: '5000x29 10+10x60'
+      - series: 'rakit_transparency_entries{job="rakit",instance="a:9443",stage="totalled"}'
+        values: '5000x29 0+10x60'
+    alert_rule_test:
+      - {eval_time: 40m, alertname: LogUnsigned, exp_alerts: []}
+      - {eval_time: 55m, alertname: LogUnsigned, exp_alerts: []}
+  - name: NodeRestarts and DescriptorsNearlyOut, for another program
+    interval: 1m
+    input_series:
+      - series: 'process_start_time_seconds{job="grafana",instance="a:3000"}'
+        values: '0+60x60'
+      - series: 'process_open_fds{job="grafana",instance="a:3000"}'
+        values: '99x60'
+      - series: 'process_max_fds{job="grafana",instance="a:3000"}'
+        values: '100x60'
+    alert_rule_test:
+      - {eval_time: 30m, alertname: NodeRestarts, exp_alerts: []}
+      - {eval_time: 30m, alertname: DescriptorsNearlyOut, exp_alerts: []}
+  - name: NodeDown and MajorityNotReady, when a second cluster is lost
+    interval: 1m
+    input_series:
+      - series: 'up{job="rakit",instance="a:9443"}'
+        values: '1x60'
+      - series: 'rakit_ready{job="rakit",instance="a:9443",listener="officer"}'
+        values: '1x60'
+      - series: 'up{job="rakit-cluster-jabar",instance="b:9443"}'
+        values: '1x29 0x30'
+      - series: 'rakit_ready{job="rakit-cluster-jabar",instance="b:9443",listener="officer"}'
+        values: '1x29 stale'
+    alert_rule_test:
+      - {eval_time: 29m, alertname: MajorityNotReady, exp_alerts: []}
+      - eval_time: 33m
+        alertname: MajorityNotReady
+        exp_alerts:
+          - exp_labels: {job: rakit-cluster-jabar, severity: critical}
+            exp_annotations:
+              summary: 'No majority of the voters is ready for officers: forms are not taken'
+              runbook_url: docs/operating/alerts.md#majoritynotready
+      - eval_time: 33m
+        alertname: NodeDown
+        exp_alerts:
+          - exp_labels: {job: rakit-cluster-jabar, instance: 'b:9443', severity: warning}
+            exp_annotations:
+              summary: 'b:9443 does not answer'
+              runbook_url: docs/operating/alerts.md#nodedown

@@ -1,13 +1,13 @@
 # What should not stay unnoticed. Each alert has its section in docs/operating/alerts.md: what it means, what to look at, what to do.
 #
 # `severity: critical` is worth waking somebody for, `warning` can wait until the morning outside of the count. The job of the nodes is
-# called `rakit`, one cluster a job; `rules-test.yml` beside this file shows when each fires, and when it does not.
+# called `rakit` or `rakit-cluster-NAME`, one for each cluster; `rules-test.yml` beside this file shows when each fires, and when it does not.
 groups:
   # Single processes.
   - name: rakit-nodes
     rules:
       - alert: NodeDown
-        expr: 'up{job="rakit"} == 0'
+        expr: 'up{job=~"rakit(-cluster-.+)?"} == 0'
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -28,13 +28,13 @@ groups:
           summary: '{{ $labels.instance }} has been out of use for two hours'
           runbook_url: docs/operating/alerts.md#nodedrainedlong
       - alert: NodeRestarts
-        expr: changes(process_start_time_seconds[1h]) > 2
+        expr: 'changes(process_start_time_seconds{job=~"rakit(-cluster-.+)?"}[1h]) > 2'
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has started again more than twice in an hour'
           runbook_url: docs/operating/alerts.md#noderestarts
       - alert: DescriptorsNearlyOut
-        expr: process_open_fds / process_max_fds > 0.8
+        expr: 'process_open_fds{job=~"rakit(-cluster-.+)?"} / process_max_fds > 0.8'
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -46,7 +46,8 @@ groups:
       - alert: MajorityNotReady
         expr: |-
           2 * sum by (job) (rakit_ready{listener="officer"}) <= max by (job) (rakit_members{role="voter"})
-          or absent(rakit_ready{listener="officer"})
+          or (count by (job) (up{job=~"rakit(-cluster-.+)?"}) unless on (job) rakit_ready{listener="officer"})
+          or (absent(rakit_ready{listener="officer"}) unless on () up{job=~"rakit(-cluster-.+)?"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -75,7 +76,7 @@ groups:
       - alert: HeartbeatsUnanswered
         expr: |-
           sum by (job) (rate(rakit_raft_heartbeats_unanswered_total[5m])) / sum by (job) (rate(rakit_raft_heartbeats_total[5m])) > 0.02
-          and on (job) min by (job) (up{job="rakit"}) == 1
+          and on (job) min by (job) (up{job=~"rakit(-cluster-.+)?"}) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -123,10 +124,12 @@ groups:
         annotations:
           summary: 'A node lost entries that it had acknowledged'
           runbook_url: docs/operating/alerts.md#peerfenced
+      # The end of a rehearsal starts a new, shorter log.
       - alert: LogUnsigned
         expr: |-
           rakit_transparency_entries{stage="totalled"}
           < ignoring (stage) rakit_transparency_entries{stage="logged"} offset 15m
+          unless on (job, instance) resets(rakit_transparency_entries{stage="logged"}[20m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -255,6 +258,12 @@ groups:
         annotations:
           summary: 'The SMS gateway {{ $labels.gateway }} gets more rejected messages than accepted ones'
           runbook_url: docs/operating/alerts.md#smsrejected
+      - alert: SmsDropped
+        expr: max by (job, gateway) (increase(rakit_sms_dropped_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The SMS gateway {{ $labels.gateway }} drops answers or messages'
+          runbook_url: docs/operating/alerts.md#smsdropped
   # What is due in the coming days.
   - name: rakit-upkeep
     rules:
