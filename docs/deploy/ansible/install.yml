@@ -47,21 +47,44 @@
       ansible.builtin.stat:
         path: /var/lib/rakit/data
       register: data
-    - name: Give it settings, certificates and data
-      ansible.builtin.copy:
-        src: "{{ cluster_dir }}/node-{{ number }}/"
-        dest: /var/lib/rakit/
-        owner: rakit
-        group: rakit
-        mode: preserve
-        directory_mode: "0700"
-      when: not data.stat.exists
-    # A node's data must never be started twice: the control node keeps no copy.
-    - name: Remove its data from the control node
+    - name: Look whether the control node still has a copy
       delegate_to: localhost
-      ansible.builtin.file:
+      ansible.builtin.stat:
         path: "{{ cluster_dir }}/node-{{ number }}"
-        state: absent
+      register: original
+    - name: Refuse two copies
+      ansible.builtin.fail:
+        msg: The node has data, and so has {{ cluster_dir }}/node-{{ number }}. Remove the one that is not meant to run.
+      when: data.stat.exists and original.stat.exists
+    - name: Give it settings, certificates and data
+      when: not data.stat.exists
+      block:
+        # Ansible copies file by file, so a broken connection leaves a part.
+        - name: Remove the rest of an earlier attempt
+          ansible.builtin.file:
+            path: /var/lib/rakit/incoming
+            state: absent
+        - name: Copy beside their place
+          ansible.builtin.copy:
+            src: "{{ cluster_dir }}/node-{{ number }}/"
+            dest: /var/lib/rakit/incoming/
+            owner: rakit
+            group: rakit
+            mode: preserve
+            directory_mode: "0700"
+        - name: Move them into place, the data last
+          ansible.builtin.shell:
+            cmd: >-
+              find incoming -mindepth 1 -maxdepth 1 ! -name data -exec cp --archive --target-directory=. {} +
+              && sync --file-system . && mv --no-target-directory incoming/data data && rm -r incoming && sync --file-system .
+            chdir: /var/lib/rakit
+            creates: /var/lib/rakit/data
+        # A node's data must never be started twice. Only a copy that has just arrived whole is removed.
+        - name: Remove its data from the control node
+          delegate_to: localhost
+          ansible.builtin.file:
+            path: "{{ cluster_dir }}/node-{{ number }}"
+            state: absent
 
 - name: Start
   hosts: nodes

@@ -20,6 +20,8 @@ FROM debian:bookworm-slim
 # The number is written down: volumes keep it.
 RUN useradd --system --uid 10001 --user-group --home-dir /var/lib/rakit --shell /usr/sbin/nologin rakit && \
     install --directory --owner=rakit --group=rakit --mode=0700 /var/lib/rakit
+# `rakit verify` and `rakit witness` read public sites over HTTPS.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /rakit /usr/local/bin/rakit
 COPY --chmod=0755 docs/deploy/container/probe /usr/local/bin/rakit-probe
 COPY LICENSE docs/attribution.md /usr/share/doc/rakit/
