@@ -339,3 +339,26 @@ async fn every_kind_of_answer_says_how_it_may_be_used() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_fast_path_honours_host_if_match_and_each_accept_encoding_line() {
+    let cluster = Cluster::with_register().await;
+    let address = cluster.nodes()[0].public.trim_start_matches("http://").trim_end_matches('/').to_owned();
+    let ask = async |lines: &str| {
+        let mut stream = tokio::net::TcpStream::connect(&address).await.unwrap();
+        stream.write_all(format!("HEAD / HTTP/1.1\r\n{lines}\r\n\r\n").as_bytes()).await.unwrap();
+        let mut head = String::new();
+        while !head.ends_with("\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap().into());
+        }
+        head
+    };
+    let two_lines = "Host: x\r\nAccept-Encoding: compress\r\nAccept-Encoding: gzip";
+    wait::until("a compressed page", async || ask(two_lines).await.contains("encoding: gzip").then_some(()))
+        .await;
+    for (lines, status) in
+        [("Host: a b/c", 400), ("Host: x\r\nIf-Match: \"0\"", 412), ("Host: [::1]:80\r\nIf-Match: *", 200)]
+    {
+        assert_eq!(statuses(&ask(lines).await), [status], "{lines}");
+    }
+}

@@ -143,3 +143,11 @@ impl<B: Body + Unpin> Body for AnswerBody<B> {
         self.body.size_hint()
     }
 }
+
+/// Turns the response to a GET into that to a HEAD, which states the same length (RFC 9110, 8.6).
+pub fn without_body<B: Body + Default>(response: &mut http::Response<B>) {
+    let length = std::mem::take(response.body_mut()).size_hint().exact();
+    if let Some(length) = length.filter(|length| *length > 0) {
+        response.headers_mut().insert(http::header::CONTENT_LENGTH, length.into());
+    }
+}

@@ -21,6 +21,7 @@ use tokio::time::timeout;
 use tower::Service;
 
 use super::body::AnswerBody;
+use super::conditions::{IfMatch, names_one_host};
 use super::handshakes::Handshakes;
 use super::keep_alive::KeepAliveHandle;
 use super::ready::{self, FastPath, FastPathExit};
@@ -265,6 +266,7 @@ where
         request.extensions_mut().extend(self.peer.clone());
         let client = self.shared.proxies.client(self.client, request.headers());
         request.extensions_mut().insert(ClientAddress(client));
+        let if_match = IfMatch::of(request.method(), request.headers());
         // `poll_ready` is skipped: an axum `Router` is always ready.
         let answer = names_one_host(&request).then(|| self.shared.service.clone().call(request));
         let counters = Arc::clone(&self.shared.counters);
@@ -274,6 +276,7 @@ where
             let mut response = match answer.map(|answer| timeout(limits.request_timeout, answer)) {
                 None => without_host().map(Either::Right),
                 Some(timed) => match timed.await {
+                    Ok(Ok(response)) if if_match.fails(&response) => changed().map(Either::Right),
                     Ok(Ok(response)) => response.map(Either::Left),
                     Ok(Err(never)) => match never {},
                     Err(_elapsed) => {
@@ -301,16 +304,13 @@ where
     }
 }
 
-/// RFC 9112, section 3.2: HTTP/1.1 needs exactly one `Host`, and no version allows two.
-fn names_one_host(request: &Request<RequestBody>) -> bool {
-    match request.headers().get_all(header::HOST).iter().count() {
-        0 => request.version() != Version::HTTP_11,
-        hosts => hosts == 1,
-    }
+fn changed() -> Response<Full<Bytes>> {
+    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":412,"detail":"Isinya tidak cocok dengan If-Match.","code":"bad-request","retryable":false"#;
+    problem(StatusCode::PRECONDITION_FAILED, fields)
 }
 
 fn without_host() -> Response<Full<Bytes>> {
-    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":400,"detail":"Kepala Host harus ada tepat satu kali.","code":"bad-request","retryable":false"#;
+    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":400,"detail":"Kepala Host harus sah dan ada tepat satu kali.","code":"bad-request","retryable":false"#;
     problem(StatusCode::BAD_REQUEST, fields)
 }
 

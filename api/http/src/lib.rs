@@ -19,6 +19,7 @@
 mod accept;
 pub mod address;
 mod body;
+mod conditions;
 mod connection;
 mod counters;
 mod handshakes;
@@ -40,7 +41,7 @@ mod writing;
 mod tests;
 
 pub use accept::{Accept, BoxedStream, HttpStream, Plain, Protocol, Stream, TlsMarker};
-pub use body::RequestBody;
+pub use body::{RequestBody, without_body};
 pub use connection::RemoteAddress;
 pub use counters::{Counters, Counts, ListenerCounters};
 pub use limits::{Limits, UploadLimits};

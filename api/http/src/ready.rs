@@ -18,6 +18,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, Sleep};
 
+use super::conditions::is_plain;
 use super::keep_alive::KeepAliveHandle;
 use super::writing::write;
 use super::{BoxedStream, Counters, Limits, ReadyBody};
@@ -318,7 +319,7 @@ pub(super) fn parse(read: &[u8], ready: &dyn Ready, out: &mut Vec<u8>) -> ParseS
         Some(_) | None => return ParseStep::Other,
     };
     let hosts = request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case("host")).count();
-    if request.version != Some(1) || hosts != 1 || !request.headers.iter().all(plain) {
+    if request.version != Some(1) || hosts != 1 || !request.headers.iter().all(is_plain) {
         return ParseStep::Other;
     }
     let Some(target) = request.path.filter(|target| target.starts_with('/')) else { return ParseStep::Other };
@@ -333,15 +334,6 @@ pub(super) fn parse(read: &[u8], ready: &dyn Ready, out: &mut Vec<u8>) -> ParseS
     }
     out.extend_from_slice(body.bytes());
     ParseStep::Answered(length, None)
-}
-
-/// Whether a header leaves message framing and keep-alive unchanged.
-fn plain(header: &httparse::Header<'_>) -> bool {
-    const FRAMING: [&str; 5] = ["content-length", "transfer-encoding", "expect", "upgrade", "trailer"];
-    if header.name.eq_ignore_ascii_case("connection") {
-        return header.value.eq_ignore_ascii_case(b"keep-alive");
-    }
-    !FRAMING.iter().any(|name| header.name.eq_ignore_ascii_case(name))
 }
 
 /// A stream that replays already-read bytes before it reads new ones.

@@ -10,12 +10,13 @@ use api_site::page::accepts_gzip;
 use axum::body::Body;
 use axum::extract::{MatchedPath, Request, State};
 use axum::http::header::{
-    ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ALLOW, CACHE_CONTROL,
-    CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
+    ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
+    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, ALLOW,
+    CACHE_CONTROL, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
 };
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
 use tokio::time::Instant;
 use tracing::{Instrument as _, field};
@@ -66,8 +67,7 @@ pub(super) async fn around<F: Future<Output = Response>>(
     let fresh = request.uri().query().is_some_and(asks_for_freshness);
     let waits = request.uri().query().is_some_and(asks_to_wait);
     let mut response = if state.listener == Listener::Public && !reads {
-        let problem = Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) };
-        problem.respond(id)
+        other_method(&request, id)
     } else {
         let answered = AssertUnwindSafe(run(request)).catch_unwind().await;
         answered.unwrap_or_else(|_| {
@@ -81,7 +81,7 @@ pub(super) async fn around<F: Future<Output = Response>>(
         response = not_modified(response);
     }
     if method == Method::HEAD {
-        *response.body_mut() = Body::empty();
+        api_http::without_body(&mut response);
     }
     if fresh {
         // Freshness holds only for this request, so caches must not store the response, not even for an outage.
@@ -98,6 +98,20 @@ pub(super) async fn around<F: Future<Output = Response>>(
     }
     state.api.0.meters.answered(state.listener, ResponseSample { status, writes: !reads, took });
     response
+}
+
+/// The public listener's response to a request that is no read: a CORS preflight, or else a refusal.
+fn other_method(request: &Request, id: &str) -> Response {
+    if request.method() != Method::OPTIONS || !request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD) {
+        return Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) }
+            .respond(id);
+    }
+    let allowed = [
+        (ACCESS_CONTROL_ALLOW_METHODS, "GET, HEAD"),
+        (ACCESS_CONTROL_ALLOW_HEADERS, "*"),
+        (ACCESS_CONTROL_MAX_AGE, "86400"),
+    ];
+    (StatusCode::NO_CONTENT, allowed).into_response()
 }
 
 /// The request's idempotency key as the log and the state show it: 32 hexadecimal digits, however the client wrote it.

@@ -30,6 +30,8 @@ const TEXT: &str = "text/plain; charset=utf-8";
 const BINARY: &str = "application/octet-stream";
 /// A tile never changes within a log, but a new log reuses its path.
 const TILE_CACHING: &str = "public, max-age=300, stale-if-error=86400";
+/// tlog-tiles lets caches keep a checkpoint for seconds only.
+const CHECKPOINT_CACHING: &str = "public, max-age=2";
 /// When to ask again for a proof that no checkpoint covers yet, in seconds.
 const RECEIPT_RETRY_S: u32 = 2;
 const TOTALS_RETRY_S: u32 = 10;
@@ -61,7 +63,9 @@ fn signed(view: &dyn StateView, kind: CheckpointKind) -> Result<SignedText, Prob
 
 async fn checkpoint(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let view = state.ports().queries.local()?;
-    Ok(file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.note()))
+    let mut response = file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.note());
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(CHECKPOINT_CACHING));
+    Ok(response)
 }
 
 async fn keys(State(state): State<HandlerState>) -> Result<Response, Problem> {

@@ -100,3 +100,18 @@ async fn a_panic_ends_its_request_only() {
     world.node.panicking.store(false, Ordering::Relaxed);
     assert_eq!(world.get("/api/v1/status").await.status, 200);
 }
+
+#[tokio::test]
+async fn head_preflight_and_401_have_the_headers_of_their_standards() {
+    let world = World::new().await;
+    let head = call(&world.public, "HEAD", "/api/v1/regions/0", &[], None).await;
+    let length = world.get("/api/v1/regions/0").await.body.to_string().len();
+    assert_eq!(head.header("content-length"), length.to_string());
+    let asks =
+        [("access-control-request-method", "GET"), ("access-control-request-headers", "if-none-match")];
+    let preflight = call(&world.public, "OPTIONS", "/api/v1/contests", &asks, None).await;
+    let allowed = ["origin", "headers"].map(|name| preflight.header(&format!("access-control-allow-{name}")));
+    assert_eq!((preflight.status, allowed), (204, ["*"; 2]));
+    let anonymous = call(&world.officer, "GET", "/api/v1/accounts", &[], None).await;
+    assert_eq!((anonymous.status, anonymous.header("www-authenticate")), (401, "Bearer"));
+}

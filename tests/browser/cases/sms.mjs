@@ -27,7 +27,7 @@ async function network(stage, phone, on) {
 function textOf(link, number) {
   const [address, text] = link.split("?body=");
   equal(address, `sms:${number}`, "the link's number");
-  return text;
+  return decodeURIComponent(text);
 }
 
 /** Taps the offer. Returns the link that the phone's message program would get. */

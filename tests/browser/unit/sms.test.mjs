@@ -61,8 +61,8 @@ test("no message stands for another request than the queued one", async () => {
 });
 
 test("a link has the separator of its phone", () => {
-  assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (Linux; Android 10; K)"), "sms:+62811?body=RK1-*");
-  assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (iPhone; CPU iPhone OS 17_3 like Mac OS X)"), "sms:+62811&body=RK1-*");
+  assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (Linux; Android 10; K)"), "sms:+62811?body=RK1-%2A");
+  assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (iPhone; CPU iPhone OS 17_3 like Mac OS X)"), "sms:+62811&body=RK1-%2A");
 });
 
 test("the key outlasts an older node and the session's end, but not SMS or a sign-out", async () => {

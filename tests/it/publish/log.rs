@@ -36,7 +36,10 @@ async fn the_log_comes_from_the_disk_and_proofs_from_the_nodes() {
             "{path}"
         );
         assert_eq!(file.header("content-type"), own.header("content-type"), "{path}");
-        assert!(file.header("cache-control").contains(&format!("max-age={lifetime_s},")), "{path}: {file:?}");
+        assert!(
+            file.header("cache-control").split(", ").any(|part| part == format!("max-age={lifetime_s}")),
+            "{path}: {file:?}"
+        );
     }
     let station = &stations()[0];
     for path in [format!("/log/receipts/{CONTEST}/{station}/1"), format!("/log/totals/{CONTEST}/{station}")] {

@@ -41,9 +41,9 @@ pub(super) struct AcceptedEncodings {
 }
 
 /// Parses `Accept-Encoding`. Only `q=0` matters; among accepted encodings the smallest body wins.
-pub(super) fn accepted(header: &[u8]) -> AcceptedEncodings {
+pub(super) fn accepted<'a>(lines: impl IntoIterator<Item = &'a [u8]>) -> AcceptedEncodings {
     let mut accepted = AcceptedEncodings::default();
-    for part in header.split(|byte| *byte == b',') {
+    for part in lines.into_iter().flat_map(|line| line.split(|byte| *byte == b',')) {
         let mut fields = part.split(|byte| *byte == b';');
         let name = fields.next().unwrap_or_default().trim_ascii();
         let taken = !fields.any(|field| zero_weight(field.trim_ascii()));
@@ -76,7 +76,7 @@ mod tests {
     #[test]
     fn encodings_are_read_with_their_weights() {
         let read = |header: &str| {
-            let accepted = accepted(header.as_bytes());
+            let accepted = accepted([header.as_bytes()]);
             (accepted.gzip, accepted.brotli)
         };
         assert_eq!(read("gzip, deflate, br, zstd"), (true, true));

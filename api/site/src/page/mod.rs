@@ -223,8 +223,7 @@ impl Page {
 
     /// Like [`Self::respond`], for the fast path. Returns the unterminated head and the body, which is empty for a 304.
     pub(crate) fn wire(&self, request: &ReadyRequest<'_>) -> (&Bytes, ReadyBody) {
-        let accepted = request.values("accept-encoding").next().unwrap_or_default();
-        let variant = self.variant_in(accepted);
+        let variant = self.variant_in(request.values("accept-encoding"));
         let mut tags = request.values("if-none-match");
         if tags.any(|tags| encoding::names_tag(tags, variant.etag.as_bytes())) {
             return (&variant.unchanged, ReadyBody::default());
@@ -233,10 +232,10 @@ impl Page {
     }
 
     fn variant_for(&self, request: &HeaderMap) -> &Variant {
-        self.variant_in(request.get(header::ACCEPT_ENCODING).map_or(&b""[..], HeaderValue::as_bytes))
+        self.variant_in(request.get_all(header::ACCEPT_ENCODING).iter().map(HeaderValue::as_bytes))
     }
 
-    fn variant_in(&self, accepted: &[u8]) -> &Variant {
+    fn variant_in<'a>(&self, accepted: impl Iterator<Item = &'a [u8]>) -> &Variant {
         let accepted = encoding::accepted(accepted);
         let brotli = accepted.brotli.then(|| self.brotli_without_waiting()).flatten();
         brotli.or_else(|| accepted.gzip.then(|| self.gzip()).flatten()).unwrap_or(&self.identity)
@@ -315,5 +314,5 @@ fn head(status: &str, headers: &HeaderMap, length: Option<usize>) -> Bytes {
 /// Whether an `Accept-Encoding` value allows gzip.
 #[must_use]
 pub fn accepts_gzip(value: &[u8]) -> bool {
-    encoding::accepted(value).gzip
+    encoding::accepted([value]).gzip
 }

@@ -137,7 +137,7 @@ impl Publisher {
         let mut response = problem.respond(id);
         response.headers_mut().extend(headers);
         if method == Method::HEAD {
-            *response.body_mut() = axum::body::Body::empty();
+            api_http::without_body(&mut response);
         }
         response.map(http_body_util::Either::Right)
     }

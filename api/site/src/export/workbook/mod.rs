@@ -183,8 +183,12 @@ fn letters(position: usize) -> String {
 fn put_text(xml: &mut String, (column, line): (&str, u32), style: &str, text: &str) -> fmt::Result {
     let spaces = if text.trim() == text { "" } else { " xml:space=\"preserve\"" };
     write!(xml, "<c r=\"{column}{line}\"{style} t=\"inlineStr\"><is><t{spaces}>")?;
-    for letter in text.chars() {
+    for (at, letter) in text.char_indices() {
         match letter {
+            // A spreadsheet would read `_x0041_` as `A` (ECMA-376, 22.9.2.19).
+            '_' if matches!(text.as_bytes().get(at..), Some([_, b'x', _, _, _, _, b'_', ..])) => {
+                xml.push_str("_x005F_");
+            }
             '&' => xml.push_str("&amp;"),
             '<' => xml.push_str("&lt;"),
             '>' => xml.push_str("&gt;"),

@@ -71,3 +71,10 @@ fn a_large_province_goes_out_as_it_is_written() {
     assert_eq!(xml.matches("<row ").count(), ROWS);
     assert!(xml.contains("<c r=\"B140000\"><v>139999</v></c></row></sheetData>"));
 }
+
+#[test]
+fn text_that_looks_like_an_escape_stays_text() {
+    let mut xml = String::new();
+    put_text(&mut xml, ("A", 1), "", "a_b_x0041_").unwrap();
+    assert!(xml.contains("<t>a_b_x005F_x0041_</t>"), "{xml}");
+}

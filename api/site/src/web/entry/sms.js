@@ -132,9 +132,9 @@ export async function messagesOf(item, key) {
   return Promise.all(pieces.map((piece, position) => withChecksum(`${VERSION}${position + 1}${pieces.length}${mac.slice(0, 4)}${piece}`)));
 }
 
-/** The link that opens a message. RFC 5724 puts "?" before the body; Apple's devices need "&". */
+/** The link that opens a message. RFC 5724 escapes "*" and puts "?" before the body; Apple's devices need "&". */
 export function linkOf(number, text, userAgent) {
-  return `sms:${number}${/iPhone|iPad|iPod|Macintosh/.test(userAgent) ? "&" : "?"}body=${text}`;
+  return `sms:${number}${/iPhone|iPad|iPod|Macintosh/.test(userAgent) ? "&" : "?"}body=${text.replaceAll("*", "%2A")}`;
 }
 
 const TITLE = "Tidak ada internet?";
