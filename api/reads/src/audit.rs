@@ -7,7 +7,7 @@ use api_contract::dto::audit::AuditLine;
 use api_contract::dto::text::time;
 use tally::amendment::{Subject, ValueChange};
 use tally::audit::{Actor, Address, AuditEvent, AuditRecord};
-use tally::ids::{AccountId, ContestId};
+use tally::ids::{AccountId, ContestId, hex};
 
 use crate::ports::{AuditPosition, ReadError, StateView};
 
@@ -69,10 +69,17 @@ fn amended(subject: Subject, reason: &str) -> EventDescription {
     (event, Some(subject), vec![("reason", reason.to_owned())])
 }
 
+fn counts(created: u32, changed: u32) -> Vec<(&'static str, String)> {
+    vec![("created", created.to_string()), ("changed", changed.to_string())]
+}
+
+/// A removed witness has no key.
+fn with_key(event: &'static str, subject: &dyn ToString, key: Option<String>) -> EventDescription {
+    let event = if key.is_some() { event } else { "witness_removed" };
+    (event, Some(subject.to_string()), key.map(|key| ("key", key)).into_iter().collect())
+}
+
 fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, ReadError> {
-    let counts = |created: &u32, changed: &u32| {
-        vec![("created", created.to_string()), ("changed", changed.to_string())]
-    };
     Ok(match event {
         AuditEvent::Founded => ("founded", None, Vec::new()),
         AuditEvent::LevelRaised(level) => ("level_raised", Some(level.to_string()), Vec::new()),
@@ -80,11 +87,13 @@ fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, 
         AuditEvent::NodeStarted { node, release } => {
             ("node_started", Some(node.0.to_string()), vec![("release", release.clone())])
         }
+        AuditEvent::WitnessChanged { name, key } => with_key("witness_changed", name, key.clone()),
+        AuditEvent::LogKeyChanged { node, key } => with_key("log_key_changed", &node.0, Some(hex(key))),
         AuditEvent::RegionsDefined { created, changed } => {
-            ("regions_defined", None, counts(created, changed))
+            ("regions_defined", None, counts(*created, *changed))
         }
         AuditEvent::StationsDefined { created, changed } => {
-            ("stations_defined", None, counts(created, changed))
+            ("stations_defined", None, counts(*created, *changed))
         }
         AuditEvent::SeatsDefined { election, seats, threshold_basis_points: threshold } => {
             let details =
@@ -92,7 +101,7 @@ fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, 
             ("seats_defined", Some(election.to_string()), details)
         }
         AuditEvent::EarlierDefined { contest, created, changed } => {
-            ("earlier_results_defined", Some(contest.to_string()), counts(created, changed))
+            ("earlier_results_defined", Some(contest.to_string()), counts(*created, *changed))
         }
         AuditEvent::Amended { subject, reason, .. } => amended(*subject, reason),
         AuditEvent::Rehearsal { running, reason } => (

@@ -232,6 +232,20 @@ pub enum AuditEvent {
         /// The decision.
         verdict: ComplaintVerdict,
     },
+    /// A witness of the transparency log was registered, removed or given another key.
+    WitnessChanged {
+        /// Its name.
+        name: String,
+        /// Its verifier key; `None` if it was removed.
+        key: Option<String>,
+    },
+    /// A voter's key for the transparency log was replaced.
+    LogKeyChanged {
+        /// The voter.
+        node: NodeId,
+        /// The new public key.
+        key: [u8; 32],
+    },
 }
 
 /// A record of the audit log, keyed by its position in the Raft log.

@@ -254,3 +254,16 @@ fn the_bytes_of_the_transparency_log_do_not_change() {
         assert_eq!(&decode_row(key, frame).unwrap(), row);
     }
 }
+
+#[test]
+fn the_bytes_of_changed_witnesses_and_keys_do_not_change() {
+    let rows = [
+        AuditEvent::WitnessChanged { name: "A".to_owned(), key: Some("key".to_owned()) },
+        AuditEvent::WitnessChanged { name: "A".to_owned(), key: None },
+        AuditEvent::LogKeyChanged { node: NodeId(3), key: [8; 32] },
+    ]
+    .map(|event| Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event }));
+    let frames = rows.each_ref().map(encode_row);
+    golden("audited-keys-v1", &frames);
+    assert_eq!(frames.map(|frame| decode_row(&RowKey::Audit(90, 1, 0), &frame).unwrap()), rows);
+}

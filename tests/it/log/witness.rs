@@ -115,6 +115,14 @@ async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     assert_eq!(witness.passes(&words).await["outcome"], "cosigned", "after a restart");
     drop(command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0));
     listed(&cluster, "no witness", |list| *list == json!([])).await;
+    let audit =
+        officer.get("/api/v1/audit?limit=1000&consistency=linearizable").await.expect_status(200).json();
+    let records = audit["records"].as_array().unwrap();
+    for (event, subject) in [("witness_changed", NAME), ("log_key_changed", "2"), ("witness_removed", NAME)] {
+        let subjects: Vec<_> =
+            records.iter().filter(|line| line["event"] == event).map(|line| &line["subject"]).collect();
+        assert_eq!(subjects, [subject], "{event}");
+    }
 }
 
 /// The site serves older totals with a wrong page. Then it serves newer totals with the right page.

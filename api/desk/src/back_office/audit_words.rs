@@ -1,7 +1,7 @@
 //! The audit log's names in Indonesian. An unknown name is shown as it is.
 
 /// Events, by their names in the API.
-pub(super) const EVENTS: [(&str, &str); 27] = [
+pub(super) const EVENTS: [(&str, &str); 30] = [
     ("signed_in", "Masuk"),
     ("signed_out", "Keluar"),
     ("sign_in_failed", "Gagal masuk"),
@@ -29,9 +29,12 @@ pub(super) const EVENTS: [(&str, &str); 27] = [
     ("level_raised", "Tingkat fitur dinaikkan"),
     ("node_allocated", "Nomor simpul diberikan"),
     ("node_started", "Simpul berganti rilis"),
+    ("witness_changed", "Saksi log didaftarkan"),
+    ("witness_removed", "Saksi log dihapus"),
+    ("log_key_changed", "Kunci log diganti"),
 ];
 
-const DETAILS: [(&str, &str); 27] = [
+const DETAILS: [(&str, &str); 28] = [
     ("active", "aktif"),
     ("address", "alamat"),
     ("after", "sesudah"),
@@ -45,6 +48,7 @@ const DETAILS: [(&str, &str); 27] = [
     ("credential", "sandi atau kode baru"),
     ("enabled", "dipasang"),
     ("false", "tidak"),
+    ("key", "kunci"),
     ("kind", "jenis"),
     ("name", "nama"),
     ("number", "nomor"),

@@ -60,6 +60,9 @@ choice! {
         19 => Rehearsal { running: bool, reason: String },
         // From level 5 on.
         20 => EarlierDefined { contest: String, created: u32, changed: u32 },
+        // From level 9 on.
+        21 => WitnessChanged { name: String, key: Option<String> },
+        22 => LogKeyChanged { node: u64, key: [u8; 32] },
     }
 }
 

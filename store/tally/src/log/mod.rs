@@ -20,6 +20,8 @@ use crate::ids::hex;
 
 /// The feature level from which the log is kept.
 pub const LOG_LEVEL: u32 = 7;
+/// The feature level from which changes of witnesses and keys enter the audit log.
+pub const AUDITED_LEVEL: u32 = 9;
 /// Events from before the log that one command adds. More would delay the writes behind it.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
 /// Most registered witnesses.

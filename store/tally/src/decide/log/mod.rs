@@ -7,7 +7,8 @@ pub(super) use self::tree::append_new_events;
 use super::CommandResult;
 use super::draft::{Case, Draft};
 use super::rights::Caller;
-use crate::log::{LogCommand, TEXT_BYTES_MAX};
+use crate::audit::AuditEvent;
+use crate::log::{AUDITED_LEVEL, LogCommand, Signatures, TEXT_BYTES_MAX};
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
@@ -44,8 +45,30 @@ pub(super) fn decide(
             }
         }
     }
+    if draft.ledger.level >= AUDITED_LEVEL
+        && let Some(event) = audit_event(command, before.unwrap_or(&Signatures::default()), &signatures)
+    {
+        draft.note(event);
+    }
     if before != Some(&signatures) {
         draft.put(RowKey::Signatures, Row::Signatures(signatures.into()));
     }
     Ok(Outcome::Done)
+}
+
+/// A voter's first key is part of its joining, which has its own record.
+fn audit_event(command: &LogCommand, before: &Signatures, after: &Signatures) -> Option<AuditEvent> {
+    match command {
+        LogCommand::SetWitness { name, key } => (before.witnesses != after.witnesses)
+            .then(|| AuditEvent::WitnessChanged { name: name.clone(), key: key.clone() }),
+        LogCommand::SetKey { node, key } => {
+            let had_key = before.signers.iter().any(|signer| signer.node == *node && signer.key.is_some());
+            (had_key && before.signers != after.signers)
+                .then_some(AuditEvent::LogKeyChanged { node: *node, key: *key })
+        }
+        LogCommand::Extend
+        | LogCommand::SetSigners(_)
+        | LogCommand::Sign { .. }
+        | LogCommand::Cosign { .. } => None,
+    }
 }
