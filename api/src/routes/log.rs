@@ -19,7 +19,7 @@ use tally::region::StationCode;
 use tlog::note::Note;
 use tlog::tile::Tile;
 use transparency::forms;
-use transparency::reader::{self, Lookup};
+use transparency::reader::{self, Lookup, Under};
 use transparency::witnesses::with_cosignatures;
 
 use super::compression::TaggedBody;
@@ -46,6 +46,8 @@ pub(super) fn router() -> Router<HandlerState> {
         .route("/log/forms/{*path}", get(tile))
         .route("/log/contests/{contest}", get(options))
         .route("/log/receipts/{contest}/{station}/{revision}", get(receipt))
+        .route("/log/receipts/{contest}/{station}/{revision}/cosigned", get(receipt))
+        .route("/log/receipts/{contest}/{station}/{revision}/cosigned/{*witness}", get(receipt))
         .route("/log/totals/{contest}/{station}", get(totals_proof))
 }
 
@@ -138,16 +140,32 @@ fn proof(
     }
 }
 
+#[derive(serde::Deserialize)]
+struct ReceiptPath {
+    contest: String,
+    station: String,
+    revision: String,
+    witness: Option<String>,
+}
+
 async fn receipt(
     State(state): State<HandlerState>,
-    Path((contest, station, revision)): Path<(String, String, String)>,
+    Path(ReceiptPath { contest, station, revision, witness }): Path<ReceiptPath>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (contest, station) = target(&contest, &station)?;
+    let form = target(&contest, &station)?;
     let revision = (revision != "latest").then(|| revision.parse()).transpose();
     let revision = revision.map_err(|_| Problem::new(Code::NotFound))?;
+    let is_cosigned = witness.is_some() || request.uri().path().ends_with("/cosigned");
     let read = move |view: &dyn StateView| {
-        proof(view, reader::receipt(view, contest, station, revision)?, RECEIPT_RETRY_S)
+        if !is_cosigned {
+            return proof(view, reader::receipt(view, form, revision, Under::Newest)?, RECEIPT_RETRY_S);
+        }
+        let name = witness.as_deref();
+        if !view.signatures()?.witnesses.iter().any(|known| name.is_none_or(|name| known.name == name)) {
+            return Err(Problem::with_detail(Code::NotFound, "Tidak ada saksi terdaftar yang dimaksud."));
+        }
+        proof(view, reader::receipt(view, form, revision, Under::Cosigned(name))?, TOTALS_RETRY_S)
     };
     in_pool(&state, client_address(request.extensions()), read).await
 }

@@ -20,8 +20,8 @@ use tlog::tile::{FULL_WIDTH, Tile, TileKind, append_entry, subtree_hash};
 use tlog::tree::{Hash, leaf_hash};
 
 use crate::checkpoint::Statement;
-use crate::forms;
 use crate::receipt::ReceiptProof;
+use crate::{forms, witnesses};
 
 const WIDTH: u64 = 256;
 
@@ -184,20 +184,34 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
     Ok(state.log()?.and(signatures.tree.signed.as_ref()).and_then(|signed| Note::parse(&signed.note()).ok()))
 }
 
-/// The proof of a revision, or without one of the form's last event, under the newest checkpoint. The entry of a
-/// revision from before a move names the station's former code.
+/// The checkpoint under which a receipt is proven.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Under<'a> {
+    /// The newest one.
+    Newest,
+    /// The one with the most cosignatures, or the last one of a named witness.
+    Cosigned(Option<&'a str>),
+}
+
+/// The proof of a revision, or without one of the form's last event. The entry of a revision from before a move names
+/// the station's former code.
 pub fn receipt<Q: StateQueries + ?Sized>(
     state: &Q,
-    contest: ContestId,
-    station: StationCode,
+    (contest, station): (ContestId, StationCode),
     revision: Option<u32>,
+    under: Under<'_>,
 ) -> Result<Lookup<ReceiptProof>, Q::Error> {
     let events = state.events(&contest, station)?;
     let event = match revision {
         Some(revision) => events.iter().find(|event| event.revision == revision),
         None => events.last(),
     };
-    event.map_or(Ok(Lookup::Absent), |event| event_receipt(state, event))
+    let Some(event) = event else { return Ok(Lookup::Absent) };
+    let note = match under {
+        Under::Newest => checkpoint(state)?,
+        Under::Cosigned(witness) => witnesses::covering(&*state.signatures()?, event.index, witness),
+    };
+    proof_under(state, event, note)
 }
 
 /// The proof of a stored event, under the newest checkpoint.
@@ -205,11 +219,19 @@ pub fn event_receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     event: &Event,
 ) -> Result<Lookup<ReceiptProof>, Q::Error> {
+    proof_under(state, event, checkpoint(state)?)
+}
+
+fn proof_under<Q: StateQueries + ?Sized>(
+    state: &Q,
+    event: &Event,
+    note: Option<Note>,
+) -> Result<Lookup<ReceiptProof>, Q::Error> {
     let Some(log) = state.log()? else { return Ok(Lookup::Absent) };
     let Some(Row::Change(change)) = state.row(&RowKey::Change(event.index, event.item))? else {
         return Ok(Lookup::Absent);
     };
-    let signed = checkpoint(state)?.and_then(|note| Some((Statement::parse(&note.text)?, note)));
+    let signed = note.and_then(|note| Some((Statement::parse(&note.text)?, note)));
     let Some((statement, note)) = signed.filter(|(statement, _)| statement.index >= event.index) else {
         return Ok(Lookup::Pending);
     };

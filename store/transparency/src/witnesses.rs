@@ -47,3 +47,21 @@ pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     }
     note
 }
+
+/// Of the witnesses' last checkpoints that reach a log index, the one with the most cosignatures, and then the newest.
+/// With a name, only that witness's checkpoint counts.
+#[must_use]
+pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Option<Note> {
+    let all =
+        || signatures.witnesses.iter().filter_map(|witness| Some((witness, witness.cosigned.as_ref()?)));
+    let chosen =
+        all().filter(|(witness, last)| last.index >= index && name.is_none_or(|name| witness.name == name));
+    let alike = |index: u64| all().filter(|(_, other)| other.index == index).count();
+    let notes = chosen.filter_map(|(_, last)| Some((last.index, Note::parse(&last.note).ok()?)));
+    // A witness can post a note without the nodes' lines, and such a receipt would prove nothing.
+    let signed = notes.filter(|(_, note)| note.signatures.len() > signatures.quorum());
+    let (_, mut note) = signed.max_by_key(|(index, _)| (alike(*index), *index))?;
+    // Its witness's line returns with the others'.
+    note.signatures.pop();
+    Some(with_cosignatures(note, signatures))
+}

@@ -73,6 +73,31 @@ async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) 
     .await;
 }
 
+/// The witness has cosigned all entries, and has stopped.
+async fn a_receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
+    cluster.equal_state().await;
+    let (file, keys) = (cluster.folder().join("receipt"), cluster.folder().join("keys"));
+    write_file(&keys, &cluster.public(0, "/log/keys").await.text);
+    let verify = async |proof: &str, key: &str| {
+        write_file(&file, proof);
+        rakit(["verify", "receipt", text(&file), "--keys", text(&keys), "--witness", key, "--json"]).await
+    };
+    let path = format!("/log/receipts/{CONTEST}/{}/latest", stations()[7]);
+    let get = async |rest: &str| cluster.public(0, &format!("{path}{rest}")).await;
+    let cosigned = get("/cosigned").await.expect_status(200).text;
+    assert_eq!(get(&format!("/cosigned/{NAME}")).await.text, cosigned);
+    drop(get("/cosigned/lain").await.expect_status(404));
+    let report = verify(&cosigned, key).await.expect_code(0).json();
+    assert_eq!((&report["proven"], &report["witnesses"]), (&json!(true), &json!([NAME])));
+    drop(verify(&get("").await.text, key).await.expect_code(3));
+    drop(verify(&cosigned, &Witness::new(cluster, "lain.json").key().await).await.expect_code(3));
+    drop(verify(&cosigned, "kunci").await.expect_code(2));
+    write(&cluster.admin(0).await, &stations()[7..8], 2).await;
+    cluster.equal_state().await;
+    drop(get("/cosigned").await.expect_status(503));
+    totals_of(cluster, 301).await;
+}
+
 #[tokio::test]
 async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     let cluster = Cluster::with_register().await;
@@ -111,6 +136,7 @@ async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     cosigned("all entries", &|report| report["size"] == 300).await;
     running.kill().await.unwrap();
     listed(&cluster, "the cosignature", |list| list[0]["name"] == NAME && list[0]["size"] == 300).await;
+    a_receipt_carries_the_cosignature(&cluster, &key).await;
 
     assert_eq!(witness.passes(&words).await["outcome"], "cosigned", "after a restart");
     drop(command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0));

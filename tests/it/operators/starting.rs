@@ -123,8 +123,7 @@ async fn a_node_reports_a_misspelt_variable_and_survives_a_hangup() {
     workplace.logged("did you mean RAKIT_LIMITS_DRAIN_MS?").await;
     process::signal(node.id().unwrap().try_into().unwrap(), Signal::HUP);
     workplace.logged("SIGHUP is ignored").await;
-    wait::until("pages", async || workplace.public_status().await.filter(|status| *status == 200))
-        .await;
+    wait::until("pages", async || workplace.public_status().await.filter(|status| *status == 200)).await;
 }
 
 #[tokio::test]

@@ -98,7 +98,9 @@ fn forms_from_before_the_level_enter_in_log_order() {
     assert_eq!((world.log().unwrap(), world.0.model.violations()), (None, vec![]));
     assert_eq!(world.complete(), 1);
     world.report(1_300..1_399);
-    let receipt = |world: &World, number| reader::receipt(world, ppwp(), station(number), Some(1)).unwrap();
+    let receipt = |world: &World, number| {
+        reader::receipt(world, (ppwp(), station(number)), Some(1), reader::Under::Newest).unwrap()
+    };
     assert_eq!((receipt(&world, 0), receipt(&world, 1_399)), (Lookup::Pending, Lookup::Absent));
     let statement = world.statement();
     world.sign(&statement, &[1, 3]);
@@ -151,7 +153,11 @@ fn an_event_that_is_changed_in_place_breaks_its_proof_and_the_check_of_the_state
     let mut event = world.event(&ppwp(), station(0), 1).unwrap().unwrap();
     event.at.0 += 1;
     world.0.model.put(RowKey::Event(ppwp(), station(0), 1), Row::Event(event));
-    let Lookup::Found(proof) = reader::receipt(&world, ppwp(), station(0), None).unwrap() else { panic!() };
+    let Lookup::Found(proof) =
+        reader::receipt(&world, (ppwp(), station(0)), None, reader::Under::Newest).unwrap()
+    else {
+        panic!()
+    };
     assert_eq!(proof.verify(), Err(crate::error::ProofError::NotIncluded));
     assert!(world.0.model.violations().contains(&Violation::Log));
 }

@@ -116,3 +116,21 @@ fn a_witness_that_is_offline_does_not_hold_the_others_back() {
         Ok(Agreement { registered: WITNESSES_MAX, agreeing: 2, until, size: 1_440 })
     );
 }
+
+#[test]
+fn a_receipt_takes_the_checkpoint_with_the_most_cosignatures() {
+    let witness = |(name, index): (&str, u64)| {
+        let note = format!("at {index}\n\n\u{2014} node AAAAAAAA\n\u{2014} {name} AAAAAAAA\n");
+        let cosigned = Some(Cosigned { index, at: LogTime(0), size: index, note });
+        tally::log::Witness { name: name.into(), key: name.into(), cosigned }
+    };
+    let witnesses = [("a", 5), ("b", 5), ("c", 9), ("d", 7)].map(witness).into();
+    let signatures = tally::log::Signatures { witnesses, ..Default::default() };
+    let signers = |index, name| {
+        let note = crate::witnesses::covering(&signatures, index, name)?;
+        Some(note.signatures.into_iter().map(|line| line.name).collect::<Vec<_>>().join(" "))
+    };
+    assert_eq!([signers(5, None), signers(5, Some("b"))].map(Option::unwrap), ["node a b"; 2]);
+    assert_eq!([signers(6, None), signers(6, Some("d"))].map(Option::unwrap), ["node c", "node d"]);
+    assert_eq!([signers(10, None), signers(6, Some("a"))], [None, None]);
+}

@@ -16,6 +16,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
     ),
     ("Berkas bukti yang disimpan", "The saved proof"),
     (
+        "Kunci saksi yang harus ikut menandatangani bukti; boleh diulang",
+        "Key of a witness that must have cosigned the proof; repeatable",
+    ),
+    (
         "Daftar kunci tepercaya; tanpa ini tanda tangan tidak diperiksa",
         "Trusted key list; without it the signatures are not checked",
     ),

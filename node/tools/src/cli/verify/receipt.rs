@@ -2,6 +2,7 @@
 //!
 //! Invariant: without `--keys` no signature is checked, and the output does not call anything proven.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use api_contract::dto::text::time;
@@ -12,6 +13,7 @@ use serde_json::{Value, json};
 use tally::ids::hex;
 use tally::log::Entry;
 use tally::station::{EventKind, TallyState};
+use tlog::key::{KeyRole, Verification, VerifierKey};
 use tlog::note::Note;
 use transparency::checkpoint::Statement;
 use transparency::error::ProofError;
@@ -33,6 +35,9 @@ pub(super) struct Arguments {
     /// Trusted key list; without it the signatures are not checked
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
+    /// Key of a witness that must have cosigned the proof; repeatable
+    #[arg(long = "witness", value_name = "KEY")]
+    witnesses: Vec<String>,
     /// Exit with 0 only if the proof holds under --keys
     #[arg(long)]
     strict: bool,
@@ -206,9 +211,39 @@ fn verdict(statement: &Statement, signers: Option<&[u64]>) -> Vec<String> {
     lines
 }
 
+fn witness_key(text: &str) -> Result<VerifierKey, Failure> {
+    VerifierKey::parse(text.trim()).filter(|key| key.role() == KeyRole::Witness).ok_or_else(|| {
+        Failure::usage(text!(
+            "--witness: perlu NAMA+ID+KUNCI, seperti yang dicetak rakit witness --print-key",
+            "--witness: needs NAME+ID+KEY, as rakit witness --print-key prints it"
+        ))
+    })
+}
+
+/// The names of the witnesses, if each has cosigned the note. Otherwise the cause.
+fn cosigners(keys: &[VerifierKey], note: &Note) -> Result<BTreeSet<String>, String> {
+    let check = |key: &VerifierKey| {
+        let name = key.name();
+        match key.verify(note) {
+            Verification::Valid { .. } => Ok(name.to_owned()),
+            Verification::Invalid => Err(text!(
+                "tanda tangan saksi {name} tidak cocok dengan checkpoint",
+                "the cosignature of the witness {name} does not match the checkpoint"
+            )),
+            Verification::Absent => Err(text!(
+                "saksi {name} tidak menandatanganinya dengan kunci itu; simpan /log/receipts/PEMILIHAN/TPS/REVISI/cosigned/{name}",
+                "the witness {name} has not cosigned it with that key; save /log/receipts/CONTEST/STATION/REVISION/cosigned/{name}"
+            )),
+        }
+    };
+    keys.iter().map(check).collect()
+}
+
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let (text, shown) = (saved::read(&arguments.file)?, arguments.file.display());
     let keys = arguments.keys.as_deref().map(read_keys).transpose()?;
+    let witnesses: Vec<_> =
+        arguments.witnesses.iter().map(|key| witness_key(key)).collect::<Result<_, _>>()?;
     let checked = match text.lines().next() {
         Some(receipt::HEADER) => check_receipt(&text),
         Some(totals::HEADER) => check_totals(&text),
@@ -224,14 +259,22 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let signers = keys.as_ref().map(|keys: &KeyList| keys.verify(&proof.note)).transpose()?;
         Ok((proof, signers))
     };
-    let (CheckedProof { statement, details, lines, .. }, signers) =
-        checked.and_then(signed).map_err(|error| {
-            let cause = explained(&error).replace(char::is_control, " ");
-            Failure::unhealthy(text!("{shown}: TIDAK terbukti: {cause}", "{shown}: NOT proven: {cause}"))
-        })?;
+    let not_proven = |cause: String| {
+        let cause = cause.replace(char::is_control, " ");
+        Failure::unhealthy(text!("{shown}: TIDAK terbukti: {cause}", "{shown}: NOT proven: {cause}"))
+    };
+    let (CheckedProof { note, statement, details, mut lines }, signers) =
+        checked.and_then(signed).map_err(|error| not_proven(explained(&error)))?;
+    let witnesses = cosigners(&witnesses, &note).map_err(not_proven)?;
+    lines.extend(
+        witnesses
+            .iter()
+            .map(|name| text!("ditandatangani juga oleh saksi {name}", "cosigned by the witness {name}")),
+    );
     let mut answer = json!({
         "proven": signers.is_some(), "signers": signers, "origin": statement.origin, "size": statement.head.size,
         "index": statement.index, "time": time(statement.at), "rehearsal": statement.is_rehearsal(),
+        "witnesses": witnesses,
     });
     if let (Value::Object(answer), Value::Object(details)) = (&mut answer, details) {
         answer.extend(details);
