@@ -55,7 +55,9 @@ async fn a_published_directory_verifies_and_every_changed_file_is_named() {
     for file in ["log/tile/0/000", "log/tile/entries/000", "log/forms/000", "log/contests/ppwp"] {
         assert_eq!(inode(&first, file), inode(&second, file), "{file} is written once");
     }
-    assert!(!second.join("log/tile/0/001.p/14").exists());
+    for file in ["log/tile/0/001.p/14", "log/tile/entries/001.p/14", "log/forms/001.p/14"] {
+        assert_eq!(inode(&first, file), inode(&second, file), "{file} stays until its tile is full");
+    }
     let keys = second.join("log/keys");
     let report = results(text(&dir), &["--keys", text(&keys)]).await.expect_code(0).json();
     let figures = ["verified", "trusted_keys", "size", "forms", "unpublished"].map(|field| &report[field]);

@@ -51,6 +51,16 @@ fn hold(draft: &mut Draft<'_>, path: &str) -> bool {
     })
 }
 
+/// tlog-tiles lets a partial tile go only when the full one exists. A reader may hold any earlier checkpoint.
+fn keep_partial_tiles(draft: &mut Draft<'_>, former: &[SitePath]) {
+    for path in former {
+        let full = path.to_string().split_once(".p/").and_then(|(full, _)| SitePath::parse(full));
+        if full.is_some_and(|full| !draft.entries().contains_key(&full)) {
+            draft.hold(path);
+        }
+    }
+}
+
 fn published(draft: &Draft<'_>, path: &str) -> Option<SignedCheckpoint> {
     SignedCheckpoint::parse(&draft.body(&SitePath::parse(path)?)?)
 }
@@ -80,6 +90,7 @@ impl LogCopy<'_> {
         };
         let index = view.checkpoint.statement.index;
         let mut lists = self.tiles(draft, &view, before.is_some()).await?;
+        keep_partial_tiles(draft, &former);
         lists.extend(former.iter().map(ToString::to_string).filter(|path| path.starts_with(OPTION_LISTS)));
         lists.retain(|path| before.is_none() || !hold(draft, path));
         for path in lists.iter().map(String::as_str).chain([WITNESSES]) {
