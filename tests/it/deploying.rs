@@ -197,17 +197,17 @@ async fn typed(pages: &str) {
 
 #[tokio::test]
 async fn what_pages_say_of_a_cluster_and_its_day_is_so() {
-    typed("first-cluster,units,certificates,election-day,power-cut").await;
+    typed("first-cluster,forms,units,certificates,election-day,power-cut").await;
 }
 
 #[tokio::test]
 async fn what_pages_say_of_one_lost_node_edges_backups_and_upgrades_is_so() {
-    typed("first-cluster,lost-node,edges,backup,upgrade,restore").await;
+    typed("first-cluster,forms,lost-node,edges,backup,upgrade,restore").await;
 }
 
 #[tokio::test]
 async fn what_pages_say_of_nodes_without_the_package_is_so() {
-    typed("first-cluster,unpackaged,archive").await;
+    typed("first-cluster,forms,unpackaged,archive").await;
 }
 
 #[tokio::test]
@@ -219,5 +219,5 @@ async fn the_package_installs_upgrades_and_leaves_data() {
 
 #[tokio::test]
 async fn what_pages_say_of_a_lost_majority_is_so() {
-    typed("first-cluster,lost-majority").await;
+    typed("first-cluster,forms,lost-majority").await;
 }
