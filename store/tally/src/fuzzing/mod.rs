@@ -62,7 +62,10 @@ pub fn commands(data: &[u8]) {
 /// The same request again changes nothing but the time; under another fingerprint it is refused.
 fn ask_again(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
     let Some(item) = items.first() else { return };
-    let Some(request) = item.request.filter(|_| *first != UNAUTHENTICATED) else { return };
+    // These two refusals are not stored under the key: a retry may succeed.
+    let is_stored =
+        !matches!(first, Outcome::Refused(Refusal::Unauthenticated | Refusal::LevelTooLow { .. }));
+    let Some(request) = item.request.filter(|_| is_stored) else { return };
     let before = world.rows_but_ledger();
     let again = world.entry(principal, Vec::from([item.clone()]));
     // A caller whose session has ended gets no replay.
