@@ -48,8 +48,9 @@ const PUBLIC_NICENESS: i32 = 10;
 pub struct Runtimes {
     raft: Runtime,
     officer: Runtime,
-    /// Serves `ops`, and does the handshakes of the peer listener.
     ops: Runtime,
+    /// Does the handshakes of the peer listener, which anyone can start.
+    handshakes: Runtime,
     /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
     readers: Runtime,
     /// Renders pages and reads names.
@@ -96,6 +97,7 @@ impl Runtimes {
             raft: start("raft", raft, 0)?,
             officer: start("officer", officer, OFFICER_NICENESS)?,
             ops: start("ops", 1, OFFICER_NICENESS)?,
+            handshakes: start("handshakes", 1, OFFICER_NICENESS)?,
             readers: start("readers", 1, PUBLIC_NICENESS)?,
             publisher: start("publisher", 1, PUBLIC_NICENESS)?,
         })
@@ -110,7 +112,7 @@ impl Runtimes {
     /// Stops the threads after a short grace period for running tasks.
     pub fn stop(self) {
         const MOMENT: Duration = Duration::from_millis(50);
-        for runtime in [self.readers, self.publisher, self.ops, self.officer, self.raft] {
+        for runtime in [self.readers, self.publisher, self.handshakes, self.ops, self.officer, self.raft] {
             runtime.shutdown_timeout(MOMENT);
         }
     }
@@ -173,7 +175,7 @@ pub fn start(
     let (hanging_up, hung_up) = watch::channel(false);
     let peers = runtimes.raft.spawn(serve_peers(
         bound.peer,
-        (Arc::clone(tls), runtimes.ops.handle().clone()),
+        (Arc::clone(tls), runtimes.handshakes.handle().clone()),
         cluster.clone(),
         hung_up,
     ));

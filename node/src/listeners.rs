@@ -2,9 +2,10 @@
 //!
 //! Invariant: all are bound before anything else is touched, so a port in use causes only an error message.
 
-use std::collections::VecDeque;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -132,6 +133,16 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
+/// The handshake that makes room: the oldest of the address with the most. So strangers keep no distant peer out.
+fn displaced<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
+    let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
+    for (place, (address, _)) in unfinished.iter().enumerate() {
+        let (count, _) = sources.entry(*address).or_insert((0, Reverse(place)));
+        *count = count.saturating_add(1);
+    }
+    sources.into_values().max().map(|(_, oldest)| oldest.0)
+}
+
 /// Serves peers until stopped. Stop it only after the last client request is answered: a forwarded write is answered
 /// only once this node has received and applied it.
 pub async fn serve_peers<E: Engine>(
@@ -141,7 +152,7 @@ pub async fn serve_peers<E: Engine>(
     mut stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let listener = tokio::net::TcpListener::from_std(listener)?;
-    let mut unfinished = VecDeque::<AbortHandle>::new();
+    let mut unfinished = VecDeque::<(IpAddr, AbortHandle)>::new();
     let (mut connections, reminders) = (JoinSet::new(), Arc::new(Reminders::default()));
     loop {
         let accepted = tokio::select! {
@@ -153,10 +164,9 @@ pub async fn serve_peers<E: Engine>(
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        // The oldest goes, so that silent strangers cannot keep a peer out.
-        unfinished.retain(|handshake| !handshake.is_finished());
+        unfinished.retain(|(_, handshake)| !handshake.is_finished());
         if unfinished.len() >= PEER_HANDSHAKES_MAX
-            && let Some(oldest) = unfinished.pop_front()
+            && let Some((_, oldest)) = displaced(&unfinished).and_then(|place| unfinished.remove(place))
         {
             oldest.abort();
             if reminders.due(None) {
@@ -168,7 +178,7 @@ pub async fn serve_peers<E: Engine>(
         // Any client can start a handshake, so it must not take Raft's thread.
         let handshake =
             handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream)));
-        unfinished.push_back(handshake.abort_handle());
+        unfinished.push_back((remote.ip(), handshake.abort_handle()));
         connections.spawn(async move {
             let Ok(handshake) = handshake.await else { return };
             match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
@@ -194,6 +204,14 @@ pub async fn serve_peers<E: Engine>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_busiest_address_loses_its_oldest_handshake() {
+        let of = |hosts: &[u8]| {
+            displaced(&hosts.iter().map(|host| (IpAddr::from([127, 0, 0, *host]), ())).collect())
+        };
+        assert_eq!([of(&[1, 2, 3, 2]), of(&[3, 2, 1]), of(&[])], [Some(1), Some(0), None]);
+    }
 
     #[test]
     fn a_port_in_use_is_one_line_with_what_to_do() {
