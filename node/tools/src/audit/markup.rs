@@ -22,6 +22,10 @@ const BLOCKS: [&str; 11] =
     ["asal", "banding", "baris", "calon", "data-induk", "jumlah", "per", "petak", "pita", "progres", "suara"];
 /// Outside blocks, these elements hold names, which may have digits.
 const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
+/// What may be inside those.
+const IN_NAMES: &str = "a li ol rect small span svg ul";
+/// What may be around a block. A browser shows the content of these as it is.
+const CONTAINERS: &str = "body div footer header html main section table";
 const NAMES: &str = "names";
 const ENTITIES: [(&str, &str); 5] =
     [("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
@@ -75,6 +79,17 @@ impl<'h> Tag<'h> {
         self.attributes.get(attribute).copied().unwrap_or_default()
     }
 
+    /// Whether it may stand inside these open elements.
+    fn fits(&self, open: &[(&str, Option<&'static str>)]) -> bool {
+        let is_shown = || open.iter().all(|(name, _)| is_among(CONTAINERS, name));
+        match open.last() {
+            // A browser reads the content of these as text.
+            Some(("script" | "title", _)) => false,
+            Some((_, Some(NAMES))) if !is_among(IN_NAMES, self.name) => false,
+            _ => !BLOCKS.contains(&self.get("id")) || is_shown(),
+        }
+    }
+
     /// The block of its texts, inside an element whose block is `outer`.
     fn block(&self, outer: Option<&'static str>) -> Option<&'static str> {
         let own = BLOCKS.into_iter().find(|id| *id == self.get("id")).or(outer);
@@ -92,7 +107,7 @@ impl PageText {
             if let Some(name) = tag.strip_prefix('/') {
                 open.pop_if(|(last, _)| *last == name).ok_or(piece)?;
             } else {
-                let tag = Tag::parse(tag).ok_or(piece)?;
+                let tag = Tag::parse(tag).filter(|tag| tag.fits(&open)).ok_or(piece)?;
                 let block = tag.block(open.last().and_then(|(_, block)| *block));
                 page.add_tag(&tag, block).ok_or(piece)?;
                 open.extend((!tag.is_closed).then_some((tag.name, block)));
@@ -173,6 +188,10 @@ mod tests {
             "<p></div>",
             "<img src=\"a\">",
             "<script>a()</script>",
+            "<title><ol id=\"suara\"></ol></title>",
+            "<script><p></p></script>",
+            "<svg><defs><ol id=\"suara\"></ol></defs></svg>",
+            "<nav><ol><li><strong>99</strong></li></ol></nav>",
             "<p>99</p>",
             "<p>\u{ff19}</p>",
             "<",

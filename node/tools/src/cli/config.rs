@@ -56,7 +56,9 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Check(File { file, set }) => return check(file, set, output),
         Verb::Show(File { file, set }) => {
-            for warning in settings::misspelt_variables() { output.note(&warning); }
+            for warning in settings::misspelt_variables() {
+                output.note(&warning);
+            }
             let settings = settings::load(file, set)?;
             let shown = toml::to_string(&settings).map_err(|error| Failure::failed(error.to_string()))?;
             output.answer(&settings, || shown.trim_end().to_owned());

@@ -159,7 +159,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     };
     // These two report them in their own format.
     if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
-        for line in node_setup::settings::misspelt_variables() { node_setup::messages::complain(&line); }
+        for line in node_setup::settings::misspelt_variables() {
+            node_setup::messages::complain(&line);
+        }
     }
     let output = Output::new(cli.json);
     let result = match cli.verb {

@@ -23,7 +23,7 @@ enum Verb {
     /// Measure how long a disk takes to flush, and which timer profile goes with it
     Disk(disk::Arguments),
     /// Measure writes and linearizable reads through all nodes; every write is refused in the end, so nothing is counted
-    Cluster(cluster::Arguments),
+    Cluster(Box<cluster::Arguments>),
 }
 
 /// Runs the command.
