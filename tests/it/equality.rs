@@ -46,9 +46,13 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
     let state = fs::read_to_string(data.join("CURRENT")).unwrap();
     let tables = files(&data.join(state.split(' ').next().unwrap()));
     let tables = tables.into_iter().filter(|(path, _)| path.extension().is_some_and(|kind| kind == "sst"));
-    let (path, (size, _)) = tables.max_by_key(|(_, (size, _))| *size).expect("a table");
-    for part in 2..16 {
-        let place = size * part / 20;
+    let tables: Vec<_> = tables.map(|(path, (size, _))| (path, size)).collect();
+    // Flushes can split the forms over several files, and equal forms compress to a small part of each.
+    let places = |(path, size): &(PathBuf, u64)| {
+        let path = path.clone();
+        (size / 10..size * 3 / 4).step_by(512).map(move |place| (path.clone(), place))
+    };
+    for (path, place) in tables.iter().rev().flat_map(places) {
         flip(&path, place);
         let found = fsck(data).await.expect_code(3).json();
         if rows(&found).contains("after row Some(Tally(") {
@@ -56,7 +60,7 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
         }
         flip(&path, place);
     }
-    panic!("no block of forms in {}", path.display());
+    panic!("no block of forms in {tables:?}");
 }
 
 /// The row findings of a report.
