@@ -121,7 +121,7 @@ mod tests {
         for (name, meant) in [
             ("RAKIT_LIMITS_OFFICER_CONNECTION", "RAKIT_LIMITS_OFFICER_CONNECTIONS?"),
             ("RAKIT_CLUSTR", "RAKIT_CLUSTER?"),
-            ("rakit_ops", "RAKIT_OPS?"),
+            ("Rakit_Ops", "RAKIT_OPS?"),
             ("RAKIT_TLS_VERSION_MIN", ""),
         ] {
             assert!(misspelt(name).is_some_and(|warning| warning.ends_with(meant)), "{name}");
