@@ -289,11 +289,14 @@ async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), Troubl
             operator::succeed(round.arg("--ca").arg(fleet.authority()).arg("--keys").arg(&keys), "a round")
                 .await
                 .map(drop);
+        last.as_ref().ok()?;
+        // The verdict is open while the edge's files catch up with the last forms.
+        let mut verify =
+            kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--strict", "--keys"]);
+        last = operator::succeed(verify.arg(&keys), "a recount").await.map(drop);
         last.is_ok().then_some(())
     };
     poll(PATIENCE, attempt)
         .await
-        .ok_or_else(|| last.err().unwrap_or_else(|| violation("no key list is served")))?;
-    let mut verify = kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--strict", "--keys"]);
-    operator::succeed(verify.arg(&keys), "a recount").await.map(drop)
+        .ok_or_else(|| last.err().unwrap_or_else(|| violation("no key list is served")))
 }

@@ -183,6 +183,12 @@ impl Report {
         if let Some(notice) = self.notices.iter().find(|notice| notice.kind != FindingKind::Stale) {
             return Err(Failure::unhealthy(notice.line()));
         }
+        if let count @ 1.. = self.sirekap_undecided {
+            return Err(Failure::unavailable(text!(
+                "{count} berkas Sirekap berbeda dari halamannya selagi formulir masuk; ulangi nanti, atau periksa direktori dari rakit publish",
+                "{count} of Sirekap's files differ from their pages while forms arrive; try again later, or check a directory of rakit publish"
+            )));
+        }
         self.notices.first().map_or(Ok(()), |stale| Err(Failure::unavailable(stale.line())))
     }
 }
@@ -193,4 +199,17 @@ pub(super) fn keys_required() -> Failure {
         "--strict memerlukan daftar kunci tepercaya; berikan dengan --keys",
         "--strict needs a trusted key list; pass it with --keys"
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_undecided_sirekap_file_is_no_fault_and_not_verified() {
+        let report =
+            |sirekap_undecided| Report { trusted_keys: true, sirekap_undecided, ..Report::default() };
+        assert!(report(0).strict_result().is_ok());
+        assert!(report(1).result().is_ok() && report(1).strict_result().is_err());
+    }
 }
