@@ -49,7 +49,7 @@ fn a_file_with_the_required_keys_is_enough() {
 }
 
 #[test]
-fn a_written_file_has_only_what_differs_from_the_defaults() {
+fn written_settings_omit_default_values() {
     let settings = parse(WHOLE, "rakit.toml", &[changed("limits.drain_ms", "7")]).expect("valid");
     let expected: Table = toml::from_str(&format!("{WHOLE}[limits]\ndrain_ms = 7")).unwrap();
     assert_eq!(toml::from_str::<Table>(&settings.to_file().unwrap()).unwrap(), expected);
