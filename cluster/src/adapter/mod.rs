@@ -3,6 +3,7 @@
 //!
 //! Invariant: adapters only convert and delegate. They contain no business rules.
 
+mod catch_up;
 pub(crate) mod entry;
 pub(crate) mod log_store;
 pub(crate) mod network;

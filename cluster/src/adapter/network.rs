@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Stream;
+use futures_util::future::{Either, select};
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, stream_append_sequential};
@@ -17,10 +18,11 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
-use store::{Engine, Machine};
+use store::{Engine, Log, Machine, SnapshotHandle};
 use tokio::sync::oneshot;
 
-use super::snapshot::{Snapshot, SnapshotData};
+use super::catch_up;
+use super::snapshot::{Snapshot, SnapshotData, stored_membership};
 use crate::dial::Purpose;
 use crate::followers::Followers;
 use crate::freshness::Freshness;
@@ -31,11 +33,11 @@ use crate::rpc::fence::Fence;
 use crate::rpc::heartbeats::Heartbeats;
 use crate::rpc::peers::Peers;
 use crate::rpc::route::Route;
-use crate::rpc::snapshot;
 use crate::rpc::transfers::Transfers;
 use crate::rpc::wire::append::Append;
 use crate::rpc::wire::vote::VoteFrame;
 use crate::rpc::wire::{self, WireError};
+use crate::rpc::{hello, snapshot};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig};
 
@@ -54,6 +56,7 @@ pub(crate) struct Network<E: Engine> {
     pub(crate) followers: Arc<Followers>,
     pub(crate) deadline: Duration,
     pub(crate) machine: Machine<E>,
+    pub(crate) log: Log<E>,
 }
 
 /// openraft's client for one peer.
@@ -67,6 +70,7 @@ pub(crate) struct Client<E: Engine> {
     /// Whether this client only sends heartbeats.
     heartbeat: bool,
     machine: Machine<E>,
+    log: Log<E>,
 }
 
 impl<E: Engine> Network<E> {
@@ -91,6 +95,7 @@ impl<E: Engine> Network<E> {
             followers: Arc::clone(&self.followers),
             heartbeat,
             machine: self.machine.clone(),
+            log: self.log.clone(),
         }
     }
 }
@@ -119,6 +124,46 @@ impl<E: Engine> Client<E> {
         let answer =
             answer.and_then(|frame| decode(frame).map_err(|error| PeerError::Broken(error.to_string())));
         answer.map_err(|error| rpc_error(&error, action, &self.control))
+    }
+
+    /// Brings the peer up to a snapshot: with entries if the log reaches back to its state, or else with the files.
+    async fn send_state(
+        &self,
+        vote: RaftVote,
+        handle: SnapshotHandle<E>,
+    ) -> Rpc<SnapshotResponse<TypeConfig>> {
+        let failed = |error| rpc_error(&error, RPCTypes::InstallSnapshot, &self.bulk);
+        let unreachable = |why: String| failed(PeerError::Unreachable(why));
+        self.bulk.fenced().map_err(failed)?;
+        let (link, meta) = (&self.bulk.link, &handle.manifest().meta);
+        let (peer, last) = (link.peer().id, meta.applied.unwrap_or_default());
+        let transfer = self.transfers.begin(peer, last.index).await;
+        let transfer = transfer.ok_or_else(|| unreachable("this node is stopping".into()))?;
+        let hello = hello::request(link).await.map_err(failed)?;
+        let (level, newest) = (meta.level, hello.levels.newest);
+        if newest < level {
+            return Err(unreachable(format!(
+                "the snapshot is of level {level}, the peer's release reads up to {newest}; start a newer release there"
+            )));
+        }
+        let progressed = |index| self.transfers.progressed(peer, index);
+        let caught_up = catch_up::send(&self.append, &self.log, vote, (hello.applied, last), progressed);
+        if let Some(response) = caught_up.await? {
+            transfer.finish();
+            return Ok(response);
+        }
+        let machine = self.machine.clone();
+        let may_continue = move || {
+            let members = stored_membership(None, machine.applied().membership.as_ref());
+            !machine.is_quarantined()
+                && members.is_ok_and(|members| members.membership().get_node(&peer.0).is_some())
+        };
+        let sent = snapshot::send(Arc::clone(link), transfer, vote, handle, may_continue).await;
+        if matches!(&sent, Err(PeerError::Refused(why)) if why == snapshot::OTHER_SENDER) {
+            // The other snapshot may be older than this one.
+            progressed(self.log.state().purged.map_or(0, |id| id.index));
+        }
+        sent.map_err(failed)
     }
 }
 
@@ -222,7 +267,18 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
             let error = std::io::Error::other("only a snapshot that was built here can be sent");
             return Err(StreamingError::Unreachable(Unreachable::new(&error)));
         };
-        snapshot::send(&self.bulk, &self.transfers, vote, handle, cancel).await
+        match select(std::pin::pin!(self.send_state(vote, handle)), std::pin::pin!(cancel)).await {
+            Either::Left((Ok(response), _)) => Ok(response),
+            Either::Left((Err(error), _)) => {
+                let peer = self.bulk.link.peer();
+                if self.transfers.reminders.due((peer.id, "failed")) {
+                    let address = peer.peer_address.as_str();
+                    tracing::warn!(peer = peer.id.0, address, %error, "a snapshot transfer stopped; it resumes later");
+                }
+                Err(error.into())
+            }
+            Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),
+        }
     }
 
     async fn transfer_leader(

@@ -190,8 +190,11 @@ impl<E: Engine> Features<E> {
         runtime::spawn(monitor().watch_quorum(self.tracker.clone(), self.drain.clone()));
         let housekeeping = self.housekeeping.clone();
         runtime::spawn(async move { housekeeping.run().await });
-        let watcher = node.clone();
-        runtime::spawn(async move { watcher.watch_for_stop().await });
+        let (watcher, transfers) = (node.clone(), self.replication.transfers.clone());
+        runtime::spawn(async move {
+            watcher.watch_for_stop().await;
+            transfers.stop();
+        });
         runtime::spawn(monitor().watch_peers(self.greetings.clone(), self.skew.clone()));
         release::spawn(node.clone(), proposals.clone());
         self.attachments.spawn();

@@ -65,6 +65,7 @@ impl<E: Engine> Cluster<E> {
             followers: Arc::clone(&replication.followers),
             deadline: Duration::from_millis(settings.timers.election_min_ms),
             machine: machine.clone(),
+            log: log.clone(),
         };
         let (log_store, state) = (LogStore(log.clone()), StateMachine { worker, log: log.clone() });
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;

@@ -1,24 +1,23 @@
 //! Sends a snapshot in three steps: offer the manifest, send the missing chunks, finish.
 //!
-//! Invariant: the receiver reports what it already has, so a broken transfer resumes.
+//! Invariant: the receiver reports what it already has, so a broken transfer resumes. A transfer outlives the
+//! sender's leadership, because the next leader's snapshot has other files and would start from nothing.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
-use openraft::RPCTypes;
-use openraft::errors::{ReplicationClosed, StreamingError};
 use openraft::raft::SnapshotResponse;
 use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, SnapshotHandle};
 use tally::units;
+use tokio::sync::oneshot;
 
-use super::append::{Session, rpc_error};
-use super::connection::PeerError;
+use super::connection::{Link, PeerError};
 use super::hello;
 use super::route::Route;
-use super::transfers::{Transfer, Transfers};
+use super::transfers::Transfer;
 use super::wire;
 use super::wire::snapshot::Chunk;
 use crate::runtime;
@@ -34,53 +33,93 @@ const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 const CHUNK_BYTES_MIN: usize = 16 * 1024;
 /// Longest time that a chunk should occupy the link. Pings queue behind it and time out after a second.
 const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
-/// A transfer that runs for this long is reported with the time that is left.
-const SLOW_AFTER: Duration = Duration::from_secs(20);
+/// Attempts without progress after a broken transfer, and the pause before each.
+const RETRIES_MAX: u32 = 10;
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// Interval at which a former leader checks that its transfer is still needed.
+const NEED_INTERVAL: Duration = Duration::from_secs(5);
 
 type Response = SnapshotResponse<TypeConfig>;
 
-/// Sends a snapshot, until it is installed or `cancel` resolves.
+/// The receiver's refusal while another node sends it a snapshot. Peers compare this text.
+pub(crate) const OTHER_SENDER: &str = "another node is sending a snapshot";
+
+/// Sends a snapshot until it is installed. If this future is dropped, the transfer continues while `may_continue` holds.
 pub(crate) async fn send<E: Engine>(
-    session: &Session,
-    transfers: &Arc<Transfers>,
+    link: Arc<Link>,
+    transfer: Transfer,
     vote: RaftVote,
     handle: SnapshotHandle<E>,
-    cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
-) -> Result<Response, StreamingError<TypeConfig>> {
-    let transfer = std::pin::pin!(transfer(session, transfers, vote, handle));
-    match select(transfer, std::pin::pin!(cancel)).await {
-        Either::Left((Ok(response), _)) => Ok(response),
-        Either::Left((Err(error), _)) => {
-            let peer = session.link.peer();
-            if transfers.reminders.due((peer.id, "failed")) {
-                let address = peer.peer_address.as_str();
-                tracing::warn!(peer = peer.id.0, address, %error, "a snapshot transfer stopped; it resumes later");
+    may_continue: impl Fn() -> bool + Send + Sync + 'static,
+) -> Result<Response, PeerError> {
+    let (sender, receiver) = oneshot::channel();
+    runtime::spawn(async move {
+        let stopped = transfer.node_stopped();
+        let result = {
+            let wanted = || !sender.is_closed() || may_continue();
+            let sending = std::pin::pin!(send_with_retries(&link, transfer, vote, &handle, &wanted));
+            let is_needless = async {
+                while !(sender.is_closed() && has_state_of(&link, &handle).await) {
+                    runtime::sleep(NEED_INTERVAL).await;
+                }
+            };
+            match select(sending, select(std::pin::pin!(stopped), std::pin::pin!(is_needless))).await {
+                Either::Left((result, _)) => result,
+                Either::Right(_) => return,
             }
-            Err(rpc_error(&error, RPCTypes::InstallSnapshot, session).into())
+        };
+        if let Err(Err(error)) = sender.send(result) {
+            let peer = link.peer().id.0;
+            tracing::info!(peer, %error, "a snapshot transfer failed; the leader starts another if needed");
         }
-        Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),
+    });
+    receiver.await.unwrap_or_else(|_| Err(PeerError::Unreachable("this node is stopping".into())))
+}
+
+/// Whether the receiver has caught up without this snapshot, from the next leader's log.
+async fn has_state_of<E: Engine>(link: &Link, handle: &SnapshotHandle<E>) -> bool {
+    let index = handle.manifest().meta.applied.map_or(0, |id| id.index);
+    hello::request(link).await.is_ok_and(|hello| hello.applied >= index)
+}
+
+/// openraft retries only while this node leads, and the outage that ends a leadership often breaks the connection too.
+async fn send_with_retries<E: Engine>(
+    link: &Link,
+    mut transfer: Transfer,
+    vote: RaftVote,
+    handle: &SnapshotHandle<E>,
+    wanted: &(impl Fn() -> bool + Sync),
+) -> Result<Response, PeerError> {
+    let mut retries_left = 0;
+    loop {
+        let before = transfer.bytes();
+        let error = match send_files(link, &mut transfer, vote, handle, wanted).await {
+            Ok(response) => {
+                transfer.finish();
+                return Ok(response);
+            }
+            Err(error) => error,
+        };
+        if transfer.bytes() > before {
+            retries_left = RETRIES_MAX;
+        }
+        if retries_left == 0 || !wanted() || matches!(error, PeerError::Refused(_)) {
+            return Err(error);
+        }
+        retries_left -= 1;
+        runtime::sleep(RETRY_PAUSE).await;
     }
 }
 
-async fn transfer<E: Engine>(
-    session: &Session,
-    transfers: &Arc<Transfers>,
+async fn send_files<E: Engine>(
+    link: &Link,
+    transfer: &mut Transfer,
     vote: RaftVote,
-    handle: SnapshotHandle<E>,
+    handle: &SnapshotHandle<E>,
+    wanted: &(impl Fn() -> bool + Sync),
 ) -> Result<Response, PeerError> {
-    session.fenced()?;
-    let link = &session.link;
+    let check = || wanted().then_some(()).ok_or_else(|| PeerError::Unreachable("cancelled".into()));
     let manifest = handle.manifest().clone();
-    let index = manifest.meta.applied.map_or(0, |id| id.index);
-    let begun = transfers.begin(link.peer().id, index).await;
-    let mut begun = begun.ok_or_else(|| PeerError::Unreachable("this node is stopping".into()))?;
-    let newest = hello::request(link).await?.levels.newest;
-    if newest < manifest.meta.level {
-        return Err(PeerError::Unreachable(format!(
-            "the snapshot is of level {}, the peer's release reads up to {newest}; start a newer release there",
-            manifest.meta.level
-        )));
-    }
     let asked_at = runtime::now();
     hello::request(link).await?;
     let (round_trip, mut chunk_bytes) = (runtime::since(asked_at), CHUNK_BYTES_MIN);
@@ -94,7 +133,8 @@ async fn transfer<E: Engine>(
     for ((place, file), from) in (0_u32..).zip(&manifest.files).zip(offsets) {
         let mut offset = from;
         while offset < file.size {
-            let bytes = read(&handle, &file.name, offset, chunk_bytes).await?;
+            check()?;
+            let bytes = read(handle, &file.name, offset, chunk_bytes).await?;
             if bytes.is_empty() {
                 return Err(PeerError::Broken(format!("{} ends early", file.name)));
             }
@@ -105,13 +145,13 @@ async fn transfer<E: Engine>(
             let took = runtime::since(sent_at).saturating_sub(round_trip);
             chunk_bytes = next_chunk_bytes(chunk_bytes, chunk.bytes.len(), took);
             (offset, left_bytes) = (offset.saturating_add(sent), left_bytes.saturating_sub(sent));
-            begun.sent(sent).await;
-            report_if_slow(session, transfers, &begun, left_bytes);
+            transfer.sent(sent).await;
+            transfer.report_if_slow(left_bytes);
         }
     }
+    check()?;
     let finish = wire::snapshot::encode_finish(&manifest.id, &vote);
     let response = link.call(Route::SnapshotFinish, finish, FINISH_DEADLINE).await?;
-    begun.finish();
     wire::snapshot::decode_response(response).map_err(broken)
 }
 
@@ -123,14 +163,6 @@ fn next_chunk_bytes(limit_bytes: usize, sent_bytes: usize, took: Duration) -> us
         limit_bytes.saturating_mul(2).min(SNAPSHOT_CHUNK_BYTES)
     } else {
         limit_bytes
-    }
-}
-
-fn report_if_slow(session: &Session, transfers: &Transfers, transfer: &Transfer, left_bytes: u64) {
-    let (peer, (passed, bytes_per_s)) = (session.link.peer().id, transfer.pace());
-    if passed >= SLOW_AFTER && transfers.reminders.due((peer, "slow")) {
-        let left_s = left_bytes.checked_div(bytes_per_s);
-        tracing::info!(peer = peer.0, bytes_per_s, left_bytes, left_s, "a snapshot is on its way to a peer");
     }
 }
 

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tally::ids::NodeId;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::reminders::Reminders;
 use crate::runtime::{self, Instant};
@@ -24,11 +24,15 @@ const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
 const HOLD_MAX: Duration = Duration::from_mins(30);
 /// Most entries that a transfer holds.
 const HOLD_ENTRIES_MAX: u64 = 4_000_000;
+/// A transfer that runs for this long is reported with the time that is left.
+const SLOW_AFTER: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Debug)]
 struct LogHold {
     index: u64,
     progress_at: Instant,
+    /// Whether the receiver has made progress since the hold began.
+    active: bool,
     installed: bool,
     warned: bool,
 }
@@ -37,8 +41,9 @@ struct LogHold {
 pub(crate) struct Transfers {
     holds: Mutex<BTreeMap<NodeId, LogHold>>,
     turns: Arc<Semaphore>,
+    stopped: watch::Sender<bool>,
     /// By receiver and topic.
-    pub(super) reminders: Reminders<(NodeId, &'static str)>,
+    pub(crate) reminders: Reminders<(NodeId, &'static str)>,
     /// Snapshot bytes sent, received, and already present when an offer was repeated.
     sent: AtomicU64,
     received: AtomicU64,
@@ -61,6 +66,7 @@ impl Default for Transfers {
         Self {
             holds: Mutex::default(),
             turns: Arc::new(Semaphore::new(TRANSFERS_MAX)),
+            stopped: watch::Sender::default(),
             reminders: Reminders::default(),
             sent: AtomicU64::new(0),
             received: AtomicU64::new(0),
@@ -73,25 +79,48 @@ impl Default for Transfers {
 pub(crate) struct Transfer {
     transfers: Arc<Transfers>,
     peer: NodeId,
+    /// The last index in the snapshot.
+    index: u64,
     began: Instant,
     bytes: u64,
     _turn: OwnedSemaphorePermit,
 }
 
 impl Transfers {
-    /// Waits for a transfer slot and holds the log from `index` on. Returns `None` if the node stops.
+    /// Holds the log for the receiver of a snapshot at `index`, and waits for a transfer slot. Returns `None` if the
+    /// node stops.
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
+        let fresh =
+            LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
+        // A resumed transfer keeps its hold, including the timer. The hold for a dead peer moves with the snapshots.
+        let renew = |hold: &mut LogHold| {
+            if hold.index != index && (!hold.active || hold.installed || hold.warned) {
+                *hold = fresh;
+            }
+        };
+        self.holds().entry(peer).and_modify(renew).or_insert(fresh);
         let turn = Arc::clone(&self.turns).acquire_owned().await.ok()?;
-        let began = runtime::now();
-        // A resumed transfer of the same snapshot keeps its hold, including the timer.
-        let mut holds = self.holds();
-        let fresh = LogHold { index, progress_at: began, installed: false, warned: false };
-        let hold = holds.entry(peer).or_insert(fresh);
-        if hold.index != index {
-            *hold = fresh;
+        Some(Transfer {
+            transfers: Arc::clone(self),
+            peer,
+            index,
+            began: runtime::now(),
+            bytes: 0,
+            _turn: turn,
+        })
+    }
+
+    /// Records that the receiver makes progress, and that it will need the entries after `index`.
+    pub(crate) fn progressed(&self, peer: NodeId, index: u64) {
+        if let Some(hold) = self.holds().get_mut(&peer) {
+            (hold.index, hold.progress_at, hold.active) = (hold.index.min(index), runtime::now(), true);
         }
-        drop(holds);
-        Some(Transfer { transfers: Arc::clone(self), peer, began, bytes: 0, _turn: turn })
+    }
+
+    /// Ends all transfers. A running one would keep the data directory locked.
+    pub(crate) fn stop(&self) {
+        self.turns.close();
+        self.stopped.send_replace(true);
     }
 
     /// The lowest index that the log must keep for running or recently interrupted transfers.
@@ -156,9 +185,7 @@ impl Transfer {
     pub(crate) async fn sent(&mut self, bytes: u64) {
         self.bytes = self.bytes.saturating_add(bytes);
         self.transfers.sent.fetch_add(bytes, Ordering::Relaxed);
-        if let Some(hold) = self.transfers.holds().get_mut(&self.peer) {
-            hold.progress_at = runtime::now();
-        }
+        self.transfers.progressed(self.peer, self.index);
         let due_ms = self.bytes.saturating_mul(1_000).div_euclid(BYTES_PER_SECOND_MAX);
         let due = Duration::from_millis(due_ms);
         let passed = runtime::since(self.began);
@@ -169,15 +196,31 @@ impl Transfer {
 
     /// Records that the receiver has installed the snapshot.
     pub(crate) fn finish(self) {
+        self.transfers.progressed(self.peer, self.index);
         if let Some(hold) = self.transfers.holds().get_mut(&self.peer) {
             hold.installed = true;
         }
     }
 
-    /// Time since this attempt began, and its rate in bytes a second.
-    pub(crate) fn pace(&self) -> (Duration, u64) {
+    /// Bytes sent so far.
+    pub(crate) const fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Resolves when this node stops.
+    pub(crate) fn node_stopped(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut stopped = self.transfers.stopped.subscribe();
+        async move { drop(stopped.wait_for(|stopped| *stopped).await) }
+    }
+
+    /// Logs the rate and the time that is left, if the transfer takes long.
+    pub(crate) fn report_if_slow(&self, left_bytes: u64) {
         let passed = runtime::since(self.began);
-        (passed, self.bytes.checked_div(passed.as_secs()).unwrap_or(self.bytes))
+        if passed >= SLOW_AFTER && self.transfers.reminders.due((self.peer, "slow")) {
+            let (peer, bytes_per_s) = (self.peer.0, self.bytes / passed.as_secs());
+            let left_s = left_bytes.checked_div(bytes_per_s);
+            tracing::info!(peer, bytes_per_s, left_bytes, left_s, "a snapshot is on its way to a peer");
+        }
     }
 }
 
@@ -208,6 +251,20 @@ mod tests {
         assert_eq!(transfers.held(900 + HOLD_ENTRIES_MAX), Some(900));
         runtime::sleep(HOLD_MAX + Duration::from_secs(1)).await;
         assert_eq!(transfers.held(1_000), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_hold_follows_new_snapshots_unless_its_receiver_makes_progress() {
+        let transfers = Arc::new(Transfers::default());
+        let held_after_offer = async |index| {
+            drop(transfers.begin(NodeId(4), index).await);
+            transfers.held(1_000)
+        };
+        assert_eq!((held_after_offer(700).await, held_after_offer(800).await), (Some(700), Some(800)));
+        transfers.progressed(NodeId(4), 500);
+        assert_eq!(held_after_offer(900).await, Some(500));
+        runtime::sleep(HOLD_MAX + Duration::from_secs(1)).await;
+        assert_eq!((held_after_offer(950).await, held_after_offer(990).await), (None, Some(990)));
     }
 
     #[tokio::test(start_paused = true)]

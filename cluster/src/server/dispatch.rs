@@ -92,17 +92,17 @@ impl<E: Engine> Handlers<E> {
             }
             Route::SnapshotOffer => {
                 let manifest = wire::snapshot::decode_offer(read_frame(body).await?)?;
-                let offsets = self.snapshots.offer(manifest).await.map_err(Refusal::unavailable)?;
+                let offsets = self.snapshots.offer(peer, manifest).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::encode_state(&offsets)
             }
             Route::SnapshotChunk => {
                 let chunk = wire::snapshot::decode_chunk(read_frame(body).await?)?;
-                self.snapshots.chunk(chunk).await.map_err(Refusal::unavailable)?;
+                self.snapshots.chunk(peer, chunk).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::encode_state(&[])
             }
             Route::SnapshotFinish => {
                 let (id, vote) = wire::snapshot::decode_finish(read_frame(body).await?)?;
-                let response = self.snapshots.finish(id, vote).await.map_err(Refusal::unavailable)?;
+                let response = self.snapshots.finish(peer, id, vote).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::encode_response(&response)
             }
             Route::BlobHold => {

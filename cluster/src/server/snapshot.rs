@@ -1,14 +1,16 @@
-//! Receives a snapshot from the leader.
+//! Receives a snapshot from the leader, or from an earlier leader that began to send it.
 //!
 //! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool. A failed flush
 //! stops the node.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::raft::SnapshotResponse;
 use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, IncomingSnapshot, Manifest, StoreError, VerifiedSnapshot};
+use tally::ids::NodeId;
 use tally::units;
 
 use crate::adapter::RaftHandle;
@@ -16,12 +18,29 @@ use crate::adapter::snapshot::{Snapshot, SnapshotData, meta};
 use crate::disk::DiskMonitor;
 use crate::equality::Equality;
 use crate::local::LocalNode;
+use crate::rpc::snapshot::OTHER_SENDER;
 use crate::rpc::transfers::Transfers;
 use crate::rpc::wire::snapshot::Chunk;
+use crate::runtime::{self, Instant};
 use crate::space::DiskLevel;
-use crate::types::{RaftVote, TypeConfig};
+use crate::types::{RaftMetrics, RaftVote, TypeConfig, store_vote};
 
 type Response = SnapshotResponse<TypeConfig>;
+
+/// Least silence of a sender before another node may start over.
+const SILENCE_MIN: Duration = Duration::from_secs(3);
+/// The same, in election timeouts.
+const SILENT_ELECTIONS: u64 = 10;
+
+/// The one transfer that this node accepts.
+struct Inbox<E: Engine> {
+    sender: NodeId,
+    active_at: Instant,
+    /// Each running request of the sender holds a clone.
+    requests: Arc<()>,
+    /// Taken out while a request works on it.
+    snapshot: Option<IncomingSnapshot<E>>,
+}
 
 /// Writes the chunks of an incoming snapshot, and installs it.
 pub(crate) struct SnapshotReceiver<E: Engine> {
@@ -30,8 +49,7 @@ pub(crate) struct SnapshotReceiver<E: Engine> {
     disk: Arc<DiskMonitor<E>>,
     equality: Arc<Equality<E>>,
     transfers: Arc<Transfers>,
-    /// There is at most one.
-    incoming: Mutex<Option<IncomingSnapshot<E>>>,
+    inbox: Mutex<Option<Inbox<E>>>,
 }
 
 impl<E: Engine> SnapshotReceiver<E> {
@@ -42,15 +60,16 @@ impl<E: Engine> SnapshotReceiver<E> {
         equality: Arc<Equality<E>>,
         transfers: Arc<Transfers>,
     ) -> Self {
-        Self { raft, node, disk, equality, transfers, incoming: Mutex::new(None) }
+        Self { raft, node, disk, equality, transfers, inbox: Mutex::new(None) }
     }
 
     /// Handles a leader's offer. Returns the bytes already received for each file.
-    pub(crate) async fn offer(&self, manifest: Bytes) -> Result<Vec<u64>, String> {
+    pub(crate) async fn offer(&self, sender: NodeId, manifest: Bytes) -> Result<Vec<u64>, String> {
         if self.disk.room() >= DiskLevel::Critical {
             return Err("this node's disk is almost full".into());
         }
         self.refuse_while_split()?;
+        let _running = self.admit(sender)?;
         let machine = self.node.machine().clone();
         let settings = self.node.settings();
         let (cluster, epoch) = (settings.cluster, settings.epoch);
@@ -80,7 +99,7 @@ impl<E: Engine> SnapshotReceiver<E> {
             there,
             "receiving a snapshot; bytes already here are not sent again"
         );
-        self.put(receiving);
+        self.put(sender, Some(receiving));
         Ok(offsets)
     }
 
@@ -93,8 +112,8 @@ impl<E: Engine> SnapshotReceiver<E> {
     }
 
     /// Writes one chunk.
-    pub(super) async fn chunk(&self, chunk: Chunk) -> Result<(), String> {
-        let mut receiving = self.take(&chunk.snapshot)?;
+    pub(super) async fn chunk(&self, sender: NodeId, chunk: Chunk) -> Result<(), String> {
+        let (mut receiving, _running) = self.take(sender, &chunk.snapshot)?;
         let bytes = units::to_u64(chunk.bytes.len());
         let node = Arc::clone(&self.node);
         let written = TypeConfig::spawn_blocking(move || {
@@ -106,34 +125,83 @@ impl<E: Engine> SnapshotReceiver<E> {
             Ok::<_, String>(receiving)
         });
         // A failed write ends the transfer. The next offer resumes from what is on disk.
-        self.put(written.await.map_err(|error| error.to_string())??);
+        self.put(sender, Some(written.await.map_err(|error| error.to_string())??));
         self.transfers.received(bytes);
         Ok(())
     }
 
     /// Verifies the complete snapshot and passes it to Raft.
-    pub(super) async fn finish(&self, id: String, vote: RaftVote) -> Result<Response, String> {
+    pub(super) async fn finish(
+        &self,
+        sender: NodeId,
+        id: String,
+        vote: RaftVote,
+    ) -> Result<Response, String> {
         self.refuse_while_split()?;
-        let receiving = self.take(&id)?;
+        let (receiving, _running) = self.take(sender, &id)?;
         let node = Arc::clone(&self.node);
         let verify = move || receiving.finish().map_err(|error| refusal(&node, &error));
         let received: VerifiedSnapshot<E> =
             TypeConfig::spawn_blocking(verify).await.map_err(|error| error.to_string())??;
         let meta = meta(&received.manifest().meta).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Box::new(received)) };
-        let installed = self.raft.install_full_snapshot(vote, snapshot).await;
+        let installed = self.raft.install_full_snapshot(self.vote_for_install(vote).await, snapshot).await;
+        // Refuse other offers a little longer, until a greeting has reported the new state.
+        self.put(sender, None);
         installed.map_err(|error| error.to_string())
     }
 
-    fn put(&self, receiving: IncomingSnapshot<E>) {
-        *self.incoming.lock().unwrap_or_else(PoisonError::into_inner) = Some(receiving);
+    /// The sender's vote, or that of a later leader. A snapshot holds only committed entries, so every later leader
+    /// has them and could have sent it. Waits for a running election, because Raft would discard the snapshot.
+    async fn vote_for_install(&self, sent: RaftVote) -> RaftVote {
+        let decided = |metrics: &RaftMetrics| metrics.vote <= sent || store_vote(&metrics.vote).committed;
+        let metrics = self.raft.wait(Some(self.silence_max())).metrics(decided, "a leader is known").await;
+        let later = metrics.ok().map(|metrics| metrics.vote).filter(|own| *own > sent);
+        later.filter(|own| store_vote(own).node != self.node.id().0).unwrap_or(sent)
     }
 
-    /// Takes the snapshot with this id, so that only one caller works on it.
-    fn take(&self, id: &str) -> Result<IncomingSnapshot<E>, String> {
-        let mut inbox = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
-        let found = inbox.take_if(|receiving| receiving.manifest().id == id);
+    fn silence_max(&self) -> Duration {
+        SILENCE_MIN.max(Duration::from_millis(SILENT_ELECTIONS * self.node.settings().timers.election_min_ms))
+    }
+
+    /// Accepts `sender` unless another sender is active. Its offer would delete what has arrived.
+    fn admit(&self, sender: NodeId) -> Result<Arc<()>, String> {
+        let mut inbox = self.inbox();
+        let is_active = |inbox: &Inbox<E>| {
+            Arc::strong_count(&inbox.requests) > 1 || runtime::since(inbox.active_at) < self.silence_max()
+        };
+        if inbox.as_ref().is_some_and(|inbox| inbox.sender != sender && is_active(inbox)) {
+            return Err(OTHER_SENDER.to_owned());
+        }
+        let requests = Arc::new(());
+        *inbox = Some(Inbox {
+            sender,
+            active_at: runtime::now(),
+            requests: Arc::clone(&requests),
+            snapshot: None,
+        });
+        Ok(requests)
+    }
+
+    /// Records progress, unless another sender has taken over.
+    fn put(&self, sender: NodeId, snapshot: Option<IncomingSnapshot<E>>) {
+        if let Some(inbox) = self.inbox().as_mut().filter(|inbox| inbox.sender == sender) {
+            (inbox.active_at, inbox.snapshot) = (runtime::now(), snapshot);
+        }
+    }
+
+    /// Takes the snapshot, so that only one request works on it. Two senders may use one id for different files.
+    fn take(&self, sender: NodeId, id: &str) -> Result<(IncomingSnapshot<E>, Arc<()>), String> {
+        let mut inbox = self.inbox();
+        let found = inbox.as_mut().filter(|inbox| inbox.sender == sender).and_then(|inbox| {
+            let snapshot = inbox.snapshot.take_if(|receiving| receiving.manifest().id == id)?;
+            Some((snapshot, Arc::clone(&inbox.requests)))
+        });
         found.ok_or_else(|| format!("snapshot {id} is not being received here; offer it again"))
+    }
+
+    fn inbox(&self) -> MutexGuard<'_, Option<Inbox<E>>> {
+        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -119,7 +119,12 @@ async fn nobody_takes_or_is_asked_for_a_level_it_does_not_know() {
     let mut manifest = node.machine().current_snapshot().unwrap().manifest().clone();
     manifest.meta.level = LEVEL_NEWEST.saturating_add(1);
     let follower = world.node(world.follower().await);
-    let refused = follower.features().snapshot_receiver().offer(manifest.encode()).await.unwrap_err();
+    let refused = follower
+        .features()
+        .snapshot_receiver()
+        .offer(node.settings().node, manifest.encode())
+        .await
+        .unwrap_err();
     assert!(refused.contains("level"), "{refused}");
 }
 

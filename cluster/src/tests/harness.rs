@@ -31,6 +31,8 @@ pub(super) struct Hub<E: Engine> {
     pub(super) no_appends: AtomicBool,
     /// One-way network delay.
     pub(super) delay: Mutex<Duration>,
+    /// The same, for snapshots and attachments only.
+    pub(super) bulk_delay: Mutex<Duration>,
 }
 
 impl<E: Engine> Hub<E> {
@@ -40,6 +42,7 @@ impl<E: Engine> Hub<E> {
             cut: Mutex::default(),
             no_appends: AtomicBool::default(),
             delay: Mutex::default(),
+            bulk_delay: Mutex::default(),
         })
     }
 
@@ -65,7 +68,10 @@ impl<E: Engine> Dial for Pipes<E> {
         let cut = self.hub.cut.lock().unwrap_or_else(PoisonError::into_inner);
         let no_appends = purpose == Purpose::Append && self.hub.no_appends.load(Ordering::Relaxed);
         let cut = no_appends || cut.contains(&peer) || cut.contains(&self.from.node);
-        let (from, delay) = (self.from, *self.hub.delay.lock().unwrap());
+        let (from, mut delay) = (self.from, *self.hub.delay.lock().unwrap());
+        if purpose == Purpose::Bulk {
+            delay += *self.hub.bulk_delay.lock().unwrap();
+        }
         async move {
             let cluster = found.filter(|_| !cut).ok_or(io::ErrorKind::ConnectionRefused)?;
             let (ours, mut theirs) = tokio::io::duplex(PIPE_BYTES);

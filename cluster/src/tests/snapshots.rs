@@ -1,9 +1,12 @@
 //! A node that lags behind the purged log.
 
-use store::MemoryDisk;
+use std::time::Duration;
+
+use store::{MemoryDisk, MemoryEngine};
+use tally::command::Principal;
 
 use super::harness::{PATIENCE, World, until, write};
-use crate::Settings;
+use crate::{Cluster, Settings};
 
 /// Stops a follower and purges the leader's log beyond it. Returns the follower's settings and last index.
 async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
@@ -22,6 +25,60 @@ async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     until("the log is purged beyond the node", || leader.status().purged > behind + 1).await;
     assert!(leader.status().purged <= index);
     (settings, behind)
+}
+
+/// Builds a snapshot, and waits until the log is purged up to the entries that are kept.
+async fn purge(node: &Cluster<MemoryEngine>) {
+    let index = node.snapshot().await.unwrap();
+    node.machine().flush().unwrap();
+    until("the log is purged", || node.status().purged + 11 >= index).await;
+}
+
+/// Starts a slow transfer of several chunks. Returns its sender, its receiver, and the third node, whose snapshot is
+/// five entries newer.
+async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] {
+    let (settings, _) = leave_behind(world).await;
+    let (sender, other) = (world.node(world.leader().await), world.node(world.follower().await));
+    for _ in 0..40 {
+        let results = sender.propose(Principal::System, (0..200).map(|_| world.item()).collect()).await;
+        assert!(results.iter().all(Result::is_ok));
+    }
+    purge(&sender).await;
+    for _ in 0..5 {
+        write(&sender, world.item()).await;
+    }
+    world.all_applied().await;
+    purge(&other).await;
+    *world.hub.bulk_delay.lock().unwrap() = Duration::from_millis(100);
+    let receiver = world.start(settings).await;
+    until("the first chunk", || receiver.snapshot_bytes().received > 0).await;
+    [sender, receiver, other]
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_transfer_survives_a_change_of_leader() {
+    let world = World::of(3).await;
+    let [sender, receiver, successor] = slow_transfer(&world).await;
+    sender.transfer(Some(successor.settings().node)).await.unwrap();
+    write(&successor, world.item()).await;
+    world.agree().await;
+    let size = sender.machine().current_snapshot().unwrap().manifest().size();
+    assert!(size > 256 * 1024, "{size} bytes are too few chunks");
+    assert_eq!((receiver.snapshot_bytes().received, successor.snapshot_bytes().sent), (size, 0));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_leader_sends_its_snapshot_when_the_sender_dies() {
+    let world = World::of(3).await;
+    let [sender, receiver, successor] = slow_transfer(&world).await;
+    let id = sender.settings().node.0;
+    drop(sender);
+    world.kill(id).await;
+    world.let_go(id).await;
+    world.leader_of_others(id).await;
+    world.agree().await;
+    write(&receiver, world.item()).await;
+    assert!(successor.snapshot_bytes().sent > 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,0 +1,69 @@
+//! Brings a peer up to the leader's snapshot with log entries, after an earlier leader has sent it an older one.
+//!
+//! openraft repeats a snapshot call until it succeeds, and then takes the peer to have the snapshot's last entry. It
+//! never returns to the log by itself.
+//!
+//! Invariant: only committed entries are sent, and success is reported only after the peer has accepted the last one.
+
+use futures_util::{StreamExt as _, stream};
+use openraft::RaftLogReader as _;
+use openraft::errors::RPCError;
+use openraft::raft::{AppendEntriesRequest, AppendError, SnapshotResponse};
+use store::{Engine, Log, LogId};
+
+use super::log_store::LogStore;
+use crate::rpc::append::{self, Session};
+use crate::types::{RaftVote, TypeConfig, raft_log_id};
+
+/// Sends the entries after the peer's `applied` index through `last`. Returns `None` if the peer needs the snapshot,
+/// because the log does not reach back to its state.
+pub(super) async fn send<E: Engine>(
+    session: &Session,
+    log: &Log<E>,
+    vote: RaftVote,
+    (applied, last): (u64, LogId),
+    progressed: impl Fn(u64) + Send,
+) -> Result<Option<SnapshotResponse<TypeConfig>>, RPCError<TypeConfig>> {
+    let Some(start) = (if applied >= last.index { Some(last) } else { id_at(log, applied) }) else {
+        return Ok(None);
+    };
+    let mut previous = raft_log_id(start);
+    // Even a peer that has all entries gets one append: its response reports whether it accepts this leader.
+    loop {
+        progressed(previous.index);
+        let entries = LogStore(log.clone()).limited_get_log_entries(previous.index + 1, last.index + 1).await;
+        let Ok(entries) = entries else { return Ok(None) };
+        let through = match (entries.first(), entries.last()) {
+            (Some(first), Some(through)) if first.log_id.index == previous.index + 1 => through.log_id,
+            (None, _) if previous.index == last.index => previous,
+            _ => return Ok(None),
+        };
+        let request =
+            AppendEntriesRequest { vote, prev_log_id: Some(previous), entries, leader_commit: Some(through) };
+        let mut responses = append::pipelined(session.clone(), Box::pin(stream::iter([request]))).await?;
+        let mut matched = None;
+        while let Some(response) = responses.next().await {
+            match response? {
+                Ok(id) => matched = id,
+                Err(AppendError::HigherVote(higher)) => return Ok(Some(SnapshotResponse::new(higher))),
+                Err(AppendError::Conflict { .. }) => return Ok(None),
+            }
+        }
+        if matched < Some(through) {
+            return Ok(None);
+        }
+        if through.index == last.index {
+            return Ok(Some(SnapshotResponse::new(vote)));
+        }
+        previous = through;
+    }
+}
+
+/// The id of the entry at `index`, if the log has it or begins right after it. A peer without a state reports 0.
+fn id_at<E: Engine>(log: &Log<E>, index: u64) -> Option<LogId> {
+    match log.state().purged {
+        _ if index == 0 => None,
+        Some(purged) if purged.index >= index => (purged.index == index).then_some(purged),
+        _ => log.read(index, index + 1, 1).ok()?.first().map(|entry| entry.id).filter(|id| id.index == index),
+    }
+}
