@@ -53,10 +53,7 @@ impl ComplaintLimiter {
         let (all, own) = (node.at(now, WINDOW_MS), kept.at(now, WINDOW_MS));
         if own.count >= self.per_address_max {
             let minutes = own.ends_in_s(now, WINDOW_MS).div_ceil(60);
-            let detail = format!(
-                "Dari alamat ini sudah {} laporan dalam 10 menit. Coba lagi dalam {minutes} menit.",
-                own.count
-            );
+            let detail = texts::complaint_rate_exceeded(own.count, minutes);
             let problem = Problem::with_detail(Code::TooManyRequests, detail);
             return Err(Problem { retry_after_s: Some(own.ends_in_s(now, WINDOW_MS)), ..problem });
         }

@@ -50,10 +50,7 @@ impl Invitations {
     ) -> Result<Invitation, Problem> {
         let mut entries = self.entries(now);
         if entries.len() >= INVITATIONS_MAX {
-            return Err(Problem::with_detail(
-                Code::InvalidState,
-                "Terlalu banyak undangan yang terbuka; tunggu sampai ada yang selesai atau kedaluwarsa.",
-            ));
+            return Err(Problem::with_detail(Code::InvalidState, texts::too_many_invitations()));
         }
         let id = uuid::Uuid::new_v4().simple().to_string();
         let entry =
@@ -77,10 +74,7 @@ impl Invitations {
         let entry = entry.ok_or_else(|| Problem::new(Code::NotFound))?;
         let fits = entry.request.is_some() && entry.answer.as_ref().is_none_or(|given| given == answer);
         if !fits {
-            return Err(Problem::with_detail(
-                Code::InvalidState,
-                "Belum ada permintaan untuk undangan ini, atau sudah dijawab.",
-            ));
+            return Err(Problem::with_detail(Code::InvalidState, texts::invitation_not_requested()));
         }
         entry.answer = Some(answer.clone());
         Ok(entry.to_wire())
@@ -109,17 +103,10 @@ impl Invitations {
         let digest = Sha256::digest(secret);
         let mut entries = self.entries(now);
         let entry = entries.iter_mut().find(|entry| entry.secret_sha256.as_slice() == digest.as_slice());
-        let entry = entry.ok_or_else(|| {
-            Problem::with_detail(
-                Code::Unauthenticated,
-                "Undangan tidak dikenal simpul ini atau kedaluwarsa; mintalah yang baru kepada operator.",
-            )
-        })?;
+        let entry =
+            entry.ok_or_else(|| Problem::with_detail(Code::Unauthenticated, texts::invitation_unknown()))?;
         if entry.request.get_or_insert_with(|| request.clone()) != request {
-            return Err(Problem::with_detail(
-                Code::InvalidState,
-                "Undangan ini sudah dipakai; mintalah yang baru kepada operator.",
-            ));
+            return Err(Problem::with_detail(Code::InvalidState, texts::invitation_used()));
         }
         entry.unfinished.store(step == Some(JoinStep::Asking), Ordering::Relaxed);
         Ok(entry.answer.clone())

@@ -38,7 +38,7 @@ pub(crate) async fn initialize<E: Engine>(
         Err(RaftError::APIError(
             error @ (InitializeError::NotInMembers(_) | InitializeError::InvalidMembership(_)),
         )) => {
-            return Err(OperateError::Precondition(error.to_string()));
+            return Err(OperateError::Precondition(texts::verbatim(error)));
         }
         Err(RaftError::Fatal(error)) => return Err(OperateError::Failed(error.to_string())),
     }

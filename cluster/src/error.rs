@@ -82,11 +82,11 @@ pub enum ReadError {
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum OperateError {
     /// A precondition does not hold. The text says what to do.
-    #[error("{0}")]
-    Precondition(String),
+    #[error("{}", .0.english())]
+    Precondition(texts::Message),
     /// No leader or no answer in time; the text says which.
-    #[error("{0}")]
-    Unavailable(String),
+    #[error("{}", .0.english())]
+    Unavailable(texts::Message),
     /// An internal error occurred.
     #[error("{0}")]
     Failed(String),

@@ -11,7 +11,7 @@ use tally::command::Command;
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 
-use crate::error::OperateError;
+use crate::error::{OperateError, ReadError};
 use crate::greeting::Greetings;
 use crate::local::LocalNode;
 use crate::propose::Proposals;
@@ -29,23 +29,23 @@ pub(crate) async fn raise<E: Engine>(
     let asked = members.map(|member| async move { (member.id, greetings.levels_now(&member).await) });
     let reported = futures_util::future::join_all(asked).await;
     let silent = reported.iter().filter(|(_, levels)| levels.is_none());
-    let silent: Vec<String> = silent.map(|(id, _)| format!("node {}", id.0)).collect();
+    let silent: Vec<String> = silent.map(|(id, _)| id.0.to_string()).collect();
     if !silent.is_empty() {
-        return Err(OperateError::Precondition(format!(
-            "no answer from {}: its release is unknown; start or remove it first",
-            silent.join(", ")
-        )));
+        return Err(OperateError::Precondition(texts::release_unknown(silent.join(", "))));
     }
     let mut newest = reported.into_iter().filter_map(|(id, levels)| Some((id, levels?.newest)));
     if let Some((id, newest)) = newest.find(|(_, newest)| *newest < level) {
-        return Err(OperateError::Precondition(format!(
-            "node {} supports levels up to {newest}; upgrade it first",
-            id.0
-        )));
+        return Err(OperateError::Precondition(texts::release_too_old(id.0, newest)));
     }
     // The caller may be retrying at another node after a lost response.
     let view = reads.read(ReadMode::Linearizable, None).await;
-    let view = view.map_err(|error| OperateError::Unavailable(error.to_string()))?;
+    let view = view.map_err(|error| {
+        OperateError::Unavailable(if error == ReadError::NoLeader {
+            texts::no_leader()
+        } else {
+            texts::verbatim(error)
+        })
+    })?;
     if view.ledger().map_err(|error| OperateError::Failed(error.to_string()))?.level == level {
         return Ok(level);
     }

@@ -305,18 +305,18 @@ where
 }
 
 fn changed() -> Response<Full<Bytes>> {
-    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":412,"detail":"Isinya tidak cocok dengan If-Match.","code":"bad-request","retryable":false"#;
+    let fields = r#""type":"urn:rakit:problem:stale-revision","title":"Formulir sudah berubah","status":412,"detail":"Isinya tidak cocok dengan If-Match.","code":"stale-revision","cause":{"code":"content_changed"},"retryable":false"#;
     problem(StatusCode::PRECONDITION_FAILED, fields)
 }
 
 fn without_host() -> Response<Full<Bytes>> {
-    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":400,"detail":"Kepala Host harus sah dan ada tepat satu kali.","code":"bad-request","retryable":false"#;
+    let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":400,"detail":"Kepala Host harus sah dan ada tepat satu kali.","code":"bad-request","cause":{"code":"host_wrong"},"retryable":false"#;
     problem(StatusCode::BAD_REQUEST, fields)
 }
 
 /// The 503 for a request that exceeded its deadline.
 fn late() -> Response<Full<Bytes>> {
-    let fields = r#""type":"urn:rakit:problem:overloaded","title":"Simpul sedang penuh","status":503,"detail":"Permintaan tidak selesai pada waktunya. Ulangi dengan kunci yang sama.","code":"overloaded","retryable":true"#;
+    let fields = r#""type":"urn:rakit:problem:overloaded","title":"Simpul sedang penuh","status":503,"detail":"Permintaan tidak selesai pada waktunya. Ulangi dengan kunci yang sama.","code":"overloaded","cause":{"code":"request_late"},"retryable":true"#;
     let mut response = problem(StatusCode::SERVICE_UNAVAILABLE, fields);
     response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
     response

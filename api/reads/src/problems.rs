@@ -1,7 +1,6 @@
 //! The HTTP problem for each error of a port.
 
-use api_contract::error::Code;
-use api_contract::error::{FieldError, Problem};
+use api_contract::error::{Code, Problem};
 
 use crate::ports::{AttachmentError, OperationError, ReadError, SubmitError};
 
@@ -9,10 +8,7 @@ impl From<ReadError> for Problem {
     fn from(error: ReadError) -> Self {
         match error {
             ReadError::Stale => Self::new(Code::Stale),
-            ReadError::Quarantined => Self::with_detail(
-                Code::Stale,
-                "Data di simpul ini terbukti berbeda dari simpul lain dan tidak ditampilkan. Pakai simpul lain.",
-            ),
+            ReadError::Quarantined => Self::with_detail(Code::Stale, texts::state_quarantined()),
             ReadError::NoLeader => Self::new(Code::NoLeader),
             ReadError::Overloaded => Self::new(Code::Overloaded),
             ReadError::Store(reason) => {
@@ -33,57 +29,40 @@ impl From<SubmitError> for Problem {
             SubmitError::DiskFull => Self::new(Code::DiskFull),
             SubmitError::TooLarge => Self::new(Code::TooLarge),
             SubmitError::AttachmentUnknown => {
-                let detail =
-                    "Lampiran ini belum diunggah atau sudah dihapus; unggah lagi, lalu kirim.".to_owned();
-                let mut problem = Self::with_detail(Code::InvalidForm, detail.clone());
-                problem.extra.errors = Some(vec![FieldError { pointer: "/attachments".to_owned(), detail }]);
-                problem
+                Self::invalid_form("/attachments", texts::attachment_not_uploaded())
             }
-            SubmitError::AttachmentNotHeld => Self::with_detail(
-                Code::NoLeader,
-                "Lampiran belum tersimpan di cukup banyak server. Ulangi dengan kunci yang sama.",
-            ),
-            SubmitError::Unknown => Self::with_detail(
-                Code::NoLeader,
-                "Hasilnya belum diketahui: mungkin sudah tersimpan. Ulangi dengan kunci yang sama.",
-            ),
+            SubmitError::AttachmentNotHeld => Self::with_detail(Code::NoLeader, texts::attachment_not_held()),
+            SubmitError::Unknown => Self::with_detail(Code::NoLeader, texts::outcome_unknown()),
         }
     }
 }
 
 impl From<OperationError> for Problem {
     fn from(error: OperationError) -> Self {
-        let text = error.to_string();
-        match error {
-            OperationError::Precondition(_) => Self::with_detail(Code::InvalidState, text),
-            OperationError::Unavailable(_) => Self::with_detail(Code::NoLeader, text),
-            OperationError::Failed(_) => Self::with_detail(Code::Internal, text),
-        }
+        // The API answers operators in English.
+        let detail = Some(error.to_string());
+        let problem = match error {
+            OperationError::Precondition(message) => Self::with_detail(Code::InvalidState, message),
+            OperationError::Unavailable(message) => Self::with_detail(Code::NoLeader, message),
+            OperationError::Failed(_) => Self::new(Code::Internal),
+        };
+        Self { detail, ..problem }
     }
 }
 
 impl From<AttachmentError> for Problem {
     fn from(error: AttachmentError) -> Self {
         match error {
-            AttachmentError::Unknown => Self::with_detail(
-                Code::NotFound,
-                "Lampiran ini hilang: tidak ada simpul yang memilikinya. Formulirnya tetap berlaku.",
-            ),
+            AttachmentError::Unknown => Self::with_detail(Code::NotFound, texts::attachment_lost()),
             AttachmentError::Refused(reason) => {
                 tracing::info!(reason, "the store refused an attachment");
                 too_large()
             }
             AttachmentError::Unavailable(reason) => {
                 tracing::warn!(reason, "cannot replicate an attachment to a majority");
-                Self::with_detail(
-                    Code::NoLeader,
-                    "Lampiran belum tersimpan di cukup banyak server. Unggah lagi berkas yang sama.",
-                )
+                Self::with_detail(Code::NoLeader, texts::upload_not_replicated())
             }
-            AttachmentError::DiskFull => Self::with_detail(
-                Code::DiskFull,
-                "Ruang untuk lampiran habis di simpul ini; unggah di simpul lain dan hubungi operator.",
-            ),
+            AttachmentError::DiskFull => Self::with_detail(Code::DiskFull, texts::upload_disk_full()),
             AttachmentError::Store(reason) => {
                 tracing::error!(reason, "the attachment store failed");
                 Self::new(Code::Internal)
@@ -95,5 +74,5 @@ impl From<AttachmentError> for Problem {
 /// The refusal of an attachment above the size limit.
 #[must_use]
 pub fn too_large() -> Problem {
-    Problem::with_detail(Code::TooLarge, "Lampiran paling besar 10 MiB; kecilkan fotonya.")
+    Problem::with_detail(Code::TooLarge, texts::attachment_too_large())
 }

@@ -51,7 +51,7 @@ impl SlotPool {
 /// The 429 for an address that uses its whole share. Slots are freed as requests finish, so retry after a second.
 #[must_use]
 pub fn crowded() -> Problem {
-    let detail = "Terlalu banyak permintaan sekaligus dari alamat ini.";
+    let detail = texts::address_busy();
     Problem { retry_after_s: Some(1), ..Problem::with_detail(Code::TooManyRequests, detail) }
 }
 

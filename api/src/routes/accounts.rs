@@ -52,7 +52,7 @@ pub(super) async fn list(
     let limit = params.limit()?;
     let role = params
         .one("role")?
-        .map(|role| Role::parse(role).ok_or_else(|| Problem::wrong("role", "Peran ini tidak dikenal.")));
+        .map(|role| Role::parse(role).ok_or_else(|| Problem::wrong("role", texts::role_unknown())));
     let role = role.transpose()?;
     let prefix = params.words("q")?.unwrap_or_default().to_owned();
     let after = params.one("next")?.unwrap_or_default().to_owned();
@@ -86,7 +86,7 @@ pub(super) async fn sessions(
     let options = params.read_options()?;
     let limit = params.limit()?;
     let after = params.one("next")?.map(|text| {
-        parse_hex(text).map(SessionCursor).ok_or_else(|| Problem::wrong("next", "Penanda ini tidak sah."))
+        parse_hex(text).map(SessionCursor).ok_or_else(|| Problem::wrong("next", texts::cursor_wrong()))
     });
     let after = after.transpose()?;
     may_list(&caller)?;
@@ -133,7 +133,7 @@ async fn read_request(request: Request) -> Result<AccountWrite, Problem> {
 async fn governed(state: &HandlerState, caller: &Caller, username: &str) -> Result<Account, Problem> {
     may_list(caller)?;
     let account = state.linearizable().await?.account_named(username)?;
-    let account = account.ok_or_else(|| Problem::with_detail(Code::NotFound, "Akun ini tidak ada."))?;
+    let account = account.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::account_unknown()))?;
     if caller.account.role == Role::Auditor || !may_see(&caller.account, &account) {
         return Err(Problem::new(Code::Forbidden));
     }
@@ -208,7 +208,7 @@ pub(super) async fn create(
     let taken =
         known.account_named(&username)?.is_some() && known.request(caller.account.id, write.key)?.is_none();
     if taken {
-        let detail = "Nama akun ini sudah dipakai. Pakai nama lain, atau atur ulang akun itu.";
+        let detail = texts::username_taken();
         return Err(Problem::with_detail(Code::InvalidState, detail));
     }
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active: true };

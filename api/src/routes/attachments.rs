@@ -57,14 +57,11 @@ pub(super) async fn upload(
 }
 
 fn absent() -> Problem {
-    Problem::with_detail(Code::NotFound, "Lampiran ini tidak ada, atau belum ada formulir yang menyebutnya.")
+    Problem::with_detail(Code::NotFound, texts::attachment_not_found())
 }
 
 fn withdrawn() -> Problem {
-    Problem::with_detail(
-        Code::Gone,
-        "Lampiran ini ditarik: pemindai menemukan isi berbahaya di dalamnya. Formulirnya tetap berlaku.",
-    )
+    Problem::with_detail(Code::Gone, texts::attachment_withdrawn())
 }
 
 /// Pages are rendered from the state, which does not know what is lost. Browsers show a picture whatever its status.
@@ -144,7 +141,7 @@ pub(super) async fn describe(state: &HandlerState, attachments: &mut [Attachment
 
 /// `GET /attachments/lost`.
 pub(super) async fn lost(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
-    let parse = |text| parse_hex(text).ok_or_else(|| Problem::wrong("next", "Penanda ini tidak sah."));
+    let parse = |text| parse_hex(text).ok_or_else(|| Problem::wrong("next", texts::cursor_wrong()));
     let after = params.one("next")?.map(parse).transpose()?.map(AttachmentId);
     json(StatusCode::OK, &state.ports().attachments.lost(after).await?)
 }

@@ -41,10 +41,7 @@ fn manifest_response(offered: OfferedBackup) -> Response {
 }
 
 fn gone() -> Problem {
-    Problem::with_detail(
-        Code::NotFound,
-        "Cadangan ini tidak ditawarkan lagi; mintalah yang baru di /api/v1/backup.",
-    )
+    Problem::with_detail(Code::NotFound, texts::backup_not_offered())
 }
 
 /// `GET /backup`.
@@ -52,7 +49,7 @@ pub(super) async fn offer(State(state): State<HandlerState>, params: Params) -> 
     let may_be_stale = match params.one("stale")? {
         None => false,
         Some("allow") => true,
-        Some(_) => return Err(Problem::wrong("stale", "Harus allow.")),
+        Some(_) => return Err(Problem::wrong("stale", texts::stale_not_allow())),
     };
     if let Some(offered) = state.ports().backups.offer(may_be_stale).await? {
         return Ok(manifest_response(offered));
@@ -85,15 +82,13 @@ pub(super) async fn object(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let sha256 = parse_hex::<32>(&sha256).ok_or_else(|| Problem::new(Code::NotFound))?;
-    let (offset, length) = range(&headers).ok_or_else(|| {
-        Problem::wrong("Range", "Harus bytes=AWAL- atau bytes=AWAL-AKHIR, satu bagian saja.")
-    })?;
+    let (offset, length) = range(&headers).ok_or_else(|| Problem::wrong("Range", texts::range_wrong()))?;
     let part = state.ports().backups.object(&id, sha256, offset, length).await?;
     let (bytes, size) = part.ok_or_else(gone)?;
     let length = units::to_u64(bytes.len());
     let Some(last) = offset.checked_add(length).and_then(|end| end.checked_sub(1)).filter(|_| length > 0)
     else {
-        return Err(Problem::wrong("Range", format!("Isinya hanya {size} bita.")));
+        return Err(Problem::wrong("Range", texts::range_beyond_end(size)));
     };
     let mut response = octets(StatusCode::PARTIAL_CONTENT, bytes);
     let place = HeaderValue::from_str(&format!("bytes {offset}-{last}/{size}"));

@@ -92,7 +92,7 @@ fn region_of(view: &dyn StateView, place: &str) -> Result<RegionCode, Problem> {
     }
     match RegionCode::parse(place) {
         Some(code) if code == RegionCode::NATION || view.region(code)?.is_some() => Ok(code),
-        _ => Err(Problem::with_detail(Code::NotFound, "Wilayah ini tidak ada di daftar.")),
+        _ => Err(Problem::with_detail(Code::NotFound, texts::region_unknown())),
     }
 }
 
@@ -131,8 +131,7 @@ pub(super) async fn seats(
     ClientAddress(address): ClientAddress,
     params: Params,
 ) -> Result<Response, Problem> {
-    let missing =
-        || Problem::with_detail(Code::NotFound, "Perkiraan kursi tidak diaktifkan untuk dewan ini.");
+    let missing = || Problem::with_detail(Code::NotFound, texts::seats_not_enabled());
     let view = state.view(params.read_options()?).await?;
     let (id, region) = ContestId::parse(&id).zip(RegionCode::parse(&region)).ok_or_else(missing)?;
     let answer = state.api.0.walks.run(address, move || {

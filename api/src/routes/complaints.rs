@@ -67,7 +67,7 @@ pub(super) async fn waiting(
     let limit = params.limit()?;
     let region = match (params.one("region")?, caller.account.scope) {
         (Some(text), _) => {
-            RegionCode::parse(text).ok_or_else(|| Problem::wrong("region", "Harus kode wilayah."))?
+            RegionCode::parse(text).ok_or_else(|| Problem::wrong("region", texts::not_a_region()))?
         }
         (None, Scope::Region(region)) => region,
         (None, Scope::Station(station)) => station.village(),
@@ -111,7 +111,7 @@ pub(super) async fn take(
 /// Refuses cross-site requests. Another site could otherwise use up a visitor's rate limit through their browser.
 fn refuse_foreign(parts: &Parts) -> Result<(), Problem> {
     if foreign(&parts.headers, &parts.uri) {
-        let detail = "Permintaan ini dikirim halaman situs lain. Buka halaman laporannya di sini.";
+        let detail = texts::complaint_cross_site();
         return Err(Problem::with_detail(Code::Forbidden, detail));
     }
     Ok(())
@@ -134,7 +134,7 @@ pub(super) async fn taken(
     let contest = contest_named(view.as_ref(), &submitted.contest)?;
     let station = station_coded(view.as_ref(), station)?.code;
     if !contest.held_at(station) {
-        return Err(Problem::with_detail(Code::NotFound, "Pemilihan ini tidak diadakan di TPS itu."));
+        return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let complaint = submitted.about(&contest)?;
     drop(view);

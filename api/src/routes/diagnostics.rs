@@ -31,7 +31,7 @@ pub(super) async fn change_log(
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let change = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
-    changed(&state, change.map_err(|_| Problem::wrong("", "Harus objek dengan teks filter dan format."))?)
+    changed(&state, change.map_err(|_| Problem::wrong("", texts::log_settings_malformed()))?)
 }
 
 /// `GET /profile?seconds=N`.

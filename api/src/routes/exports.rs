@@ -35,7 +35,7 @@ use super::{HandlerState, ViewStamp, downloads};
 const NOT_YET_S: u32 = 10;
 
 fn missing() -> Problem {
-    Problem::with_detail(Code::NotFound, "Berkas ini tidak ada. Contoh: /api/v1/exports/ppwp/3175.csv")
+    Problem::with_detail(Code::NotFound, texts::export_unknown())
 }
 
 /// `GET /exports/{contest}/{region}.csv` and the other formats.
@@ -112,7 +112,7 @@ async fn ordered(
 
 /// The problem for an export that should have reached `index` and failed.
 fn problem(failure: Failure, index: u64) -> Problem {
-    let overloaded = |detail: &str| {
+    let overloaded = |detail| {
         let problem = Problem::with_detail(Code::Overloaded, detail);
         Problem { retry_after_s: Some(NOT_YET_S), ..problem }
     };
@@ -120,21 +120,15 @@ fn problem(failure: Failure, index: u64) -> Problem {
         Failure::Missing => missing(),
         Failure::TooManyStations => {
             let most = grouped(WORKBOOK_STATIONS_MAX);
-            let detail = format!(
-                "Buku kerja memuat paling banyak {most} TPS. Ambil .csv, atau wilayah yang lebih kecil."
-            );
+            let detail = texts::workbook_too_large(most);
             Problem::with_detail(Code::TooLarge, detail)
         }
         Failure::Crowded => crowded(),
-        Failure::Overloaded => overloaded("Terlalu banyak berkas sedang dibuat. Coba lagi sebentar."),
-        Failure::Unread => overloaded("Terlalu banyak berkas masih diambil orang lain. Coba lagi sebentar."),
-        Failure::NotYet if index == 0 => {
-            overloaded("Berkas ini sedang dibuat. Coba lagi sebentar; ia akan sudah siap.")
-        }
+        Failure::Overloaded => overloaded(texts::exports_busy()),
+        Failure::Unread => overloaded(texts::exports_unread()),
+        Failure::NotYet if index == 0 => overloaded(texts::export_pending()),
         // Name the index for the retry. Asking for the newest again would never succeed while writes continue.
-        Failure::NotYet => overloaded(&format!(
-            "Berkas ini sedang dibuat. Ambil sebentar lagi dengan ?consistency=local&min_index={index}."
-        )),
+        Failure::NotYet => overloaded(texts::export_pending_at(index)),
         Failure::DiskFull => Problem::new(Code::DiskFull),
         Failure::Failed => Problem::new(Code::Internal),
     }

@@ -151,10 +151,7 @@ impl Feed {
 fn write(view: &dyn StateView, query: FeedQuery) -> Result<EncodedFeedPage, Problem> {
     let current = view.ledger()?.epoch;
     if query.epoch.is_some_and(|epoch| epoch != current) {
-        return Err(Problem::with_detail(
-            Code::Gone,
-            format!("Riwayat sekarang bernomor {current}; mulailah dari 0."),
-        ));
+        return Err(Problem::with_detail(Code::Gone, texts::history_replaced(current)));
     }
     let mut changes = view.changes(query.after, query.limit)?;
     // A cursor beyond what this node has applied must not move back.

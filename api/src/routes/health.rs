@@ -27,7 +27,7 @@ fn report(checks: &[HealthCheck]) -> Response {
     for check in checks {
         let written = match &check.failure {
             None => writeln!(text, "[+]{} ok", check.name),
-            Some(failure) => writeln!(text, "[-]{} {failure}", check.name),
+            Some(failure) => writeln!(text, "[-]{} {}", check.name, failure.english()),
         };
         if written.is_err() {
             break;
@@ -43,7 +43,7 @@ pub(super) async fn live(State(state): State<HandlerState>) -> Response {
     match state.ports().operations.live().await {
         HealthCheck { failure: None, .. } => plain(StatusCode::OK, "ok\n".to_owned()),
         HealthCheck { name, failure: Some(failure) } => {
-            plain(StatusCode::SERVICE_UNAVAILABLE, format!("[-]{name} {failure}\n"))
+            plain(StatusCode::SERVICE_UNAVAILABLE, format!("[-]{name} {}\n", failure.english()))
         }
     }
 }

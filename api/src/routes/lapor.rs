@@ -167,13 +167,13 @@ async fn send(
     let address = client_address(request.extensions());
     let (headers, uri) = (request.headers().clone(), request.uri().clone());
     let Some(sent) = ComplaintFields::read(request).await else {
-        let problem = Problem::with_detail(Code::BadRequest, "Isian tidak dapat dibaca. Isi sekali lagi.");
+        let problem = Problem::with_detail(Code::BadRequest, texts::complaint_unreadable());
         return refused(&state, target, &headers, (&ComplaintInput::default(), ""), &problem);
     };
     let filled = sent.filled();
     let key = uuid::Uuid::try_parse(sent.text("kunci")).ok();
     let Some(key) = key.filter(|_| csrf_valid(&sent, &headers, &uri)) else {
-        let detail = "Halaman ini sudah lama terbuka. Periksa isiannya, lalu kirim sekali lagi.";
+        let detail = texts::complaint_page_expired();
         let problem = Problem::with_detail(Code::Forbidden, detail);
         return refused(&state, target, &headers, (&filled, ""), &problem);
     };

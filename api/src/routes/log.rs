@@ -59,7 +59,7 @@ fn file(pinned: ViewStamp, media_type: &'static str, bytes: impl Into<bytes::Byt
 
 fn signed(view: &dyn StateView, kind: CheckpointKind) -> Result<SignedText, Problem> {
     let signed = view.log()?.and(view.signatures()?.of(kind).signed.clone());
-    let text = "Log ini belum punya checkpoint yang ditandatangani. Log ada mulai tingkat fitur 7.";
+    let text = texts::log_unsigned();
     signed.ok_or_else(|| Problem::with_detail(Code::NotFound, text))
 }
 
@@ -132,10 +132,10 @@ fn proof(
 ) -> Result<Response, Problem> {
     match found {
         Lookup::Found(proof) => Ok(file(ViewStamp::of(view), TEXT, proof.to_string())),
-        Lookup::Absent => Err(Problem::with_detail(Code::NotFound, "Formulir ini tidak ada di log.")),
+        Lookup::Absent => Err(Problem::with_detail(Code::NotFound, texts::form_not_in_log())),
         Lookup::Pending => Err(Problem {
             retry_after_s: Some(retry_after_s),
-            ..Problem::with_detail(Code::Stale, "Formulir ini menunggu checkpoint berikutnya.")
+            ..Problem::with_detail(Code::Stale, texts::form_awaits_checkpoint())
         }),
     }
 }
@@ -163,7 +163,7 @@ async fn receipt(
         }
         let name = witness.as_deref();
         if !view.signatures()?.witnesses.iter().any(|known| name.is_none_or(|name| known.name == name)) {
-            return Err(Problem::with_detail(Code::NotFound, "Tidak ada saksi terdaftar yang dimaksud."));
+            return Err(Problem::with_detail(Code::NotFound, texts::witnesses_unknown()));
         }
         proof(view, reader::receipt(view, form, revision, Under::Cosigned(name))?, TOTALS_RETRY_S)
     };

@@ -201,7 +201,7 @@ fn region_parts((regions, stations): (Vec<RegionDefinition>, Vec<StationDefiniti
 
 fn contest_parts(contests: Vec<tally::contest::Contest>) -> Result<Vec<Part>, Problem> {
     if contests.is_empty() {
-        return Err(Problem::wrong("/contests", "Harus ada paling sedikit satu pemilihan."));
+        return Err(Problem::wrong("/contests", texts::contests_empty()));
     }
     let numbered = contests.into_iter().enumerate();
     Ok(numbered
@@ -290,21 +290,14 @@ pub(super) fn refused(refusal: &Refusal, (list, offset): (&str, usize)) -> Probl
         format!("/{list}/{position}")
     };
     let (pointer, detail) = match conflict {
-        DefinitionProblem::ParentUnknown { position } => {
-            (at(*position), "Wilayah di atasnya belum ada; daftarkan lebih dahulu.")
-        }
-        DefinitionProblem::Malformed { position } => (at(*position), "Isian ini tidak sah."),
-        DefinitionProblem::ContestDiffers => (
-            at(0),
-            "Pemilihan dengan kode ini sudah ada dengan isi lain. Ubah dengan `rakit import contests --corrections --reason`.",
-        ),
-        DefinitionProblem::RegionUnknown => (format!("{}/regions", at(0)), "Wilayah ini belum ada."),
-        DefinitionProblem::LastSuperAdmin => {
-            (format!("/{list}"), "Super admin terakhir yang aktif tidak dapat dicabut.")
-        }
-        DefinitionProblem::Length => (at(0), "Daftar kosong atau terlalu panjang."),
+        DefinitionProblem::ParentUnknown { position } => (at(*position), texts::parent_unknown()),
+        DefinitionProblem::Malformed { position } => (at(*position), texts::definition_malformed()),
+        DefinitionProblem::ContestDiffers => (at(0), texts::contest_differs()),
+        DefinitionProblem::RegionUnknown => (format!("{}/regions", at(0)), texts::region_not_defined()),
+        DefinitionProblem::LastSuperAdmin => (format!("/{list}"), texts::last_super_admin()),
+        DefinitionProblem::Length => (at(0), texts::list_length_wrong()),
     };
-    problem.extra.errors = Some(vec![FieldError { pointer, detail: detail.to_owned() }]);
+    problem.extra.errors = Some(vec![FieldError::new(pointer, detail)]);
     problem
 }
 

@@ -29,10 +29,7 @@ pub(super) async fn cluster(State(state): State<HandlerState>) -> Result<Respons
 
 /// `POST /cluster/initialize`: a running node belongs to a cluster already; founding one is `rakit init`.
 pub(super) async fn initialize() -> Problem {
-    Problem::with_detail(
-        Code::InvalidState,
-        "Simpul ini sudah milik sebuah klaster; klaster baru didirikan dengan rakit init di direktori kosong.",
-    )
+    Problem::with_detail(Code::InvalidState, texts::already_in_cluster())
 }
 
 /// `POST /cluster/node-numbers`.
@@ -80,7 +77,7 @@ pub(super) async fn change(
 ) -> Result<Response, Problem> {
     let member = MemberBody::parse(&body(request).await?)?;
     if id != member.id.to_string() {
-        return Err(Problem::wrong("/id", "Harus sama dengan nomor di alamat."));
+        return Err(Problem::wrong("/id", texts::node_differs_from_path()));
     }
     state.ports().operations.move_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())

@@ -281,7 +281,7 @@ impl HandlerState {
             status.nodes.iter().filter(|node| node.role == NodeRole::Voter && !node.public_url.is_empty());
         let best = voters.max_by_key(|node| (status.leader == Some(node.id), node.reachable));
         let Some(url) = best.map(|voter| voter.public_url.clone()) else { return error.into() };
-        let detail = format!("Simpul tepi ini belum sampai ke indeks itu. Tanyakan ke {url}.");
+        let detail = texts::edge_behind(&url);
         Problem { instead: Some(url), ..Problem::with_detail(Code::Stale, detail) }
     }
 
@@ -305,7 +305,7 @@ impl HandlerState {
             return Ok(());
         }
         self.record_rejection(RejectionKind::TooMany, &account.username, from);
-        let detail = "Akun ini mengirim terlalu banyak dalam 10 menit (R30).";
+        let detail = texts::account_rate_exceeded();
         let problem = Problem::with_detail(Code::TooManyRequests, detail);
         Err(Problem { retry_after_s: Some(wait_s), ..problem })
     }

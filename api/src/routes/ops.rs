@@ -27,7 +27,7 @@ pub(crate) fn router_on_loopback(api: &Api) -> Router {
         if names_this_machine(request.headers(), request.uri()) {
             return next.run(request).await;
         }
-        let text = "Listener ini hanya menjawab di localhost atau alamat IP, mis. http://127.0.0.1:8083.";
+        let text = texts::host_not_local();
         Problem::with_detail(Code::Forbidden, text).into_response()
     };
     router(api).layer(from_fn(named))
@@ -58,7 +58,7 @@ async fn within_role(request: Request, next: Next) -> Response {
     let (method, path) = (request.method(), request.uri().path());
     let needed = OperatorRole::needed_for(method, path);
     if account.role < needed {
-        let text = format!("Perlu peran {}; sertifikat ini berperan {}.", needed.name(), account.role.name());
+        let text = texts::certificate_role_too_low(needed.name(), account.role.name());
         return Problem::with_detail(Code::Forbidden, text).into_response();
     }
     if !method.is_safe() || path == "/api/v1/backup" {

@@ -34,7 +34,7 @@ pub(super) fn done(answer: &Answer) -> Result<(), Problem> {
 }
 
 fn wrong_password() -> Problem {
-    Problem::with_detail(Code::Forbidden, "Kata sandi yang sekarang tidak cocok.")
+    Problem::with_detail(Code::Forbidden, texts::password_wrong())
 }
 
 /// The stored outcome of a repeated request. Check this first: if the first attempt succeeded and its response was
@@ -122,13 +122,15 @@ pub(super) async fn set(
             .filter(|secret| {
                 (tally::account::SECRET_BYTES_MIN..=tally::account::SECRET_BYTES_MAX).contains(&secret.len())
             })
-            .ok_or_else(|| Problem::wrong("/secret", "Harus rahasia yang baru saja diberikan."))?,
-        (true, None, _) => return Err(Problem::wrong("/secret", "Harus ada.")),
+            .ok_or_else(|| Problem::wrong("/secret", texts::secret_not_issued()))?,
+        (true, None, _) => return Err(Problem::wrong("/secret", texts::value_missing())),
         (false, _, Some(factor)) => factor.secret.clone(),
         (true, Some(_), Some(_)) => {
-            return Err(Problem::with_detail(Code::InvalidState, "Faktor kedua sudah ada; cabut dahulu."));
+            return Err(Problem::with_detail(Code::InvalidState, texts::second_factor_exists()));
         }
-        (false, _, None) => return Err(Problem::with_detail(Code::InvalidState, "Belum ada faktor kedua.")),
+        (false, _, None) => {
+            return Err(Problem::with_detail(Code::InvalidState, texts::second_factor_missing()));
+        }
     };
     let (name, now) = (&caller.account.username, state.ports().queries.now());
     let failures = &state.api.0.failures;
@@ -140,10 +142,7 @@ pub(super) async fn set(
     let step = second_factor::step_of(&secret, &totp, now).filter(|step| setting_up || *step > used);
     let Some(last_step) = step else {
         failures.failed(name, address, now);
-        return Err(Problem::with_detail(
-            Code::Forbidden,
-            "Kode enam angka tidak cocok. Periksa jam telepon.",
-        ));
+        return Err(Problem::with_detail(Code::Forbidden, texts::second_factor_wrong()));
     };
     let command = Command::SetSecondFactor(setting_up.then_some(SecondFactor { secret, last_step }));
     let item = Item { request: Some(identity), command };

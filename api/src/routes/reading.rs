@@ -57,7 +57,7 @@ fn not_found() -> Problem {
 pub(super) fn contest_named(view: &dyn StateView, text: &str) -> Result<Arc<Contest>, Problem> {
     let id = ContestId::parse(text);
     let contest = id.map(|id| view.contest(&id)).transpose()?.flatten();
-    contest.ok_or_else(|| Problem::with_detail(Code::NotFound, "Pemilihan ini tidak ada."))
+    contest.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::contest_unknown()))
 }
 
 /// The same for reads of sums, which elections have too.
@@ -74,7 +74,7 @@ pub(super) fn station_coded(view: &dyn StateView, text: &str) -> Result<Station,
 }
 
 fn no_station() -> Problem {
-    Problem::with_detail(Code::NotFound, "TPS ini tidak ada di daftar.")
+    Problem::with_detail(Code::NotFound, texts::station_unknown())
 }
 
 async fn region(
@@ -127,7 +127,7 @@ async fn tally(
     let contest = contest_named(view.as_ref(), &contest)?;
     let station = station_coded(view.as_ref(), &station)?;
     if !contest.held_at(station.code) {
-        return Err(Problem::with_detail(Code::NotFound, "Pemilihan ini tidak diadakan di TPS itu."));
+        return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let mut tally = api_reads::stations::read_tally(view.as_ref(), &contest, &station)?;
     let pinned = ViewStamp::of(view.as_ref());

@@ -27,7 +27,7 @@ pub(super) async fn find(
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
-    let key = parse_key(&key).ok_or_else(|| Problem::wrong("key", "Harus berupa UUID."))?;
+    let key = parse_key(&key).ok_or_else(|| Problem::wrong("key", texts::not_a_uuid()))?;
     let username = params.one("account")?.unwrap_or(&caller.account.username).to_owned();
     let own = username == caller.account.username;
     if !own {
@@ -36,8 +36,7 @@ pub(super) async fn find(
     }
     let view = state.view(options).await?;
     let not_found = || {
-        let detail =
-            "Tidak ada permintaan dengan kunci ini dari akun itu. Kunci disimpan paling sedikit 48 jam.";
+        let detail = texts::request_unknown();
         Problem::with_detail(Code::NotFound, detail)
     };
     let account = view.account_named(&username)?.ok_or_else(not_found)?;

@@ -28,10 +28,7 @@ use crate::auth::{Caller, second_factor, token};
 use crate::sightings;
 
 fn wrong_credential() -> Problem {
-    Problem::with_detail(
-        Code::Unauthenticated,
-        "Nama akun, kata sandi, atau kode tidak cocok. Periksa lalu coba lagi.",
-    )
+    Problem::with_detail(Code::Unauthenticated, texts::sign_in_failed())
 }
 
 /// `POST /session`. `Idempotency-Key` is optional. With it, a retry after a lost response can reuse its one-time code.

@@ -150,7 +150,7 @@ pub(super) async fn photos(
 
 fn conditional_on_revision(write: &FormWrite) -> Result<(), Problem> {
     if write.precondition == Some(Precondition::Absent) {
-        return Err(Problem::wrong("If-None-Match", "Langkah ini perlu If-Match dengan revisi."));
+        return Err(Problem::wrong("If-None-Match", texts::if_match_missing()));
     }
     Ok(())
 }

@@ -43,7 +43,7 @@ pub(super) fn target(
     let contest = contest_named(view, contest)?;
     let station = station_coded(view, station)?;
     if !contest.held_at(station.code) {
-        return Err(Problem::with_detail(Code::NotFound, "Pemilihan ini tidak diadakan di TPS itu."));
+        return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let account = view.account(account)?;
     let may =

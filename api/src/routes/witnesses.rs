@@ -38,16 +38,12 @@ pub(super) async fn register(
 ) -> Result<StatusCode, Problem> {
     let (parts, body) = request.into_parts();
     let body = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
-    let WitnessBody { key } = body.map_err(|_| Problem::wrong("", "Harus objek dengan teks key."))?;
+    let WitnessBody { key } = body.map_err(|_| Problem::wrong("", texts::witness_malformed()))?;
     let parsed = Some(key.trim()).filter(|key| key.len() <= KEY_BYTES_MAX).and_then(VerifierKey::parse);
-    let wrong =
-        || Problem::wrong("/key", "Harus kunci saksi seperti yang dicetak rakit witness --print-key.");
+    let wrong = || Problem::wrong("/key", texts::witness_key_wrong());
     let key = parsed.filter(|key| key.role() == KeyRole::Witness).ok_or_else(wrong)?;
     if name.trim() != name || name.len() > WITNESS_NAME_BYTES_MAX || name.contains(char::is_control) {
-        return Err(Problem::wrong(
-            "name",
-            format!("Harus satu baris, paling panjang {WITNESS_NAME_BYTES_MAX} byte."),
-        ));
+        return Err(Problem::wrong("name", texts::not_one_line(WITNESS_NAME_BYTES_MAX)));
     }
     let view = state.linearizable().await?;
     let (level, signatures) = (view.ledger()?.level, view.signatures()?);
@@ -56,13 +52,11 @@ pub(super) async fn register(
     let same_key =
         |other: &str| VerifierKey::parse(other).is_some_and(|other| other.public() == key.public());
     let obstacle = if level < LOG_LEVEL {
-        Some(format!("Saksi ada mulai tingkat fitur {LOG_LEVEL}; klaster ini di tingkat {level}."))
+        Some(texts::witness_needs_level(LOG_LEVEL, level))
     } else if others.clone().count() >= WITNESSES_MAX {
-        Some(format!("Sudah ada {WITNESSES_MAX} saksi. Hapus satu dahulu."))
+        Some(texts::too_many_witnesses(WITNESSES_MAX))
     } else {
-        others
-            .find(|other| same_key(&other.key))
-            .map(|other| format!("Kunci ini milik saksi {}.", other.name))
+        others.find(|other| same_key(&other.key)).map(|other| texts::witness_key_taken(&other.name))
     };
     if let Some(obstacle) = obstacle {
         return Err(Problem::with_detail(Code::InvalidState, obstacle));
@@ -77,7 +71,7 @@ pub(super) async fn remove(
     Path(name): Path<String>,
 ) -> Result<StatusCode, Problem> {
     if !state.linearizable().await?.signatures()?.witnesses.iter().any(|witness| witness.name == name) {
-        return Err(Problem::with_detail(Code::NotFound, "Saksi ini tidak terdaftar."));
+        return Err(Problem::with_detail(Code::NotFound, texts::witness_unknown()));
     }
     submit(&state, Principal::Operator, LogCommand::SetWitness { name, key: None }).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -99,7 +93,7 @@ pub(super) async fn cosign(
     let note = std::str::from_utf8(&bytes).ok().and_then(|text| Note::parse(text).ok());
     let signed = note
         .and_then(|note| Some((Statement::parse(&note.text).filter(|text| text.totals.is_some())?, note)));
-    let (statement, note) = signed.ok_or_else(|| Problem::wrong("", "Harus checkpoint dari /log/totals."))?;
+    let (statement, note) = signed.ok_or_else(|| Problem::wrong("", texts::not_a_checkpoint()))?;
     let check = move |view: &dyn StateView| cosignatures(view, &statement, &note);
     for command in in_pool(&state, client_address(&parts.extensions), check).await? {
         submit(&state, Principal::System, command).await?;
@@ -122,22 +116,19 @@ fn cosignatures(
     });
     let signed: Vec<_> = signed.collect();
     let log = view.log()?.filter(|log| log.name.origin() == statement.origin);
-    let log = log.ok_or_else(|| Problem::with_detail(Code::NotFound, "Checkpoint ini dari log lain."))?;
+    let log = log.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::checkpoint_of_other_log()))?;
     let Some((first, _)) = signed.first() else {
-        return Err(Problem::with_detail(
-            Code::Forbidden,
-            "Tidak ada tanda tangan sah dari saksi terdaftar.",
-        ));
+        return Err(Problem::with_detail(Code::Forbidden, texts::checkpoint_not_cosigned()));
     };
     if statement.index > view.index() {
-        return Err(Problem::with_detail(Code::Stale, "Simpul ini belum sampai ke checkpoint itu."));
+        return Err(Problem::with_detail(Code::Stale, texts::checkpoint_ahead()));
     }
     let own = view
         .signed_totals()
         .filter(|own| (&own.statement.origin, own.statement.head) == (&statement.origin, statement.head));
     if !has_history(view, statement)? || own.is_some_and(|own| own.statement.totals != statement.totals) {
         tracing::error!(witness = first.name, checkpoint = note.text, "a witness was shown another history");
-        return Err(Problem::with_detail(Code::InvalidForm, "Checkpoint ini bukan bagian dari log ini."));
+        return Err(Problem::with_detail(Code::InvalidForm, texts::checkpoint_foreign()));
     }
     let keys = KeyList::of(&statement.origin, &signatures).map(|list| list.keys).unwrap_or_default();
     let of_node =

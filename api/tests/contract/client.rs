@@ -164,7 +164,7 @@ async fn a_client_gives_up_at_its_deadline_and_says_what_was_last() {
     let (client, wires) = client(&world.public);
     *wires.dead.lock().unwrap() = ["http://one", "http://two", "http://three"].map(str::to_owned).to_vec();
     let error = client.contests().await.expect_err("no node answers");
-    let ClientError::Unavailable { attempts, last } = error else { panic!("{error:?}") };
+    let ClientError::Unavailable { attempts, last, .. } = error else { panic!("{error:?}") };
     assert!(attempts > 10 && last.contains("connection refused"), "{attempts} {last}");
     assert!(wires.now_ms() <= 30_000);
 }

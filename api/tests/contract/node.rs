@@ -197,7 +197,7 @@ impl Commands for ModelNode {
 }
 
 impl api_reads::ports::Diagnostics for ModelNode {
-    fn change_log(&self, change: LogSettings) -> Result<LogSettings, String> {
+    fn change_log(&self, change: LogSettings) -> Result<LogSettings, texts::Message> {
         Ok(change)
     }
 
@@ -240,13 +240,14 @@ impl Operations for ModelNode {
 
     fn live(&self) -> BoxFuture<'_, HealthCheck> {
         let failing = self.failing_check.load(Ordering::Relaxed);
-        let check = HealthCheck { name: "raft", failure: failing.then(|| "does not respond".to_owned()) };
+        let check =
+            HealthCheck { name: "raft", failure: failing.then(|| texts::verbatim("does not respond")) };
         async { check }.boxed()
     }
 
     fn ready_officer(&self) -> Vec<HealthCheck> {
         let failing = self.failing_check.load(Ordering::Relaxed);
-        vec![HealthCheck { name: "leader", failure: failing.then(|| "no leader was heard".to_owned()) }]
+        vec![HealthCheck { name: "leader", failure: failing.then(|| texts::verbatim("no leader was heard")) }]
     }
 
     fn allocate_node(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {
@@ -258,7 +259,7 @@ impl Operations for ModelNode {
             if member.id == 4 {
                 Ok(())
             } else {
-                Err(OperationError::Precondition("nomor ini tidak dikenal".to_owned()))
+                Err(OperationError::Precondition(texts::verbatim("nomor ini tidak dikenal")))
             }
         }
         .boxed()
@@ -273,26 +274,27 @@ impl Operations for ModelNode {
             if id == NodeId(4) {
                 Ok(())
             } else {
-                Err(OperationError::Precondition("bukan anggota".to_owned()))
+                Err(OperationError::Precondition(texts::verbatim("bukan anggota")))
             }
         }
         .boxed()
     }
 
     fn transfer(&self, to: Option<NodeId>) -> BoxFuture<'_, Result<NodeId, OperationError>> {
-        async move { to.ok_or_else(|| OperationError::Unavailable("tidak ada calon".to_owned())) }.boxed()
+        async move { to.ok_or_else(|| OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }
+            .boxed()
     }
 
     fn replace_member(&self, _old: NodeId, _new: NodeId) -> BoxFuture<'_, Result<(), OperationError>> {
-        async { Err(OperationError::Unavailable("tidak ada calon".to_owned())) }.boxed()
+        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
     }
 
     fn move_member(&self, _member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>> {
-        async { Err(OperationError::Unavailable("tidak ada calon".to_owned())) }.boxed()
+        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
     }
 
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {
-        async { Err(OperationError::Unavailable("tidak ada calon".to_owned())) }.boxed()
+        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
     }
 
     fn resume(&self) {}
@@ -312,7 +314,7 @@ impl Operations for ModelNode {
     fn state_hash(&self, index: Option<u64>) -> Result<StateHash, OperationError> {
         match index {
             None | Some(1) => Ok(StateHash { index: index.unwrap_or(9), hash: "ab".repeat(16) }),
-            Some(_) => Err(OperationError::Precondition("titik ini tidak diingat".to_owned())),
+            Some(_) => Err(OperationError::Precondition(texts::verbatim("titik ini tidak diingat"))),
         }
     }
 

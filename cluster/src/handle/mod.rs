@@ -148,7 +148,7 @@ impl<E: Engine> Cluster<E> {
         if self.features().node.wait_recovered(deadline).await {
             return Ok(());
         }
-        Err(OperateError::Unavailable(self.not_ready_reason()))
+        Err(OperateError::Unavailable(texts::verbatim(self.not_ready_reason())))
     }
 
     fn not_ready_reason(&self) -> String {

@@ -34,23 +34,23 @@ impl<E: Engine> Eligibility<E> {
     }
 
     /// Why a peer must not lead, as far as this node knows.
-    pub(crate) fn unfit(&self, id: NodeId) -> Option<&'static str> {
+    pub(crate) fn unfit(&self, id: NodeId) -> Option<texts::Message> {
         if id == self.node.id() {
             return None;
         }
         let obstacles = self.greetings.reports().get(&id).map_or(0, |report| report.obstacles);
         if self.skew.clock_is_wrong(id) || Obstacle::Clock.is_in(obstacles) {
-            return Some("its clock is wrong");
+            return Some(texts::successor_clock_wrong(id.0));
         }
         if self.equality.differs(id) || Obstacle::State.is_in(obstacles) {
-            return Some("its state is wrong");
+            return Some(texts::successor_state_wrong(id.0));
         }
         if Obstacle::Draining.is_in(obstacles) {
-            return Some("it is draining");
+            return Some(texts::successor_draining(id.0));
         }
         if self.disk.room_of(id) > DiskLevel::Plenty {
-            return Some("its disk is nearly full");
+            return Some(texts::successor_disk_full(id.0));
         }
-        (obstacles != 0).then_some("it reports that it must not lead")
+        (obstacles != 0).then(|| texts::successor_unwilling(id.0))
     }
 }

@@ -94,9 +94,7 @@ impl<E: Engine> LeaderTransfer<E> {
         }
         let patience = self.node.settings().timers.election_max_ms.saturating_mul(3).saturating_add(500);
         let new_leader = self.wait_other_leader(Duration::from_millis(patience)).await;
-        new_leader.ok_or_else(|| {
-            OperateError::Unavailable("no successor took over in time; an election follows".into())
-        })
+        new_leader.ok_or_else(|| OperateError::Unavailable(texts::successor_late()))
     }
 
     /// Holds proposals briefly while `to` catches up, then starts the transfer.
@@ -182,24 +180,22 @@ impl<E: Engine> LeaderTransfer<E> {
                 .filter(|id| self.eligibility.unfit(NodeId(*id)).is_none())
                 .collect();
             let best = quorum::successor(&voters, &fit, myself.0, |id| matched(metrics, id));
-            let none = || {
-                OperateError::Precondition("no other voter is online, caught up and allowed to lead".into())
-            };
+            let none = || OperateError::Precondition(texts::no_successor());
             return best.map(NodeId).ok_or_else(none);
         };
         if !voters.contains(&to.0) {
-            return Err(OperateError::Precondition(format!("node {} is not a voter", to.0)));
+            return Err(OperateError::Precondition(texts::successor_not_a_voter(to.0)));
         }
         if let Some(why) = self.eligibility.unfit(to) {
-            return Err(OperateError::Precondition(format!("node {} must not lead: {why}", to.0)));
+            return Err(OperateError::Precondition(why));
         }
         if !answering.contains(&to.0) {
-            return Err(OperateError::Precondition(format!("node {} does not answer", to.0)));
+            return Err(OperateError::Precondition(texts::successor_silent(to.0)));
         }
         let last = metrics.last_log_index.unwrap_or_default();
         let lag = last.saturating_sub(matched(metrics, to.0).unwrap_or_default());
         if to != myself && lag > LAG_ENTRIES_MAX {
-            return Err(OperateError::Precondition(format!("node {} is {lag} entries behind", to.0)));
+            return Err(OperateError::Precondition(texts::successor_behind(to.0, lag)));
         }
         Ok(to)
     }

@@ -130,7 +130,7 @@ impl<E: Engine> LocalNode<E> {
             }
         };
         let leader = runtime::timeout(deadline, wait).await.ok().flatten();
-        leader.ok_or_else(|| OperateError::Unavailable("no leader was elected in time".into()))
+        leader.ok_or_else(|| OperateError::Unavailable(texts::no_leader_elected()))
     }
 
     pub(crate) fn metrics(&self) -> RaftMetrics {

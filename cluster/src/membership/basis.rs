@@ -112,7 +112,7 @@ fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool)
 }
 
 fn leadership_changed() -> OperateError {
-    OperateError::Unavailable("leadership changed meanwhile; check the status and try again".into())
+    OperateError::Unavailable(texts::leader_changed())
 }
 
 fn refusal(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> OperateError {
@@ -128,11 +128,9 @@ fn refusal(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Opera
         }
         ClientWriteError::PreconditionFailed(_)
         | ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)) => {
-            OperateError::Unavailable(
-                "another change of members came first; ask again when it is done".into(),
-            )
+            OperateError::Unavailable(texts::change_in_progress())
         }
-        ClientWriteError::ChangeMembershipError(error) => OperateError::Precondition(error.to_string()),
+        ClientWriteError::ChangeMembershipError(error) => OperateError::Precondition(texts::verbatim(error)),
     }
 }
 

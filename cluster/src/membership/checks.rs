@@ -36,16 +36,11 @@ impl<E: Engine> Membership<E> {
             .map_err(|error| OperateError::Failed(error.to_string()))?
             .level;
         match reported {
-            Some(levels) if !levels.has(level) => Err(OperateError::Precondition(format!(
-                "node {} runs a release that supports levels {} to {}, the cluster is at {level}; start the release of \
-                 the others there first",
-                id.0, levels.oldest, levels.newest
-            ))),
+            Some(levels) if !levels.has(level) => Err(OperateError::Precondition(
+                texts::release_unsupported(id.0, levels.oldest, levels.newest, level),
+            )),
             Some(_) => Ok(()),
-            None => Err(OperateError::Unavailable(format!(
-                "node {} has not reported which levels it supports; start it and try again",
-                id.0
-            ))),
+            None => Err(OperateError::Unavailable(texts::release_not_reported(id.0))),
         }
     }
 
@@ -54,7 +49,7 @@ impl<E: Engine> Membership<E> {
         if id < ledger.next_node {
             return Ok(());
         }
-        Err(OperateError::Precondition(format!("number {} was never given out; check the status", id.0)))
+        Err(OperateError::Precondition(texts::number_not_allocated(id.0)))
     }
 
     /// A new leader has no answers yet, so it waits for the first ones before it counts a node as down.
@@ -68,10 +63,10 @@ impl<E: Engine> Membership<E> {
             let Some(missing) = quorum::missing_for_quorum(target, &alive) else { return Ok(()) };
             let unheard = |id: &u64| !alive.contains(id) && heard.get(id).is_none_or(Option::is_none);
             if !target.iter().any(unheard) || runtime::now() >= deadline {
-                return Err(OperateError::Precondition(format!(
-                    "the new voters have no live majority: of nodes {target:?} only {:?} answer, {missing} more must; \
-                     bring them back first",
-                    alive.intersection(target).collect::<Vec<_>>()
+                return Err(OperateError::Precondition(texts::no_live_majority(
+                    format!("{target:?}"),
+                    format!("{:?}", alive.intersection(target).collect::<Vec<_>>()),
+                    missing,
                 )));
             }
             runtime::sleep(Duration::from_millis(timers.heartbeat_ms)).await;
@@ -86,10 +81,7 @@ impl<E: Engine> Membership<E> {
             let lacking = self.missing_for(target).await?.lacking.get(&id).copied();
             let Some(lacking) = lacking else { return Ok(()) };
             if runtime::now() >= deadline {
-                return Err(OperateError::Precondition(format!(
-                    "node {} has not fetched {lacking} attachments yet; promote it later",
-                    id.0
-                )));
+                return Err(OperateError::Precondition(texts::learner_lacks_attachments(id.0, lacking)));
             }
             runtime::sleep(ATTACHMENTS_PAUSE).await;
         }
@@ -102,17 +94,12 @@ impl<E: Engine> Membership<E> {
         forced: bool,
     ) -> Result<(), OperateError> {
         let missing = self.missing_for(target).await?;
-        let (count, holders) = if forced {
-            (missing.without_voter, "no voter")
-        } else {
-            (missing.without_majority, "less than a majority")
+        let refusal = match (forced, missing.without_voter, missing.without_majority) {
+            (true, 0, _) | (false, _, 0) => return Ok(()),
+            (true, count, _) => texts::attachments_without_voter(count),
+            (false, _, count) => texts::attachments_without_majority(count),
         };
-        if count == 0 {
-            return Ok(());
-        }
-        Err(OperateError::Precondition(format!(
-            "{count} attachments would be on {holders}; wait until the others have fetched them"
-        )))
+        Err(OperateError::Precondition(refusal))
     }
 
     /// Asks until every live member has reported: it may hold last copies. A node that has just died counts as live
@@ -126,9 +113,7 @@ impl<E: Engine> Membership<E> {
                 return Ok(missing);
             };
             if runtime::now() >= deadline {
-                return Err(OperateError::Precondition(format!(
-                    "node {id} runs but does not report its attachments; check its disk, or stop it"
-                )));
+                return Err(OperateError::Precondition(texts::attachments_not_reported(id)));
             }
             runtime::sleep(ATTACHMENTS_PAUSE).await;
         }
@@ -144,7 +129,7 @@ impl<E: Engine> Membership<E> {
         let waited = self.raft.wait(Some(CATCH_UP_MAX)).metrics(caught_up, "learner caught up").await;
         waited.map(drop).map_err(|_| {
             // Not `Unavailable`: the client would retry at once and finally report only a timeout.
-            OperateError::Precondition(format!("node {} has not caught up yet; promote it later", id.0))
+            OperateError::Precondition(texts::learner_behind(id.0))
         })
     }
 }

@@ -56,7 +56,7 @@ impl<E: Engine> Membership<E> {
 
     /// Executes a change through the current leader. Returns the leader afterwards.
     pub(crate) async fn change(&self, change: Change) -> Result<NodeId, OperateError> {
-        let no_leader = || OperateError::Unavailable("there is no leader now; try again".into());
+        let no_leader = || OperateError::Unavailable(texts::no_leader());
         let leader = self.node.leader().ok_or_else(no_leader)?;
         if leader == self.node.id() {
             return self.change_here(change).await;
@@ -65,7 +65,7 @@ impl<E: Engine> Membership<E> {
         let link = self.node.peers().link(&member, Purpose::Control);
         let answer = link.call(Route::Change, wire::change::encode_request(&change), CHANGE_DEADLINE).await;
         let answer =
-            answer.map_err(|error| OperateError::Unavailable(format!("leader {}: {error}", leader.0)))?;
+            answer.map_err(|error| OperateError::Unavailable(texts::leader_unreachable(leader.0, error)))?;
         wire::change::decode_response(answer).map_err(|error| OperateError::Failed(error.to_string()))?
     }
 
@@ -81,7 +81,7 @@ impl<E: Engine> Membership<E> {
     /// On the leader: executes a change.
     pub(crate) async fn change_here(&self, change: Change) -> Result<NodeId, OperateError> {
         if !self.node.is_leader() {
-            return Err(OperateError::Unavailable("this node does not lead any more; try again".into()));
+            return Err(OperateError::Unavailable(texts::not_the_leader()));
         }
         let done = async {
             match change {
@@ -94,8 +94,7 @@ impl<E: Engine> Membership<E> {
             }?;
             Ok(self.node.id())
         };
-        let out_of_time =
-            || OperateError::Unavailable("the change did not finish in time; check the status".into());
+        let out_of_time = || OperateError::Unavailable(texts::change_late());
         runtime::timeout(CHANGE_DEADLINE, done).await.unwrap_or_else(|_| Err(out_of_time()))
     }
 
@@ -106,15 +105,11 @@ impl<E: Engine> Membership<E> {
             if *present == member {
                 return Ok(());
             }
-            return Err(OperateError::Precondition(format!(
-                "node {} is a member already, with another address or incarnation; numbers are never used twice: \
-                 allocate a new one",
-                member.id.0
-            )));
+            return Err(OperateError::Precondition(texts::member_exists(member.id.0)));
         }
         let edges = known.values().filter(|member| member.role == MemberRole::Edge).count();
         if member.role == MemberRole::Edge && edges >= EDGES_MAX {
-            return Err(OperateError::Precondition(format!("there are {EDGES_MAX} edge nodes already")));
+            return Err(OperateError::Precondition(texts::too_many_edges(EDGES_MAX)));
         }
         self.refuse_unknown_number(member.id)?;
         let change = ChangeMembers::AddNodes(BTreeMap::from([(member.id.0, member)]));
@@ -138,17 +133,14 @@ impl<E: Engine> Membership<E> {
         let basis = self.make_eligible(self.basis().await?, new).await?;
         let membership = basis.membership();
         if old == new {
-            return Err(OperateError::Precondition(format!("node {} cannot be replaced by itself", old.0)));
+            return Err(OperateError::Precondition(texts::replaced_by_itself(old.0)));
         }
         self.refuse_unknown_number(old)?;
         let mut target = next_voters(membership);
         let goes = target.remove(&old.0);
         let comes = target.insert(new.0);
         if goes && !comes {
-            return Err(OperateError::Precondition(format!(
-                "node {} votes already: it cannot replace another voter; to shrink the cluster, remove node {}",
-                new.0, old.0
-            )));
+            return Err(OperateError::Precondition(texts::replacement_votes(new.0, old.0)));
         }
         if !goes && !comes && membership.get_joint_config().len() == 1 {
             // A retry of a completed replacement. An intervening change may have left the old voter as a learner.
@@ -156,10 +148,7 @@ impl<E: Engine> Membership<E> {
         }
         // A voter whose removal was interrupted still votes.
         if comes && !voters(membership).contains(&old.0) {
-            return Err(OperateError::Precondition(format!(
-                "node {} does not vote; promote the other",
-                old.0
-            )));
+            return Err(OperateError::Precondition(texts::replaced_not_a_voter(old.0)));
         }
         self.refuse_other_release(new).await?;
         self.refuse_dead_quorum(&target).await?;
@@ -175,10 +164,7 @@ impl<E: Engine> Membership<E> {
         let known = basis.membership().get_node(&member.id.0).cloned();
         let known = known.ok_or_else(|| not_a_member(member.id))?;
         if known.incarnation != member.incarnation || known.role != member.role {
-            return Err(OperateError::Precondition(format!(
-                "node {} has another incarnation or role; only addresses can be changed",
-                member.id.0
-            )));
+            return Err(OperateError::Precondition(texts::member_differs(member.id.0)));
         }
         if known == member {
             return Ok(());
@@ -201,15 +187,10 @@ impl<E: Engine> Membership<E> {
         let mut target = next_voters(membership);
         target.remove(&id.0);
         if target.is_empty() {
-            return Err(OperateError::Precondition("the last voter cannot be removed".into()));
+            return Err(OperateError::Precondition(texts::last_voter()));
         }
         if target.len() < SAFE_VOTERS_MIN && !forced {
-            return Err(OperateError::Precondition(format!(
-                "without node {} only {} voters are left and none may fail: let another node vote first, or \
-                 replace this one; force it only when you must",
-                id.0,
-                target.len()
-            )));
+            return Err(OperateError::Precondition(texts::too_few_voters(id.0, target.len())));
         }
         self.refuse_dead_quorum(&target).await?;
         self.refuse_losing_copies(&target, forced).await?;
@@ -247,13 +228,9 @@ impl<E: Engine> Membership<E> {
 }
 
 fn not_a_member(id: NodeId) -> OperateError {
-    OperateError::Precondition(format!("node {} is not a member; add it first", id.0))
+    OperateError::Precondition(texts::member_not_added(id.0))
 }
 
 fn only_reads(id: NodeId) -> OperateError {
-    OperateError::Precondition(format!(
-        "node {} runs with the certificate of an edge, which cannot vote: give it one of a voter (`rakit ca issue`), \
-         start it again, and ask once more",
-        id.0
-    ))
+    OperateError::Precondition(texts::member_is_edge(id.0))
 }

@@ -247,9 +247,21 @@ impl<E: Engine> Proposals<E> {
 
 /// The outcome of an item of the system principal. A refusal by the rules is an error.
 pub(crate) fn system_outcome(result: Result<Answer, ProposeError>) -> Result<Outcome, OperateError> {
-    let outcome = result.map_err(|error| OperateError::Unavailable(error.to_string()))?.outcome;
+    let message = |error| match error {
+        ProposeError::NoLeader => texts::write_no_leader(),
+        ProposeError::Overloaded => texts::write_overloaded(),
+        ProposeError::DiskFull => texts::write_disk_full(),
+        ProposeError::Unknown => texts::write_unknown(),
+        ProposeError::AttachmentUnknown | ProposeError::AttachmentNotHeld | ProposeError::TooLarge => {
+            texts::verbatim(error)
+        }
+    };
+    let outcome = result.map_err(|error| OperateError::Unavailable(message(error)))?.outcome;
     if let Outcome::Refused(refusal) = &outcome {
-        return Err(OperateError::Precondition(format!("refused: {}: {refusal:?}", refusal.code())));
+        return Err(OperateError::Precondition(texts::verbatim(format!(
+            "refused: {}: {refusal:?}",
+            refusal.code()
+        ))));
     }
     Ok(outcome)
 }

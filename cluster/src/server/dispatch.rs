@@ -7,6 +7,7 @@ use bytes::Bytes;
 use hyper::body::Incoming;
 use store::Engine;
 use tally::ids::NodeId;
+use tally::query::StateQueries as _;
 
 use super::forward;
 use super::raft::RaftHandlers;
@@ -78,10 +79,7 @@ impl<E: Engine> Handlers<E> {
                 let (principal, items) = wire::forward::decode_request(read_frame(body).await?)?;
                 wire::forward::encode_response(&self.proposals.propose_forwarded(principal, items).await)
             }
-            Route::Change => {
-                let change = wire::change::decode_request(read_frame(body).await?)?;
-                wire::change::encode_response(&self.membership.change_here(change).await)
-            }
+            Route::Change => self.change(read_frame(body).await?).await?,
             Route::Points => {
                 wire::points::decode_points_request(read_frame(body).await?)?;
                 wire::points::encode_points_response(&self.equality.own_points())
@@ -119,6 +117,12 @@ impl<E: Engine> Handlers<E> {
             }
         };
         Ok(PeerBody::whole(response))
+    }
+
+    async fn change(&self, frame: Bytes) -> Result<Bytes, Refusal> {
+        let result = self.membership.change_here(wire::change::decode_request(frame)?).await;
+        let coded = self.node.view().ledger().is_ok_and(|ledger| ledger.level >= wire::change::CODED_LEVEL);
+        Ok(wire::change::encode_response(&result, coded))
     }
 
     /// This node's response to a greeting.

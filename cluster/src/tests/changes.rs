@@ -93,7 +93,9 @@ async fn insist(world: &World<Disk>, order: Order, id: u64, what: &str) {
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
             // The others must first notice that the victim is back.
             Err(OperateError::Precondition(text))
-                if ["majority", "no answer", "has not caught up"].iter().any(|why| text.contains(why))
+                if ["majority", "no answer", "has not caught up"]
+                    .iter()
+                    .any(|why| text.english().contains(why))
                     && runtime::now() < deadline =>
             {
                 runtime::sleep(PAUSE).await;

@@ -39,7 +39,10 @@ async fn a_leader_whose_clock_is_wrong_hands_over_and_stays_away() {
     write(&node, world.item()).await;
     until("all see it as wrong", || world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
     let refused = world.node(other).transfer(Some(NodeId(id))).await.unwrap_err();
-    assert!(matches!(&refused, OperateError::Precondition(text) if text.contains("clock")), "{refused}");
+    assert!(
+        matches!(&refused, OperateError::Precondition(text) if text.english().contains("clock")),
+        "{refused}"
+    );
 
     clock.0.store(0, Ordering::Relaxed);
     until("its clock is right again", || !world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
@@ -114,7 +117,10 @@ async fn nobody_takes_or_is_asked_for_a_level_it_does_not_know() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     let refused = node.raise_level(LEVEL_NEWEST.saturating_add(1)).await.unwrap_err();
-    assert!(matches!(&refused, OperateError::Precondition(text) if text.contains("upgrade")), "{refused}");
+    assert!(
+        matches!(&refused, OperateError::Precondition(text) if text.english().contains("upgrade")),
+        "{refused}"
+    );
     node.snapshot().await.unwrap();
     let mut manifest = node.machine().current_snapshot().unwrap().manifest().clone();
     manifest.meta.level = LEVEL_NEWEST.saturating_add(1);

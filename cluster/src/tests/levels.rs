@@ -24,7 +24,7 @@ async fn a_level_waits_for_a_member_that_is_silent() {
     // Its earlier report may be outdated when it returns.
     let refused = leader.raise_level(before.saturating_add(1)).await.unwrap_err();
     assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.contains(&format!("node {away}"))),
+        matches!(&refused, OperateError::Precondition(text) if text.english().contains(&format!("node {away}"))),
         "{refused}"
     );
     assert_eq!(leader.view().ledger().unwrap().level, before);

@@ -107,11 +107,17 @@ async fn a_change_whose_majority_does_not_live_is_refused() {
     until("the loss is noticed", || !node.features().node.alive().contains(&others[0])).await;
     // Removing the live node would leave the dead one as half of the voters.
     let refused = node.remove(NodeId(others[1]), true).await.unwrap_err();
-    assert!(matches!(&refused, OperateError::Precondition(text) if text.contains("majority")), "{refused}");
+    assert!(
+        matches!(&refused, OperateError::Precondition(text) if text.english().contains("majority")),
+        "{refused}"
+    );
     let refused = node.transfer(Some(NodeId(others[0]))).await.unwrap_err();
     assert!(matches!(refused, OperateError::Precondition(_)), "{refused}");
     let refused = node.remove(NodeId(others[0]), false).await.unwrap_err();
-    assert!(matches!(&refused, OperateError::Precondition(text) if text.contains("replace")), "{refused}");
+    assert!(
+        matches!(&refused, OperateError::Precondition(text) if text.english().contains("replace")),
+        "{refused}"
+    );
     node.remove(NodeId(others[0]), true).await.unwrap();
     write(&node, world.item()).await;
 }
@@ -152,7 +158,7 @@ async fn numbers_that_are_wrong_are_refused_and_change_nothing() {
     ];
     for (refused, why) in refusals {
         assert!(
-            matches!(&refused, Err(OperateError::Precondition(text)) if text.contains(why)),
+            matches!(&refused, Err(OperateError::Precondition(text)) if text.english().contains(why)),
             "{refused:?}"
         );
     }

@@ -5,14 +5,7 @@
 
 use std::sync::OnceLock;
 
-/// A language the command speaks.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Language {
-    /// Bahasa Indonesia.
-    Indonesian,
-    /// English.
-    English,
-}
+pub use texts::Language;
 
 /// The language of the first nonempty variable among `LC_ALL`, `LC_MESSAGES` and `LANG`. A value that starts with `id`
 /// (or the old code `in`) selects Indonesian.

@@ -155,9 +155,7 @@ impl Gateway {
         let asked_at = (self.cluster.now(), Instant::now());
         let confirmed_at = self.cluster.read(ReadMode::Linearizable, None).await.ok().map(|_| asked_at);
         if confirmed_at.is_none() && !may_be_stale {
-            return Err(OperationError::Unavailable(
-                "no leader confirms that this node's state is current".to_owned(),
-            ));
+            return Err(OperationError::Unavailable(texts::backup_unconfirmed()));
         }
         {
             let mut state = self.offers.state();
@@ -188,9 +186,7 @@ impl Gateway {
 
     async fn offer_new(&self, may_be_stale: bool) -> Result<Option<OfferedBackup>, OperationError> {
         if let Some(reason) = self.cluster.quarantine() {
-            return Err(OperationError::Precondition(format!(
-                "this node's state is quarantined ({reason}): take the backup from another node"
-            )));
+            return Err(OperationError::Precondition(texts::backup_quarantined(reason)));
         }
         if !std::mem::replace(&mut self.offers.state().watched, true) {
             let offers = Arc::clone(&self.offers);
@@ -224,7 +220,7 @@ impl Gateway {
         offset: u64,
         length: usize,
     ) -> Result<Bytes, OperationError> {
-        let busy = || OperationError::Unavailable("other backups are being fetched; try again".to_owned());
+        let busy = || OperationError::Unavailable(texts::backups_busy());
         let turn = tokio::time::timeout(TURN_MAX, self.offers.turn.acquire()).await;
         let _turn = turn.map_err(|_| busy())?.map_err(|_| busy())?;
         let read = tokio::task::spawn_blocking(move || source.read(&sha256, offset, length)).await;
@@ -278,7 +274,7 @@ impl Backups for Gateway {
 fn operation_error(error: &StoreError) -> OperationError {
     let text = error.to_string();
     if matches!(error, StoreError::BackupRefused(_)) {
-        return OperationError::Precondition(text);
+        return OperationError::Precondition(texts::verbatim(text));
     }
     OperationError::Failed(text)
 }

@@ -55,7 +55,7 @@ impl Gateway {
             NodeRole::Voter | NodeRole::Learner => MemberRole::Voter,
         };
         let incarnation = cluster_from_hex(&request.incarnation)
-            .ok_or_else(|| OperationError::Precondition("incarnation: 32 hexadecimal digits".to_owned()))?;
+            .ok_or_else(|| OperationError::Precondition(texts::incarnation_wrong()))?;
         Ok(Member {
             id: NodeId(request.id),
             role,
@@ -97,6 +97,7 @@ impl Operations for Gateway {
             officer_url: member.member.officer_url,
             public_url: member.member.public_url,
         });
+        let (not_ready, not_ready_causes) = self.not_ready();
         Cluster {
             cluster: hex(&self.cluster.settings().cluster),
             name: ledger.name,
@@ -104,7 +105,8 @@ impl Operations for Gateway {
             level: ledger.level,
             node: status.node.0,
             run: self.run.to_string(),
-            not_ready: self.not_ready(),
+            not_ready,
+            not_ready_causes,
             rollout: self.rollout.load().as_deref().cloned(),
             term: status.term,
             leader: status.leader.map(|leader| leader.0),
@@ -125,7 +127,7 @@ impl Operations for Gateway {
     fn live(&self) -> BoxFuture<'_, HealthCheck> {
         Box::pin(async {
             let answers = self.cluster.answers(RAFT_ANSWER_MAX).await;
-            Self::check("raft", answers, || "the main loop does not respond; restart this node".to_owned())
+            Self::check("raft", answers, texts::node_frozen)
         })
     }
 
@@ -163,7 +165,7 @@ impl Operations for Gateway {
         Box::pin(async move {
             let name = self.cluster.view().ledger().unwrap_or_default().name;
             if forced_by.as_ref().is_some_and(|typed| *typed != name) {
-                return Err(OperationError::Precondition(format!("the name of this cluster is \"{name}\"")));
+                return Err(OperationError::Precondition(texts::cluster_name_differs(name)));
             }
             self.cluster.remove(id, forced_by.is_some()).await.map_err(operation_error)
         })
@@ -177,9 +179,8 @@ impl Operations for Gateway {
         Box::pin(async move {
             let known =
                 self.cluster.status().members.into_iter().find(|known| known.member.id.0 == request.id);
-            let known = known.ok_or_else(|| {
-                OperationError::Precondition(format!("node {} is not a member", request.id))
-            })?;
+            let known =
+                known.ok_or_else(|| OperationError::Precondition(texts::member_unknown(request.id)))?;
             let member =
                 Member { role: known.member.role, ops_url: known.member.ops_url, ..Self::member(&request)? };
             self.cluster.move_member(member).await.map_err(operation_error)
@@ -224,12 +225,7 @@ impl Operations for Gateway {
                 points.iter().find(|point| point.index == index).map(store::SumsPoint::hash_point)
             }
         };
-        let point = point.ok_or_else(|| {
-            OperationError::Precondition(
-                "no hash is remembered at that index; GET /api/v1/state-hash/points lists those that are"
-                    .to_owned(),
-            )
-        })?;
+        let point = point.ok_or_else(|| OperationError::Precondition(texts::hash_not_remembered()))?;
         Ok(StateHash { index: point.index, hash: hex(&point.hash.to_be_bytes()) })
     }
 

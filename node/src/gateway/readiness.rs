@@ -2,10 +2,13 @@
 //!
 //! Invariant: no check waits. The public needs no leader, because old results are better than none.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
+use api_contract::error::Cause;
 use api_reads::ports::{HealthCheck, Operations as _};
 use tally::query::StateQueries as _;
+use texts::Message;
 
 use super::Gateway;
 
@@ -16,40 +19,35 @@ const LEADER_AGE_MS_MAX: u64 = 3_000;
 const ELECTIONS_MAX: u64 = 3;
 
 impl Gateway {
-    pub(super) fn check(name: &'static str, fine: bool, failure: impl FnOnce() -> String) -> HealthCheck {
+    pub(super) fn check(name: &'static str, fine: bool, failure: impl FnOnce() -> Message) -> HealthCheck {
         HealthCheck { name, failure: (!fine).then(failure) }
     }
 
     fn staying(&self) -> HealthCheck {
         let stopping = self.stopping.load(Ordering::Relaxed);
-        Self::check("stopping", !stopping, || "this node is about to stop".to_owned())
+        Self::check("stopping", !stopping, texts::node_stopping)
     }
 
-    /// Reasons for not being ready that apply to every listener.
-    pub(super) fn not_ready(&self) -> Vec<String> {
+    /// Reasons for not being ready that apply to every listener, as lines and as causes.
+    pub(super) fn not_ready(&self) -> (Vec<String>, Vec<Option<Cause>>) {
         let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
         let failed = self.ready_public().into_iter().chain(officer);
-        let failed = failed.filter_map(|check| Some(format!("{}: {}", check.name, check.failure?)));
-        let mut lines: Vec<String> = failed.collect();
-        lines.sort();
-        lines.dedup();
-        lines
+        let failed = failed.filter_map(|check| Some((check.name, check.failure?)));
+        let lines =
+            failed.map(|(name, failure)| (format!("{name}: {}", failure.english()), Cause::of(failure)));
+        lines.collect::<BTreeMap<_, _>>().into_iter().unzip()
     }
 
     fn in_use(&self) -> HealthCheck {
         let draining = self.cluster.is_draining();
-        Self::check("draining", !draining, || {
-            "an operator is draining this node; `rakit node resume` takes that back".to_owned()
-        })
+        Self::check("draining", !draining, texts::node_draining)
     }
 
     fn membership(&self) -> HealthCheck {
         Self::check("member", self.cluster.is_member(), || match self.cluster.snapshot_bytes().received {
-            _ if self.cluster.applied_index() > 0 => {
-                "this node was removed, or has not caught up with its joining".to_owned()
-            }
-            0 => "this node has no state yet".to_owned(),
-            bytes => format!("this node is receiving its first state, {bytes} bytes so far"),
+            _ if self.cluster.applied_index() > 0 => texts::node_removed(),
+            0 => texts::node_without_state(),
+            bytes => texts::node_receiving_state(bytes),
         })
     }
 
@@ -58,9 +56,7 @@ impl Gateway {
         let quarantine = self.cluster.quarantine();
         Self::check("equality", quarantine.is_none(), || {
             let reason = quarantine.as_deref().map_or("", String::as_str);
-            format!(
-                "this node's state is quarantined: {reason}; remove the node and let it join under a new number"
-            )
+            texts::node_quarantined(reason)
         })
     }
 
@@ -72,9 +68,9 @@ impl Gateway {
             self.membership(),
             self.equal(),
             Self::check("state", self.cluster.failure().is_none(), || {
-                self.cluster.failure().unwrap_or_default()
+                texts::verbatim(self.cluster.failure().unwrap_or_default())
             }),
-            Self::check("pages", published, || "the top pages are not rendered yet".to_owned()),
+            Self::check("pages", published, texts::node_without_pages),
         ]
     }
 
@@ -85,32 +81,21 @@ impl Gateway {
         // The check `apply` reports an unreadable state.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
-            Self::check("role", self.serves_officers(), || {
-                "this node is an edge and only reads; send officers to a voter".to_owned()
-            }),
+            Self::check("role", self.serves_officers(), texts::node_is_edge),
             self.staying(),
             self.in_use(),
             self.membership(),
             self.equal(),
-            Self::check("founded", !unfounded, || {
-                "this node has not seen the cluster's founding yet, which needs node 1 and a majority"
-                    .to_owned()
-            }),
-            Self::check("recovered", self.cluster.is_recovered(), || {
-                "this node has not caught up with what it may have answered before its last stop".to_owned()
-            }),
+            Self::check("founded", !unfounded, texts::node_not_founded),
+            Self::check("recovered", self.cluster.is_recovered(), texts::node_not_recovered),
             Self::check("leader", u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max), || {
-                if age_ms < 0 {
-                    "no leader was heard since the start".to_owned()
-                } else {
-                    format!("a leader with a majority was last heard {age_ms} ms ago")
-                }
+                if age_ms < 0 { texts::node_never_heard_leader() } else { texts::node_lost_leader(age_ms) }
             }),
             Self::check("disk", self.cluster.room() < cluster::DiskLevel::Critical, || {
-                format!("{} bytes are free; make room", self.cluster.free_bytes())
+                texts::node_disk_full(self.cluster.free_bytes())
             }),
             Self::check("apply", self.cluster.failure().is_none(), || {
-                self.cluster.failure().unwrap_or_default()
+                texts::verbatim(self.cluster.failure().unwrap_or_default())
             }),
         ]
     }

@@ -105,8 +105,7 @@ impl Signer {
             Ok(signatures.signers.iter().find(|signer| signer.node == self.cluster.settings().node).copied())
         };
         if listed()?.is_none() {
-            let text = "Simpul ini tidak punya kunci log: hanya pemilik suara, mulai tingkat fitur 7.";
-            return Err(OperationError::Precondition(text.to_owned()));
+            return Err(OperationError::Precondition(texts::log_key_missing()));
         }
         let signer = Arc::clone(&self);
         let written = spawn_blocking(move || signer.key.replace()).await;
@@ -116,8 +115,7 @@ impl Signer {
         let began = Instant::now();
         while listed()?.and_then(|signer| signer.key) != self.key.public() {
             if began.elapsed() > REPLACEMENT_MAX {
-                let text = "Kunci baru sudah disimpan, dan akan diumumkan begitu ada pemimpin.";
-                return Err(OperationError::Unavailable(text.to_owned()));
+                return Err(OperationError::Unavailable(texts::log_key_unannounced()));
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

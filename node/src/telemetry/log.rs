@@ -54,7 +54,7 @@ impl LogControl {
 }
 
 impl Diagnostics for LogControl {
-    fn change_log(&self, change: LogSettings) -> Result<LogSettings, String> {
+    fn change_log(&self, change: LogSettings) -> Result<LogSettings, texts::Message> {
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         let filter = change.filter.unwrap_or_else(|| current.0.clone());
         let format = change.format.unwrap_or_else(|| current.1.clone());
@@ -63,10 +63,12 @@ impl Diagnostics for LogControl {
                 || filter.len() > FILTER_BYTES_MAX
                 || parse(&filter).is_err()
             {
-                return Err("Format harus text atau json, dan filter seperti info,cluster=debug.".to_owned());
+                return Err(texts::log_settings_wrong());
             }
             for (own, handle) in FORMATS.iter().zip(&self.filters) {
-                handle.reload(filter_of(own, &filter, &format)?).map_err(|error| error.to_string())?;
+                handle
+                    .reload(filter_of(own, &filter, &format).map_err(texts::verbatim)?)
+                    .map_err(texts::verbatim)?;
             }
             *current = (filter.clone(), format.clone());
             tracing::info!(filter, format, "the log settings are changed until the next start");

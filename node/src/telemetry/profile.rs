@@ -16,11 +16,8 @@ const UNSAFE_LIBRARIES: [&str; 5] = ["libc", "libgcc", "pthread", "vdso", "ld-li
 
 pub(super) async fn folded_stacks(time: Duration) -> Result<String, OperationError> {
     let builder = ProfilerGuardBuilder::default().frequency(SAMPLES_PER_SECOND).blocklist(&UNSAFE_LIBRARIES);
-    let profiler = builder.build().map_err(|error| {
-        OperationError::Precondition(format!(
-            "the profiler did not start ({error}); it takes one profile at a time and needs TMPDIR"
-        ))
-    })?;
+    let profiler =
+        builder.build().map_err(|error| OperationError::Precondition(texts::profiler_busy(error)))?;
     tokio::time::sleep(time).await;
     // Finding the names of functions reads the program file.
     let folded = tokio::task::spawn_blocking(move || profiler.report().build().map(|report| fold(&report)));

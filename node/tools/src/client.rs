@@ -81,19 +81,11 @@ impl From<ClientError> for CallError {
     fn from(error: ClientError) -> Self {
         match error {
             ClientError::Refused(problem) => Self::Problem(problem),
-            ClientError::Unavailable { last, .. } => {
-                // A refusal is written `TITLE (CODE): DETAIL`.
-                let refusal = last
-                    .split_once("): ")
-                    .and_then(|(head, detail)| Some((head.rsplit_once(" (")?.1, detail)));
-                let last = match refusal.filter(|(code, _)| api_contract::error::Code::parse(code).is_some())
-                {
-                    Some((code, detail)) => format!("{code}: {}", translations::detail(code, detail)),
-                    None => {
-                        translations::list(&last)
-                            + &text!("; periksa dengan `rakit health`", "; check with `rakit health`")
-                    }
-                };
+            ClientError::Unavailable { last, problem, .. } => {
+                let mut last = translations::unavailable(last, problem.as_deref());
+                if problem.is_none() {
+                    last += &text!("; periksa dengan `rakit health`", "; check with `rakit health`");
+                }
                 Self::Failure(Failure::unavailable(text!(
                     "tidak ada simpul yang dapat melayani; terakhir: {last}",
                     "no node could serve the request; last: {last}"
@@ -113,12 +105,8 @@ impl From<CallError> for Failure {
             CallError::Failure(failure) => return failure,
             CallError::Problem(problem) => problem,
         };
-        let places = problem.extra.errors.iter().flatten();
-        let places: Vec<String> =
-            places.map(|error| format!("{}: {}", error.pointer, error.detail)).collect();
-        let (code, title, detail) =
-            (&problem.code, &problem.title, translations::detail(&problem.code, &problem.detail));
-        let places = places.join("; ");
+        let places = translations::fields(problem.extra.errors.as_deref());
+        let (code, title, detail) = (&problem.code, &problem.title, translations::detail(&problem));
         // The title says in Indonesian what the code says in English.
         let text = text!("{code}: {title}. {detail} {places}", "{code}: {detail} {places}");
         match problem.status {

@@ -3,6 +3,7 @@
 //! Invariant: a response never exceeds the memory limit. TLS accepts only servers signed by the given authority.
 //! Proxies from the environment are ignored, because they do not know a cluster's addresses.
 
+use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,11 +12,10 @@ use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
 use node_setup::failure::Failure;
+use node_setup::text;
 use node_setup::tls;
 use tally::units;
 use tokio::time::Instant;
-
-use crate::translations;
 
 /// Connect timeout, after which the next node is tried. A lost SYN is retransmitted after one second (RFC 6298, section
 /// 2.1), and with socket activation a planned restart can delay a connection as long.
@@ -129,8 +129,14 @@ pub(crate) fn broken(error: &reqwest::Error) -> TransportError {
     }
     // The outer layers only say that a request failed.
     let causes = std::iter::successors(Some::<&dyn std::error::Error>(error), |error| error.source());
-    let cause = causes.last().map(ToString::to_string).unwrap_or_default();
-    TransportError::new(format!("{origin}{}", translations::list(&cause)))
+    let cause = causes.last().unwrap_or(error);
+    let cause = match cause.downcast_ref::<std::io::Error>().map(std::io::Error::kind) {
+        Some(ErrorKind::ConnectionRefused) => text!("koneksi ditolak", "{cause}"),
+        Some(ErrorKind::ConnectionReset) => text!("koneksi diputus", "{cause}"),
+        Some(ErrorKind::HostUnreachable) => text!("host tidak terjangkau", "{cause}"),
+        _ => cause.to_string(),
+    };
+    TransportError::new(format!("{origin}{cause}"))
 }
 
 /// An error and its causes on one line. The outermost error alone rarely gives the reason.

@@ -22,6 +22,7 @@ use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::client_transport::{HttpTransport, broken};
+use crate::translations;
 
 /// Longest wait for the next piece of a file.
 const PIECE_MAX: Duration = Duration::from_secs(30);
@@ -246,8 +247,10 @@ async fn refused(mut answer: reqwest::Response) -> AttemptError {
         }
     }
     let problem = serde_json::from_slice::<ProblemBody>(&body).ok();
-    let detail =
-        problem.map_or_else(|| status.to_string(), |problem| format!("{}: {}", problem.code, problem.detail));
+    let detail = problem.map_or_else(
+        || status.to_string(),
+        |problem| format!("{}: {}", problem.code, translations::detail(&problem)),
+    );
     if matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS) {
         return AttemptError::Later(detail, wait.map_or(PAUSE, Duration::from_secs).min(PAUSE_MAX));
     }

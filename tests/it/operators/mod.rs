@@ -3,6 +3,7 @@
 mod commands;
 mod forgotten;
 mod http;
+mod languages;
 mod logs;
 mod resuming;
 mod starting;

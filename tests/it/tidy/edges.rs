@@ -9,17 +9,18 @@ use super::{no_complaints, root};
 /// Crate, and the crates of the workspace it may name.
 const MAY_NAME: &[(&str, &[&str])] = &[
     ("tally", &["tlog"]),
+    ("texts", &[]),
     ("tlog", &[]),
     ("transparency", &["tally", "tlog"]),
     ("store", &["tally"]),
-    ("cluster", &["store", "tally"]),
+    ("cluster", &["store", "tally", "texts"]),
     ("table", &[]),
     ("sms", &["tally"]),
-    ("api-contract", &["table", "tally"]),
+    ("api-contract", &["table", "tally", "texts"]),
     ("api-http", &[]),
-    ("api-reads", &["api-contract", "api-http", "tally", "transparency"]),
+    ("api-reads", &["api-contract", "api-http", "tally", "texts", "transparency"]),
     ("api-site", &["api-contract", "api-http", "api-reads", "sms", "table", "tally", "tlog", "transparency"]),
-    ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "sms", "table", "tally"]),
+    ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "sms", "table", "tally", "texts"]),
     (
         "api",
         &[
@@ -30,12 +31,13 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "api-site",
             "sms",
             "tally",
+            "texts",
             "tlog",
             "transparency",
         ],
     ),
     // These two and `chaos` name no crate with pages or routes, so a change there does not rebuild them.
-    ("node-setup", &["api-contract", "api-http", "cluster", "store", "tally"]),
+    ("node-setup", &["api-contract", "api-http", "cluster", "store", "tally", "texts"]),
     (
         "node-tools",
         &[
@@ -47,6 +49,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "store",
             "table",
             "tally",
+            "texts",
             "tlog",
             "transparency",
         ],
@@ -64,6 +67,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "node-tools",
             "store",
             "tally",
+            "texts",
             "tlog",
             "transparency",
         ],

@@ -81,6 +81,9 @@ pub struct CallResponse<V> {
     pub attempts: u32,
 }
 
+/// The error of an attempt that timed out.
+pub const NO_ANSWER: &str = "no answer in time";
+
 /// Why a call failed.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ClientError {
@@ -94,6 +97,8 @@ pub enum ClientError {
         attempts: u32,
         /// The error of the last attempt.
         last: String,
+        /// The response behind `last`, if a node sent one.
+        problem: Option<Box<ProblemBody>>,
     },
     /// The response violates the contract, or the request could not be built.
     #[error("API contract violation: {0}")]
@@ -252,10 +257,10 @@ impl<T: Transport> Client<T> {
                 return Err(ClientError::Malformed("no endpoints are set".to_owned()));
             };
             if now_ms.saturating_add(wait_ms) >= ends_ms {
-                return Err(ClientError::Unavailable {
-                    attempts,
-                    last: answer.or(permanent).unwrap_or(last),
-                });
+                let last = answer.as_ref().map(ClientError::to_string).or(permanent).unwrap_or(last);
+                let problem =
+                    if let Some(ClientError::Refused(problem)) = answer { Some(problem) } else { None };
+                return Err(ClientError::Unavailable { attempts, last, problem });
             }
             if wait_ms > 0 {
                 transport.pause(wait_ms).await;
@@ -268,12 +273,12 @@ impl<T: Transport> Client<T> {
                 Ok(response) if !failed(response.status()) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     self.note_draining(position, response.headers());
-                    return outcome
-                        .map(|response| (response, attempts))
-                        .map_err(|error| ClientError::Unavailable { attempts, last: error.to_string() });
+                    return outcome.map(|response| (response, attempts)).map_err(|error| {
+                        ClientError::Unavailable { attempts, last: error.to_string(), problem: None }
+                    });
                 }
                 Ok(response) => {
-                    answer = Some(refusal(response.status(), response.body()).to_string());
+                    answer = Some(refusal(response.status(), response.body()));
                     seconds(response.headers())
                 }
                 Err(error) => {
@@ -286,7 +291,7 @@ impl<T: Transport> Client<T> {
             if let Some(last) =
                 permanent.take_if(|_| endpoints.all_failed() && !self.connected.load(Ordering::Relaxed))
             {
-                return Err(ClientError::Unavailable { attempts, last });
+                return Err(ClientError::Unavailable { attempts, last, problem: None });
             }
         }
     }
@@ -323,9 +328,7 @@ impl<T: Transport> Client<T> {
         let limit = self.transport.pause(limit_ms);
         Ok(match futures_util::future::select(sent, limit).await {
             futures_util::future::Either::Left((answer, _)) => answer,
-            futures_util::future::Either::Right(_) => {
-                Err(TransportError::new("no answer in time".to_owned()))
-            }
+            futures_util::future::Either::Right(_) => Err(TransportError::new(NO_ANSWER)),
         })
     }
 }

@@ -80,7 +80,7 @@ body! {
 
     fn build(body) -> Option<AccountChange> {
         if role.is_none() && scope.is_none() && !body.has("active") {
-            body.refuse("Sertakan role, scope, atau active.");
+            body.refuse(texts::account_change_empty());
         }
         Some(AccountChange { role, scope, active })
     }
@@ -134,7 +134,7 @@ body! {
         pub current: Option<String> => optional().text(),
         /// The new one, at least 12 characters.
         pub password: String =>
-            text_if(password_allowed, "Kata sandi paling sedikit 12 huruf, paling banyak 1.024 bita."),
+            text_if(password_allowed, texts::password_length_wrong()),
     }
 
     fn build(body) -> Option<Self> {

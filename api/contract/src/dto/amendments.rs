@@ -18,10 +18,10 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct AmendmentsBody {
         /// Public reason, at most 2,000 bytes.
-        pub reason: String => filled(REASON_BYTES_MAX, "Tulis alasannya, 1 sampai 2.000 bita."),
+        pub reason: String => filled(REASON_BYTES_MAX, texts::amendment_reason_wrong()),
         /// At most 1,000. Each is applied or refused separately, in order.
         pub amendments: Vec<AmendmentEntry> =>
-            optional().list_of(1..=AMENDMENTS_MAX, amendment, "Harus 1 sampai 1.000 perubahan."),
+            optional().list_of(1..=AMENDMENTS_MAX, amendment, texts::amendment_count_wrong()),
     }
 
     fn build(body) -> Option<(String, Vec<Amendment>)> {
@@ -181,67 +181,41 @@ const ACTIONS: [Action; 10] = [
 ];
 
 fn contest_id(entry: &BodyField<'_>) -> Option<ContestId> {
-    entry.get("contest").parsed(ContestId::parse, "Harus kode pemilihan.")
+    entry.get("contest").parsed(ContestId::parse, texts::not_a_contest())
 }
 
 fn amendment(entry: &BodyField<'_>) -> Option<Amendment> {
     entry.map()?;
     let action = |text: &str| ACTIONS.into_iter().find(|(name, ..)| *name == text);
-    let detail = format!("Harus salah satu dari: {}.", ACTIONS.map(|(name, ..)| name).join(", "));
+    let detail = texts::not_one_of(ACTIONS.map(|(name, ..)| name).join(", "));
     let (_, keys, read) = entry.get("action").parsed(action, detail)?;
     entry.object(&[keys, &["action"]].concat())?;
     read(entry)
 }
 
-/// Why a station is out of the count, as a sentence.
-#[must_use]
-pub fn withdrawal_words(withdrawal: Withdrawal) -> String {
+/// Why a station is out of the count.
+pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
     match withdrawal {
-        Withdrawal::NotHeld => "TPS ini ditarik: tidak ada pemungutan suara di sini.".to_owned(),
-        Withdrawal::MergedInto(station) => format!("TPS ini digabung ke TPS {station}."),
-        Withdrawal::MovedTo(station) => format!("TPS ini sekarang berkode {station}."),
+        Withdrawal::NotHeld => texts::station_withdrawn(),
+        Withdrawal::MergedInto(station) => texts::station_merged(station),
+        Withdrawal::MovedTo(station) => texts::station_moved(station),
     }
 }
 
 /// Explains an obstacle and how to resolve it.
-pub(crate) fn obstacle_words(obstacle: Obstacle) -> String {
-    let fixed = match obstacle {
-        Obstacle::Withdrawn(withdrawal) => return withdrawal_words(withdrawal),
-        Obstacle::RegionMissing(region) => {
-            return format!(
-                "Wilayah {region} tidak ada atau sudah dibubarkan. Periksa kodenya, atau pulihkan wilayah itu."
-            );
-        }
-        Obstacle::RegionHasForms(region) => {
-            return format!(
-                "Wilayah {region} sudah mempunyai formulir pemilihan ini. Biarkan wilayah itu dalam daftar."
-            );
-        }
-        Obstacle::ContestNotAtTarget(contest) => {
-            return format!(
-                "TPS ini mempunyai formulir {contest}, yang tidak diadakan di tempat baru. Tambahkan wilayah baru itu ke {contest} lebih dahulu."
-            );
-        }
-        Obstacle::Retired => "Pemilihan ini sudah ditutup dan tidak menerima formulir.",
-        Obstacle::RegionHasStations => {
-            "Wilayah ini masih mempunyai TPS. Pindahkan atau tarik TPS itu lebih dahulu."
-        }
-        Obstacle::OptionsHaveForms => {
-            "Sudah ada formulir, jadi pilihan tidak dapat ditambah atau dihapus. Ganti pemilihannya dengan `rakit contests replace`."
-        }
-        Obstacle::TargetUnfit => {
-            "Tujuannya harus TPS atau wilayah lain yang aktif dan sejenis. Periksa kodenya."
-        }
-        Obstacle::CodeTaken => "Kode baru itu sudah dipakai. Pilih kode lain.",
-        Obstacle::FormsExist => {
-            "Latihan hanya dapat dimulai sebelum ada formulir. Berlatihlah di klaster lain."
-        }
-        Obstacle::RehearsalEnding => {
-            "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai."
-        }
-        Obstacle::RehearsalOver => {
-            "Kiriman ini berasal dari latihan yang sudah selesai dan tidak dihitung. Jika ini hasil sebenarnya, periksa jam perangkat, lalu isi lagi."
-        }
-    };
-    fixed.to_owned()
+pub(crate) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
+    match obstacle {
+        Obstacle::Withdrawn(withdrawal) => withdrawal_message(withdrawal),
+        Obstacle::RegionMissing(region) => texts::region_missing(region),
+        Obstacle::RegionHasForms(region) => texts::region_has_forms(region),
+        Obstacle::ContestNotAtTarget(contest) => texts::contest_not_at_target(contest),
+        Obstacle::Retired => texts::contest_retired(),
+        Obstacle::RegionHasStations => texts::region_has_stations(),
+        Obstacle::OptionsHaveForms => texts::options_have_forms(),
+        Obstacle::TargetUnfit => texts::target_unfit(),
+        Obstacle::CodeTaken => texts::code_taken(),
+        Obstacle::FormsExist => texts::rehearsal_after_forms(),
+        Obstacle::RehearsalEnding => texts::rehearsal_ending(),
+        Obstacle::RehearsalOver => texts::rehearsal_over(),
+    }
 }

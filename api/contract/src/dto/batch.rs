@@ -133,8 +133,8 @@ pub fn parse(value: &Value) -> Result<Vec<RawItem<'_>>, Problem> {
 
 fn keys(list: &BodyField<'_>) -> Option<Vec<RequestKey>> {
     let items = Some(list.items()).filter(|items| (1..=BATCH_ITEMS_MAX).contains(&items.len()));
-    let items = list.or_refuse(items, format_args!("Harus ada 1 sampai {BATCH_ITEMS_MAX} isian."))?;
-    Some(items.filter_map(|item| item.get("key").code(parse_key, "Harus ada dan berupa UUID.")).collect())
+    let items = list.or_refuse(items, texts::batch_size_wrong(BATCH_ITEMS_MAX))?;
+    Some(items.filter_map(|item| item.get("key").code(parse_key, texts::item_key_wrong())).collect())
 }
 
 /// Reads a key: a UUID in its usual form with hyphens.

@@ -6,9 +6,9 @@ use tally::ids::NodeId;
 use utoipa::ToSchema;
 
 use super::description::{self, body};
-use super::field_rules::NODE_NUMBER;
 use super::roles::{DiskState, NodeRole};
 use super::rollout::Rollout;
+use crate::error::Cause;
 use crate::error::Problem;
 
 /// Response of `GET /cluster`.
@@ -28,6 +28,9 @@ pub struct Cluster {
     pub run: String,
     /// Why it is not ready for the public or for officers.
     pub not_ready: Vec<String>,
+    /// Each line of `not_ready` as a code with values, or null if it has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_ready_causes: Vec<Option<Cause>>,
     /// Last rollout progress reported to it.
     #[schema(required)]
     pub rollout: Option<Rollout>,
@@ -135,12 +138,12 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct MemberBody {
         /// Its number, from `POST /cluster/node-numbers`.
-        pub id: u64 => positive(NODE_NUMBER),
+        pub id: u64 => positive(texts::not_a_node()),
         /// Incarnation of its log, 32 hexadecimal digits.
         pub incarnation: String => incarnation(),
         /// `voter`, `learner` or `edge`.
         #[schema(value_type = String)]
-        pub role: NodeRole => one_of(NodeRole::ALL, NodeRole::name, "Harus voter, learner, atau edge."),
+        pub role: NodeRole => one_of(NodeRole::ALL, NodeRole::name, texts::node_role_unknown()),
         /// Address for peers.
         pub peer_address: String => text(),
         /// URL for officers.
@@ -168,7 +171,7 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct ReplacementBody {
         /// The learner that replaces the voter.
-        pub by: u64 => positive(NODE_NUMBER),
+        pub by: u64 => positive(texts::not_a_node()),
     }
 
     fn build(body) -> Option<NodeId> {

@@ -36,7 +36,7 @@ body! {
         pub revision: u32 => count(u32::MAX),
         /// `wrong_number`, `unreadable_photo`, `wrong_station` or `other`.
         pub kind: String =>
-            parsed(ComplaintKind::parse, "Harus wrong_number, unreadable_photo, wrong_station, atau other."),
+            parsed(ComplaintKind::parse, texts::complaint_kind_unknown()),
         /// JSON pointer of the wrong box, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub field: Option<String> => optional().text(),
@@ -50,15 +50,15 @@ body! {
 
     fn build(body) -> Option<ComplaintRequest> {
         if revision == Some(0) {
-            body.get("revision").refuse("Harus revisi formulir yang dilihat, mulai 1.");
+            body.get("revision").refuse(texts::complaint_revision_wrong());
         }
         if read.is_some() && field.is_none() {
-            body.get("field").refuse("Sebutkan kotak yang angkanya dibaca.");
+            body.get("field").refuse(texts::complaint_box_missing());
         }
         if !text_allowed(&text, COMPLAINT_BYTES_MAX) {
-            body.get("text").refuse("Satu baris, paling panjang 500 bita, tanpa karakter kendali.");
+            body.get("text").refuse(texts::complaint_text_wrong());
         } else if kind == Some(ComplaintKind::Other) && text.trim().is_empty() {
-            body.get("text").refuse("Tulis apa yang salah.");
+            body.get("text").refuse(texts::complaint_text_missing());
         }
         let complaint = NewComplaint { kind: kind?, field: None, read, text };
         Some(ComplaintRequest { contest: contest?, revision: revision?, field, complaint })
@@ -71,11 +71,11 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct ComplaintAnswerBody {
         /// `accepted`, `declined` or `duplicate`.
-        pub verdict: String => parsed(ComplaintVerdict::parse, "Harus accepted, declined, atau duplicate."),
+        pub verdict: String => parsed(ComplaintVerdict::parse, texts::verdict_unknown()),
         /// Public reason, one line of at most 1,000 bytes.
         pub text: String => text_if(
             answer_allowed,
-            "Harus diisi: satu baris, paling panjang 1.000 bita, tanpa karakter kendali."
+            texts::verdict_text_wrong()
         ),
     }
 
@@ -199,8 +199,7 @@ impl ComplaintRequest {
     pub fn about(&self, contest: &Contest) -> Result<NewComplaint, Problem> {
         let Some(named) = &self.field else { return Ok(self.complaint.clone()) };
         let field = field_at(named, contest);
-        let field =
-            field.ok_or_else(|| Problem::wrong("/field", "Formulir ini tidak mempunyai kotak itu."))?;
+        let field = field.ok_or_else(|| Problem::wrong("/field", texts::complaint_box_unknown()))?;
         Ok(NewComplaint { field: Some(field), ..self.complaint.clone() })
     }
 }

@@ -12,7 +12,6 @@ use tally::rules::RuleId;
 use utoipa::ToSchema;
 
 use super::description::{self, BodyField, body};
-use super::field_rules::REGION_CODE;
 use super::text::{day, parse_day};
 use crate::error::Problem;
 
@@ -35,7 +34,7 @@ body! {
     pub struct Contest {
         /// Identifier.
         pub id: String =>
-            parsed(ContestId::parse, "Harus 1 sampai 24 huruf kecil, angka, atau tanda hubung."),
+            parsed(ContestId::parse, texts::contest_id_wrong()),
         /// Name.
         pub name: String => text(),
         /// Kind of election.
@@ -55,7 +54,7 @@ body! {
         pub reason_required: bool => optional().flag().unwrap_or_default(),
         /// Day of the poll, `YYYY-MM-DD`, if known.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        pub poll_day: Option<String> => optional().parsed(parse_day, "Harus tanggal seperti 2024-02-14."),
+        pub poll_day: Option<String> => optional().parsed(parse_day, texts::not_a_day()),
         /// Rules that do not apply in some regions; none when missing.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub exemptions: Vec<ContestExemption> => optional().list(ContestExemption::read),
@@ -86,7 +85,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct ContestExemption {
         /// The rule, such as `R22`.
-        pub rule: String => parsed(RuleId::parse, "Harus nomor aturan seperti R22."),
+        pub rule: String => parsed(RuleId::parse, texts::not_a_rule("R22")),
         /// Code of the region.
         pub region: String => region(),
     }
@@ -166,8 +165,8 @@ pub fn parse_one(value: &Value, pointer: &str) -> Result<contest::Contest, Probl
 fn distinct_regions(list: &BodyField<'_>) -> Vec<RegionCode> {
     let mut regions = Vec::new();
     for item in list.items() {
-        match item.code(RegionCode::parse, REGION_CODE) {
-            Some(region) if regions.contains(&region) => item.refuse("Wilayah ini muncul dua kali."),
+        match item.code(RegionCode::parse, texts::not_a_region()) {
+            Some(region) if regions.contains(&region) => item.refuse(texts::region_repeated()),
             region => regions.extend(region),
         }
     }
@@ -179,7 +178,7 @@ fn distinct_options(list: &BodyField<'_>) -> Vec<contest::ContestOption> {
     list.list(|item| {
         let option = ContestOption::read(item)?;
         if !ids.insert(option.id.clone()) {
-            item.get("id").refuse("Pilihan ini muncul dua kali.");
+            item.get("id").refuse(texts::option_repeated());
         }
         Some(option)
     })

@@ -11,14 +11,12 @@ use std::fmt::{self, Display};
 use std::ops::RangeInclusive;
 
 use serde_json::{Map, Value};
+use texts::Message;
 
 use crate::error::{FieldError, Problem};
 
 /// Limit on field errors per response.
 const ERRORS_MAX: usize = 100;
-
-/// The error for a key that the body must not have.
-pub(super) const UNKNOWN_KEY: &str = "Kunci ini tidak dikenal.";
 
 /// Defines a struct, and `parse` for the same JSON object.
 ///
@@ -135,15 +133,15 @@ pub(super) struct BodyField<'a> {
 
 impl<'a> BodyField<'a> {
     /// Records an error at this field.
-    pub(super) fn refuse(&self, detail: impl Display) {
+    pub(super) fn refuse(&self, detail: Message) {
         let mut errors = self.errors.0.borrow_mut();
         if errors.len() < ERRORS_MAX {
-            errors.push(FieldError { pointer: self.pointer.to_string(), detail: detail.to_string() });
+            errors.push(FieldError::new(self.pointer.to_string(), detail));
         }
     }
 
     /// Passes a result on, and records an error if there is none.
-    pub(super) fn or_refuse<T>(&self, result: Option<T>, detail: impl Display) -> Option<T> {
+    pub(super) fn or_refuse<T>(&self, result: Option<T>, detail: Message) -> Option<T> {
         if result.is_none() {
             self.refuse(detail);
         }
@@ -173,7 +171,7 @@ impl<'a> BodyField<'a> {
 
     /// Any value.
     pub(super) fn value(&self) -> Option<&'a Value> {
-        if self.required { self.or_refuse(self.value, "Kunci ini harus ada.") } else { self.value }
+        if self.required { self.or_refuse(self.value, texts::key_missing()) } else { self.value }
     }
 
     /// Applies a rule that is a function, such as `read` of a nested body.
@@ -183,32 +181,33 @@ impl<'a> BodyField<'a> {
 
     /// An object with any keys.
     pub(super) fn map(&self) -> Option<&'a Map<String, Value>> {
-        self.or_refuse(self.value()?.as_object(), "Harus berupa objek.")
+        self.or_refuse(self.value()?.as_object(), texts::not_an_object())
     }
 
     /// An object that may have these keys and no others.
     pub(super) fn object(&self, keys: &[&str]) -> Option<()> {
         for key in self.map()?.keys().filter(|key| !keys.contains(&key.as_str())) {
-            self.get(key).refuse(UNKNOWN_KEY);
+            self.get(key).refuse(texts::key_unknown());
         }
         Some(())
     }
 
     /// `true` or `false`.
     pub(super) fn flag(&self) -> Option<bool> {
-        self.or_refuse(self.value()?.as_bool(), "Harus true atau false.")
+        self.or_refuse(self.value()?.as_bool(), texts::not_a_flag())
     }
 
     /// An integer from 0 to `count_max`.
     pub(super) fn count(&self, count_max: u32) -> Option<u32> {
         let count = self.value()?.as_u64().and_then(|count| u32::try_from(count).ok());
         let count = count.filter(|count| *count <= count_max);
-        self.or_refuse(count, format_args!("Harus bilangan bulat dari 0 sampai {count_max}."))
+        // The message allocates, and a form has hundreds of counts.
+        count.or_else(|| self.or_refuse(None, texts::not_in_range(0, count_max)))
     }
 
     /// Any string.
     pub(super) fn str(&self) -> Option<&'a str> {
-        self.or_refuse(self.value()?.as_str(), "Harus berupa teks.")
+        self.or_refuse(self.value()?.as_str(), texts::not_a_text())
     }
 
     /// Any string, as a copy.
@@ -217,12 +216,12 @@ impl<'a> BodyField<'a> {
     }
 
     /// A string that passes a check.
-    pub(super) fn text_if(&self, allowed: impl FnOnce(&str) -> bool, detail: impl Display) -> Option<String> {
+    pub(super) fn text_if(&self, allowed: impl FnOnce(&str) -> bool, detail: Message) -> Option<String> {
         self.parsed(|text| allowed(text).then(|| text.to_owned()), detail)
     }
 
     /// A string, converted by a parser.
-    pub(super) fn parsed<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: impl Display) -> Option<T> {
+    pub(super) fn parsed<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: Message) -> Option<T> {
         self.or_refuse(parse(self.str()?), detail)
     }
 
@@ -231,19 +230,19 @@ impl<'a> BodyField<'a> {
         &self,
         values: impl IntoIterator<Item = T>,
         name: fn(T) -> &'static str,
-        detail: &str,
+        detail: Message,
     ) -> Option<T> {
         self.parsed(|text| values.into_iter().find(|value| name(*value) == text), detail)
     }
 
     /// Like [`parsed`](Self::parsed), but a value that is no string gets `detail` too.
-    pub(super) fn code<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: &str) -> Option<T> {
+    pub(super) fn code<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: Message) -> Option<T> {
         self.or_refuse(self.value.and_then(Value::as_str).and_then(parse), detail)
     }
 
     /// The items of a list; none if it is absent or no list.
     pub(super) fn items(&self) -> impl ExactSizeIterator<Item = BodyField<'_>> {
-        let list = self.value().and_then(|value| self.or_refuse(value.as_array(), "Harus berupa daftar."));
+        let list = self.value().and_then(|value| self.or_refuse(value.as_array(), texts::not_a_list()));
         list.map(Vec::as_slice).unwrap_or_default().iter().enumerate().map(|(position, value)| BodyField {
             value: Some(value),
             required: true,
@@ -262,7 +261,7 @@ impl<'a> BodyField<'a> {
         &self,
         length: RangeInclusive<usize>,
         rule: impl Fn(&BodyField<'_>) -> Option<T>,
-        detail: impl Display,
+        detail: Message,
     ) -> Vec<T> {
         let items = self.items();
         if !length.contains(&items.len()) {

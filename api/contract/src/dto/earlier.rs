@@ -21,13 +21,13 @@ body! {
             optional().list_of(
                 1..=REGIONS_MAX,
                 |region| EarlierRegion::read(region, &name),
-                format_args!("Harus 1 sampai {REGIONS_MAX} wilayah.")
+                texts::region_count_wrong(REGIONS_MAX)
             ),
     }
 
     fn build(body, stored: Option<ContestId>) -> Option<(ContestId, Vec<EarlierResult>)> {
         // The caller looks up `contest` in the state, and passes the result as `stored`.
-        let contest = body.get("contest").or_refuse(contest.and(stored), "Pemilihan ini belum dimuat.")?;
+        let contest = body.get("contest").or_refuse(contest.and(stored), texts::contest_not_loaded())?;
         Some((contest, regions))
     }
 }
@@ -68,11 +68,11 @@ body! {
 }
 
 fn one_line(field: &BodyField<'_>) -> Option<String> {
-    field.text_if(is_name, format_args!("Harus satu baris teks, paling panjang {NAME_BYTES_MAX} bita."))
+    field.text_if(is_name, texts::not_one_line(NAME_BYTES_MAX))
 }
 
 fn contestants(list: &BodyField<'_>) -> Option<Vec<Contestant>> {
     let items = Some(list.items()).filter(|items| items.len() <= CONTESTANTS_MAX);
-    let items = list.or_refuse(items, format_args!("Paling banyak {CONTESTANTS_MAX} peserta."))?;
+    let items = list.or_refuse(items, texts::too_many_contestants(CONTESTANTS_MAX))?;
     Some(items.filter_map(|item| EarlierContestant::read(&item)).collect())
 }

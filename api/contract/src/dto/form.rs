@@ -209,7 +209,7 @@ pub(super) fn read(field: &BodyField<'_>, contest: Option<&Contest>) -> Option<f
 fn counts(votes: &BodyField<'_>, contest: &Contest) -> Option<Vec<u32>> {
     let options: BTreeSet<&str> = contest.options.iter().map(|option| option.id.as_str()).collect();
     for key in votes.map()?.keys().filter(|key| !options.contains(key.as_str())) {
-        votes.get(key).refuse("Pilihan ini tidak ada di surat suara.");
+        votes.get(key).refuse(texts::option_unknown());
     }
     let mut counts = Vec::with_capacity(contest.options.len());
     counts.extend(contest.options.iter().filter_map(|option| votes.get(&option.id).count(COUNT_MAX)));

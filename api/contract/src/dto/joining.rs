@@ -19,7 +19,7 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct InvitationBody {
         /// SHA-256 of the new node's secret, 64 hexadecimal digits.
-        pub secret_sha256: String => parsed(parse_hex, "Harus 64 angka heksadesimal."),
+        pub secret_sha256: String => parsed(parse_hex, texts::not_hexadecimal(64)),
         /// Validity in seconds.
         pub valid_s: u32 => count(VALID_S_MAX),
     }
@@ -75,11 +75,11 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct JoinAnswer {
         /// Its number.
-        pub id: u64 => positive("Harus bilangan bulat di atas 0."),
+        pub id: u64 => positive(texts::not_positive()),
         /// Whether it is read-only.
         pub edge: bool => optional().flag().unwrap_or_default(),
         /// Epoch of the cluster's history.
-        pub epoch: u64 => positive("Harus bilangan bulat di atas 0."),
+        pub epoch: u64 => positive(texts::not_positive()),
         /// Certificate for the connections between nodes (PEM).
         pub peer_certificate: String => with(bounded),
         /// Certificate for officers and operators (PEM).
@@ -125,7 +125,7 @@ impl JoinStep {
 
 fn bounded(field: &BodyField<'_>) -> Option<String> {
     let fits = |text: &str| (1..=TEXT_BYTES_MAX).contains(&text.len());
-    field.text_if(fits, format_args!("Harus 1 sampai {TEXT_BYTES_MAX} bita."))
+    field.text_if(fits, texts::length_wrong(TEXT_BYTES_MAX))
 }
 
 fn empty_or_bounded(field: &BodyField<'_>) -> Option<String> {
@@ -137,7 +137,7 @@ fn host_names(list: &BodyField<'_>) -> Vec<String> {
     let hosts = list
         .list(|host| host.value()?.as_str().filter(|host| host.len() <= TEXT_BYTES_MAX).map(str::to_owned));
     if !(1..=HOSTS_MAX).contains(&hosts.len()) {
-        list.refuse(format_args!("Harus 1 sampai {HOSTS_MAX} nama."));
+        list.refuse(texts::host_count_wrong(HOSTS_MAX));
     }
     hosts
 }

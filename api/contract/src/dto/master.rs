@@ -5,11 +5,11 @@ use tally::account::{Role, Scope};
 use tally::command::{NAME_BYTES_MAX, RegionDefinition, StationDefinition};
 use tally::region::RegionCode;
 use tally::station::StationKind;
+use tally::units;
 use utoipa::ToSchema;
 
 use super::description::{BodyField, body};
-use super::field_rules::SHA256;
-use super::text::parse_hex;
+use super::text::{grouped, parse_hex};
 use crate::credentials::password::hash_allowed;
 use crate::limits::{PASSWORD_BYTES_MAX, PASSWORDS_PER_CALL_MAX};
 
@@ -28,7 +28,7 @@ body! {
 
     fn build(body) -> Option<(Vec<RegionDefinition>, Vec<StationDefinition>)> {
         if regions.is_empty() && stations.is_empty() {
-            body.refuse("Harus ada regions atau stations.");
+            body.refuse(texts::master_data_empty());
         }
         Some((regions, stations))
     }
@@ -40,9 +40,9 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct RegionEntry {
         /// Code.
-        pub code: String => parsed(RegionCode::parse, "Harus 0, atau 2, 4, 6, atau 10 angka."),
+        pub code: String => parsed(RegionCode::parse, texts::region_code_wrong()),
         /// Name.
-        pub name: String => filled(NAME_BYTES_MAX, "Harus 1 sampai 200 bita."),
+        pub name: String => filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
     }
 
     fn build(entry) -> Option<RegionDefinition> {
@@ -59,10 +59,10 @@ body! {
         pub code: String => station(),
         /// `home`, `special`, `tpsln`, `ksk` or `pos`.
         pub kind: String =>
-            one_of(StationKind::ALL, StationKind::name, "Harus home, special, tpsln, ksk, atau pos."),
+            one_of(StationKind::ALL, StationKind::name, texts::station_kind_unknown()),
         /// Custom name, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        pub name: Option<String> => optional().filled(NAME_BYTES_MAX, "Harus 1 sampai 200 bita."),
+        pub name: Option<String> => optional().filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
         /// Voters in the register, if known. 0 is stored as not known.
         #[serde(default)]
         pub registered: Option<u32> => optional().count(10_000_000),
@@ -87,11 +87,11 @@ body! {
     fn build(body) -> Option<Vec<AccountRequest>> {
         let plain = accounts.iter().filter(|account| matches!(account.secret, Secret::Password(_))).count();
         if plain > PASSWORDS_PER_CALL_MAX {
-            let detail = format!("Paling banyak {PASSWORDS_PER_CALL_MAX} kata sandi sekali kirim.");
+            let detail = texts::too_many_passwords(PASSWORDS_PER_CALL_MAX);
             body.get("accounts").refuse(detail);
         }
         if accounts.is_empty() {
-            body.get("accounts").refuse("Harus ada paling sedikit satu akun.");
+            body.get("accounts").refuse(texts::accounts_empty());
         }
         Some(accounts)
     }
@@ -191,11 +191,11 @@ fn secret(entry: &BodyField<'_>) -> Option<Secret> {
     let [password, hash, digest] =
         ["password", "password_hash", "code_digest"].map(|key| entry.get(key).optional());
     match [password, hash, digest].map(|field| field.value().is_some()) {
-        [true, false, false] => password.text_if(fits, "Harus 1 sampai 1.024 bita.").map(Secret::Password),
-        [false, true, false] => {
-            hash.text_if(hash_allowed, "Harus argon2id dalam bentuk PHC.").map(Secret::Hash)
-        }
-        [false, false, true] => digest.parsed(parse_hex, SHA256).map(Secret::CodeDigest),
-        _ => entry.or_refuse(None, "Sertakan password, password_hash, atau code_digest, salah satu."),
+        [true, false, false] => password
+            .text_if(fits, texts::length_wrong(grouped(units::to_u64(PASSWORD_BYTES_MAX))))
+            .map(Secret::Password),
+        [false, true, false] => hash.text_if(hash_allowed, texts::password_hash_wrong()).map(Secret::Hash),
+        [false, false, true] => digest.parsed(parse_hex, texts::not_a_sha256()).map(Secret::CodeDigest),
+        _ => entry.or_refuse(None, texts::account_secret_wrong()),
     }
 }

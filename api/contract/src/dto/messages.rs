@@ -256,23 +256,18 @@ fn form_problem(problem: FormProblem, subject: Subject<'_>) -> FieldError {
     let (pointer, detail) = match problem {
         FormProblem::CountTooLarge { field, count_max } => (
             format!("/form{}", pointer(field, subject.contest)),
-            format!("Kotak ini paling besar {} (R03).", grouped(u64::from(count_max))),
+            texts::count_too_large(grouped(u64::from(count_max))),
         ),
         FormProblem::PartMissing(field) => {
             let place = pointer(field, subject.contest);
             let part = place.split('/').nth(1).unwrap_or_default();
-            (format!("/form/{part}"), "Bagian ini harus diisi.".to_owned())
+            (format!("/form/{part}"), texts::part_missing())
         }
-        FormProblem::OptionsDiffer => {
-            ("/form/votes".to_owned(), "Harus ada tepat satu angka untuk setiap pilihan.".to_owned())
-        }
-        FormProblem::ReasonTooLong => ("/reason".to_owned(), "Alasan paling panjang 2.000 bita.".to_owned()),
-        FormProblem::TooManyAttachments => (
-            "/attachments".to_owned(),
-            "Lampiran paling banyak 16, atau 40 mulai tingkat fitur 3.".to_owned(),
-        ),
+        FormProblem::OptionsDiffer => ("/form/votes".to_owned(), texts::options_differ()),
+        FormProblem::ReasonTooLong => ("/reason".to_owned(), texts::reason_too_long()),
+        FormProblem::TooManyAttachments => ("/attachments".to_owned(), texts::too_many_attachments()),
     };
-    FieldError { pointer, detail }
+    FieldError::new(pointer, detail)
 }
 
 #[cfg(test)]

@@ -84,16 +84,16 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
             problem.extra.flags = Some(Flag::all(flags, subject));
             problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
-                (true, true) => Some("Konfirmasi perlu alasan dan foto formulir."),
+                (true, true) => Some(texts::confirmation_needs_both()),
                 // Without a broken rule there is nothing to confirm: the correction itself needs the reason.
-                (true, false) if flags.is_empty() => {
-                    Some("Koreksi ini perlu alasan. Tulis alasannya, lalu kirim lagi dengan kunci baru.")
-                }
-                (true, false) => Some("Konfirmasi perlu alasan."),
-                (false, true) => Some("Konfirmasi perlu foto formulir."),
+                (true, false) if flags.is_empty() => Some(texts::correction_needs_reason()),
+                (true, false) => Some(texts::confirmation_needs_reason()),
+                (false, true) => Some(texts::confirmation_needs_photo()),
                 (false, false) => None,
             };
-            problem.detail = missing.map(str::to_owned);
+            if let Some(missing) = missing {
+                problem.explain(missing);
+            }
         }
         Refusal::Unauthenticated
         | Refusal::Forbidden

@@ -5,7 +5,7 @@ use serde_json::Value;
 use tally::ids::LogTime;
 use utoipa::ToSchema;
 
-use super::description::{BodyField, UNKNOWN_KEY, body};
+use super::description::{BodyField, body};
 use super::text::time;
 
 body! {
@@ -33,7 +33,7 @@ body! {
 
     fn build(body, now: LogTime) -> Option<Self> {
         if body.map()?.contains_key("at") {
-            body.get("at").refuse(UNKNOWN_KEY);
+            body.get("at").refuse(texts::key_unknown());
         }
         Some(Self { goal: goal?, done, current, step: step?, waiting, halted, at: Some(time(now)) })
     }
@@ -45,11 +45,11 @@ pub const TEXT_BYTES_MAX: usize = 500;
 const ROLLOUT_NODES_MAX: usize = 64;
 
 fn short_text(field: &BodyField<'_>) -> Option<String> {
-    field.text_if(|text| text.len() <= TEXT_BYTES_MAX, "Paling panjang 500 bita.")
+    field.text_if(|text| text.len() <= TEXT_BYTES_MAX, texts::too_many_bytes(TEXT_BYTES_MAX))
 }
 
 fn nodes(list: &BodyField<'_>) -> Vec<u64> {
     let nodes: Option<Vec<u64>> = list.items().map(|node| node.value().and_then(Value::as_u64)).collect();
     let nodes = nodes.filter(|nodes| nodes.len() <= ROLLOUT_NODES_MAX);
-    list.or_refuse(nodes, "Harus paling banyak 64 nomor simpul.").unwrap_or_default()
+    list.or_refuse(nodes, texts::too_many_nodes()).unwrap_or_default()
 }

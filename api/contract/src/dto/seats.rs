@@ -19,7 +19,7 @@ body! {
     pub struct SeatsBody {
         /// `pdpr`, `pdprdp` or `pdprdk`.
         pub election: String =>
-            parsed(|id| council(catalog, id), "Harus pdpr, pdprdp, atau pdprdk yang dapilnya sudah dimuat."),
+            parsed(|id| council(catalog, id), texts::council_unknown()),
         /// The share of a council's votes that a party needs, in hundredths of a percent.
         pub threshold_basis_points: u32 => count(WHOLE_BASIS_POINTS),
         /// Seats by contest. Empty turns the estimate off.
@@ -108,8 +108,8 @@ fn constituencies(seats: &BodyField<'_>, election: &Election) -> Option<Vec<Cons
         let entry = seats.get(id);
         let contest = ContestId::parse(id).filter(|id| election.constituency(id).is_some());
         match (contest, entry.count(SEATS_MAX)) {
-            (None, _) => entry.refuse("Dapil ini bukan bagian dari pemilihan itu."),
-            (_, Some(0)) => entry.refuse("Paling sedikit satu kursi."),
+            (None, _) => entry.refuse(texts::constituency_foreign()),
+            (_, Some(0)) => entry.refuse(texts::seats_zero()),
             (Some(contest), seats) => {
                 constituencies.extend(seats.map(|seats| ConstituencySeats { contest, seats }));
             }

@@ -27,11 +27,11 @@ body! {
 
     fn build(body) -> Option<Credential> {
         if password.as_ref().is_some_and(|password| password.len() > PASSWORD_BYTES_MAX) {
-            body.get("password").refuse("Terlalu panjang.");
+            body.get("password").refuse(texts::too_long());
         }
         let secret = password.map(Secret::Password).xor(code.map(Secret::Code));
         let secret =
-            body.or_refuse(secret, "Sertakan password atau code, salah satu; totp boleh menyertai.")?;
+            body.or_refuse(secret, texts::credential_wrong())?;
         Some(Credential { username: username?, secret, totp })
     }
 }

@@ -45,11 +45,11 @@ body! {
         pub parts: Vec<String> => list(|part| part.str().map(str::to_owned)),
         /// When the phone sent it, as the network says.
         #[serde(default)]
-        pub sent_at: Option<String> => optional().parsed(parse_time, "Harus berupa waktu RFC 3339."),
+        pub sent_at: Option<String> => optional().parsed(parse_time, texts::not_a_time()),
     }
     fn build(body) -> Option<(Vec<String>, Option<LogTime>)> {
         let parts = Some(parts).filter(|parts| !parts.is_empty());
-        Some((body.or_refuse(parts, "Sertakan paling sedikit satu teks dalam parts.")?, sent_at))
+        Some((body.or_refuse(parts, texts::sms_empty())?, sent_at))
     }
 }
 

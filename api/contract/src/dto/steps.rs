@@ -24,12 +24,12 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct StepBody {
         /// Reason.
-        pub reason: String => filled(REASON_BYTES_MAX, "Alasan harus diisi, paling panjang 2.000 bita."),
+        pub reason: String => filled(REASON_BYTES_MAX, texts::reason_wrong()),
         /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to that of the account's
         /// scope. Other steps ignore it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub level: Option<String> =>
-            optional().one_of(LEVELS, Level::name, "Harus district, regency, province, atau nation."),
+            optional().one_of(LEVELS, Level::name, texts::certification_level_unknown()),
     }
 
     fn build(body) -> Option<StepRequest> {
@@ -62,7 +62,7 @@ body! {
 
     fn build(body) -> Option<Vec<AttachmentId>> {
         if !(1..=ATTACHMENTS_MAX).contains(&attachments.len()) {
-            body.get("attachments").refuse(format_args!("Harus 1 sampai {ATTACHMENTS_MAX} foto."));
+            body.get("attachments").refuse(texts::photo_count_wrong(ATTACHMENTS_MAX));
         }
         Some(attachments)
     }

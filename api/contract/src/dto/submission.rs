@@ -20,7 +20,7 @@ body! {
         /// Rules confirmed as broken on paper. `R31` says that the photos follow.
         #[serde(default)]
         pub confirm: Vec<String> =>
-            optional().list(|item| item.code(RuleId::parse, "Harus nomor aturan seperti R07.")),
+            optional().list(|item| item.code(RuleId::parse, texts::not_a_rule("R07"))),
         /// Reason.
         #[serde(default)]
         pub reason: Option<String> => optional().text(),
@@ -29,11 +29,11 @@ body! {
         pub attachments: Vec<String> => optional().attachments(),
         /// When the form was read.
         #[serde(default)]
-        pub observed_at: Option<String> => optional().parsed(parse_time, "Harus berupa waktu RFC 3339."),
+        pub observed_at: Option<String> => optional().parsed(parse_time, texts::not_a_time()),
         /// Kind of count.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub count_kind: Option<String> =>
-            optional().one_of(CountKind::ALL, CountKind::name, "Jenis penghitungan ini tidak dikenal."),
+            optional().one_of(CountKind::ALL, CountKind::name, texts::count_kind_unknown()),
     }
 
     fn build(body, contest: Option<&Contest>) -> Option<Submission> {

@@ -2,6 +2,7 @@
 //!
 //! Invariant: each code has one status and is either retryable or not. Both are exhaustive matches.
 
+mod cause;
 mod code;
 
 use axum_core::body::Body;
@@ -11,11 +12,13 @@ use http::{HeaderValue, Response};
 use serde::{Deserialize, Serialize};
 use tally::ids::hex;
 use tally::outcome::{ComplaintProblem, Refusal};
+use texts::Message;
 use utoipa::ToSchema;
 
-use crate::dto::amendments::obstacle_words;
+use crate::dto::amendments::obstacle_message;
 use crate::dto::flags::{Flag, Proposal};
 
+pub use cause::Cause;
 pub use code::Code;
 
 /// An error in one field of a request.
@@ -25,6 +28,15 @@ pub struct FieldError {
     pub pointer: String,
     /// The error, in Indonesian.
     pub detail: String,
+    /// The same as a code with values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
+}
+
+impl FieldError {
+    pub fn new(pointer: impl Into<String>, message: Message) -> Self {
+        Self { pointer: pointer.into(), detail: message.indonesian(), cause: Cause::of(message) }
+    }
 }
 
 /// An error response that has no request id yet.
@@ -49,6 +61,9 @@ pub struct Problem {
 /// Members that only some problems have.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Extra {
+    /// A specific `detail` as a code with values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// Broken rules, with `confirmation-required`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
@@ -108,16 +123,31 @@ impl Problem {
         }
     }
 
-    /// A problem with a specific detail text.
+    /// A problem with a specific detail.
     #[must_use]
-    pub fn with_detail(code: Code, detail: impl Into<String>) -> Self {
-        Self { detail: Some(detail.into()), ..Self::new(code) }
+    pub fn with_detail(code: Code, message: Message) -> Self {
+        let mut problem = Self::new(code);
+        problem.explain(message);
+        problem
+    }
+
+    /// Replaces the code's general advice.
+    pub fn explain(&mut self, message: Message) {
+        (self.detail, self.extra.cause) = (Some(message.indonesian()), Cause::of(message));
     }
 
     /// A problem with one field error.
     #[must_use]
-    pub fn wrong(pointer: impl Into<String>, detail: impl Into<String>) -> Self {
-        Self::wrong_places(vec![FieldError { pointer: pointer.into(), detail: detail.into() }])
+    pub fn wrong(pointer: impl Into<String>, message: Message) -> Self {
+        Self::wrong_places(vec![FieldError::new(pointer, message)])
+    }
+
+    /// An unacceptable form or file. The message is both the detail and a field error.
+    #[must_use]
+    pub fn invalid_form(pointer: &str, message: Message) -> Self {
+        let mut problem = Self::with_detail(Code::InvalidForm, message.clone());
+        problem.extra.errors = Some(vec![FieldError::new(pointer, message)]);
+        problem
     }
 
     /// A problem with several field errors.
@@ -176,11 +206,9 @@ impl Problem {
         let code = Code::parse(refusal.code()).unwrap_or(Code::Internal);
         let mut problem = Self::new(code);
         match refusal {
-            Refusal::StationUnknown => problem.detail = Some("TPS ini tidak ada di daftar.".to_owned()),
-            Refusal::ContestUnknown => problem.detail = Some("Pemilihan ini tidak ada.".to_owned()),
-            Refusal::ContestNotHeld => {
-                problem.detail = Some("Pemilihan ini tidak diadakan di TPS itu.".to_owned());
-            }
+            Refusal::StationUnknown => problem.explain(texts::station_unknown()),
+            Refusal::ContestUnknown => problem.explain(texts::contest_unknown()),
+            Refusal::ContestNotHeld => problem.explain(texts::contest_not_at_station()),
             Refusal::StaleRevision { current_revision, digest } => {
                 problem.extra.current_revision = Some(*current_revision);
                 problem.extra.digest = Some(digest.map(|digest| hex(&digest.0)));
@@ -189,27 +217,14 @@ impl Problem {
                 problem.extra.state = Some(state.name().to_owned());
                 problem.extra.current_revision = Some(*current_revision);
             }
-            Refusal::AlreadyFounded => problem.detail = Some("Klaster ini sudah didirikan.".to_owned()),
-            Refusal::LevelTooLow { level } => {
-                problem.detail = Some(format!(
-                    "Perlu tingkat fitur yang lebih tinggi daripada {level}. Naikkan dengan `rakit level raise`."
-                ));
-            }
-            Refusal::LevelOutOfOrder { level } => {
-                problem.detail = Some(format!("Tingkat fitur sekarang {level}; hanya dapat dinaikkan satu."));
-            }
-            Refusal::SamePerson => {
-                problem.detail = Some(
-                    "Langkah ini harus diambil akun lain daripada yang mengisi atau membaca formulir."
-                        .to_owned(),
-                );
-            }
-            Refusal::ComplaintUnknown => {
-                problem.detail = Some("Laporan dengan nomor ini tidak ada.".to_owned());
-            }
-            Refusal::ComplaintAnswered => problem.detail = Some("Laporan ini sudah dijawab.".to_owned()),
+            Refusal::AlreadyFounded => problem.explain(texts::already_founded()),
+            Refusal::LevelTooLow { level } => problem.explain(texts::level_too_low(level)),
+            Refusal::LevelOutOfOrder { level } => problem.explain(texts::level_out_of_order(level)),
+            Refusal::SamePerson => problem.explain(texts::same_person()),
+            Refusal::ComplaintUnknown => problem.explain(texts::complaint_unknown()),
+            Refusal::ComplaintAnswered => problem.explain(texts::complaint_answered()),
             Refusal::InvalidComplaint(wrong) => problem.extra.errors = Some(vec![complaint_error(*wrong)]),
-            Refusal::Obstructed(obstacle) => problem.detail = Some(obstacle_words(*obstacle)),
+            Refusal::Obstructed(obstacle) => problem.explain(obstacle_message(*obstacle)),
             Refusal::ComplaintsFull
             | Refusal::Unauthenticated
             | Refusal::Forbidden
@@ -225,15 +240,11 @@ impl Problem {
 /// The field error for an invalid complaint or answer.
 fn complaint_error(problem: ComplaintProblem) -> FieldError {
     let (pointer, detail) = match problem {
-        ComplaintProblem::Text => {
-            ("/text", "Tulis dengan kalimat biasa dalam satu baris, tidak kosong dan tidak terlalu panjang.")
-        }
-        ComplaintProblem::Field => ("/field", "Formulir ini tidak mempunyai kotak itu."),
-        ComplaintProblem::Count => {
-            ("/read", "Sebutkan kotaknya; angkanya paling besar yang dapat ditulis di kotak TPS itu.")
-        }
+        ComplaintProblem::Text => ("/text", texts::complaint_text_refused()),
+        ComplaintProblem::Field => ("/field", texts::complaint_box_unknown()),
+        ComplaintProblem::Count => ("/read", texts::complaint_count_wrong()),
     };
-    FieldError { pointer: pointer.to_owned(), detail: detail.to_owned() }
+    FieldError::new(pointer, detail)
 }
 
 impl IntoResponse for Problem {

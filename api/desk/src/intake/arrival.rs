@@ -55,11 +55,11 @@ impl UploadDeadline {
 }
 
 fn slow() -> Problem {
-    Problem::wrong("", "Berkas tidak tiba pada waktunya; coba lagi di jaringan yang lebih baik.")
+    Problem::wrong("", texts::upload_late())
 }
 
 fn broken() -> Problem {
-    Problem::wrong("", "Berkas terputus di tengah jalan; unggah lagi.")
+    Problem::wrong("", texts::upload_cut())
 }
 
 /// Receives the whole body and returns its size in bytes.

@@ -11,8 +11,6 @@ use api_contract::error::{Code, Problem};
 use api_http::limits::UPLOAD_TURN_MS_MAX;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-use super::unfit;
-
 /// The same niceness as the public listener's threads.
 const NICENESS: i32 = 10;
 
@@ -75,7 +73,7 @@ impl DecoderThread {
             Ok(Ok(Ok(done))) => Ok(done),
             Ok(Ok(Err(_panic))) => {
                 tracing::error!("the decoder panicked on an upload; the file was refused");
-                Err(unfit("Berkas ini tidak dapat dibaca; foto ulang formulirnya, lalu unggah lagi."))
+                Err(Problem::invalid_form("", texts::upload_unreadable()))
             }
             Ok(Err(_)) | Err(_) => Err(overloaded()),
         }

@@ -15,7 +15,7 @@ mod slots;
 
 use std::sync::Arc;
 
-use api_contract::error::{Code, FieldError, Problem};
+use api_contract::error::{Code, Problem};
 use api_contract::limits::{DOWNLOAD_PART_BYTES, UPLOAD_BYTES_MAX};
 use api_contract::media::MediaType;
 use api_reads::ports::{
@@ -68,18 +68,7 @@ impl UploadHeaders {
 }
 
 fn wrong_type() -> Problem {
-    Problem::with_detail(
-        Code::UnsupportedMediaType,
-        "Kirim foto sebagai image/jpeg, image/png, atau image/webp, atau pindaian sebagai application/pdf.",
-    )
-}
-
-/// The error for an unacceptable file. `detail` says what is wrong and what to do.
-fn unfit(detail: impl Into<String>) -> Problem {
-    let detail = detail.into();
-    let mut problem = Problem::with_detail(Code::InvalidForm, detail.clone());
-    problem.extra.errors = Some(vec![FieldError { pointer: String::new(), detail }]);
-    problem
+    Problem::with_detail(Code::UnsupportedMediaType, texts::upload_type_wrong())
 }
 
 /// Runs the whole pipeline. Returns once a majority of nodes has stored the attachment.
@@ -178,8 +167,8 @@ impl Fault {
     fn problem(&self) -> Problem {
         match self {
             Self::Photo(photo::PhotoFault::Large) => too_large(),
-            Self::Photo(fault) => unfit(fault.words()),
-            Self::Document(fault) => unfit(fault.words()),
+            Self::Photo(fault) => Problem::invalid_form("", fault.message()),
+            Self::Document(fault) => Problem::invalid_form("", fault.message()),
         }
     }
 }

@@ -35,13 +35,11 @@ pub(super) enum PhotoFault {
 
 impl PhotoFault {
     /// The error message for the officer.
-    pub(super) fn words(&self) -> &'static str {
+    pub(super) fn message(&self) -> texts::Message {
         match self {
-            Self::Unreadable => {
-                "Gambar ini rusak atau tidak lengkap; foto ulang formulirnya, lalu unggah lagi."
-            }
-            Self::Pixels => "Gambar paling besar 40 megapiksel; kecilkan ukurannya, lalu unggah lagi.",
-            Self::Large => "Lampiran paling besar 10 MiB; kecilkan fotonya.",
+            Self::Unreadable => texts::photo_damaged(),
+            Self::Pixels => texts::photo_too_many_pixels(),
+            Self::Large => texts::attachment_too_large(),
         }
     }
 }

@@ -11,7 +11,7 @@ use super::OperationError;
 pub trait Diagnostics: Send + Sync + 'static {
     /// Changes the given fields until the next restart, and returns all settings. On an invalid value it changes
     /// nothing and returns the reason.
-    fn change_log(&self, change: LogSettings) -> Result<LogSettings, String>;
+    fn change_log(&self, change: LogSettings) -> Result<LogSettings, texts::Message>;
     /// Samples the stacks of running threads for `time`. Returns folded stacks, one per line with its count.
     fn profile(&self, time: Duration) -> BoxFuture<'_, Result<String, OperationError>>;
 }

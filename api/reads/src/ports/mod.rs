@@ -192,11 +192,11 @@ pub trait Commands: Send + Sync + 'static {
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum OperationError {
     /// A precondition does not hold. The text says what to do.
-    #[error("{0}")]
-    Precondition(String),
+    #[error("{}", .0.english())]
+    Precondition(texts::Message),
     /// No leader, or no answer in time.
-    #[error("{0}")]
-    Unavailable(String),
+    #[error("{}", .0.english())]
+    Unavailable(texts::Message),
     /// It failed.
     #[error("{0}")]
     Failed(String),

@@ -56,5 +56,5 @@ pub struct HealthCheck {
     /// Its name: `recovered`, `leader`, `disk`, `apply`, `state`.
     pub name: &'static str,
     /// Why it fails, or `None`.
-    pub failure: Option<String>,
+    pub failure: Option<texts::Message>,
 }

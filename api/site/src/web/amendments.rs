@@ -1,6 +1,6 @@
 //! Shows amendments to master data on pages: notices at the top, the history below.
 
-use api_contract::dto::amendments::{AmendmentLine, ChangedValue, withdrawal_words};
+use api_contract::dto::amendments::{AmendmentLine, ChangedValue, withdrawal_message};
 use api_reads::ports::{ReadError, StateView};
 use api_reads::regions::closed_children;
 use tally::amendment::{Subject, Withdrawal};
@@ -53,7 +53,7 @@ pub(super) fn notices(
 pub(super) fn withdrawal(station: &Station) -> Option<Notice> {
     let withdrawal = station.withdrawal?;
     let successor = withdrawal.successor().map(|code| format!("/tps/{code}"));
-    Some(Notice { text: withdrawal_words(withdrawal), successor })
+    Some(Notice { text: withdrawal_message(withdrawal).indonesian(), successor })
 }
 
 /// The label and explanation for the form of a withdrawn station.

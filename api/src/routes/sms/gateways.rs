@@ -101,9 +101,9 @@ pub(in crate::routes) async fn report(
     let (head, body) = request.into_parts();
     let report: GatewayReport =
         serde_json::from_value(precheck::body(&head.headers, body, BULK_BYTES_MAX).await?)
-            .map_err(|_| Problem::wrong("", "Bukan laporan gerbang SMS."))?;
+            .map_err(|_| Problem::wrong("", texts::gateway_report_wrong()))?;
     if report.rejections.len() > REJECTIONS_MAX || !report.rejections.iter().all(is_short) {
-        return Err(Problem::wrong("/rejections", "Terlalu banyak atau terlalu panjang."));
+        return Err(Problem::wrong("/rejections", texts::gateway_report_too_large()));
     }
     let mut reports = state.api.0.sms.reports.locked();
     reports.insert(caller.account.username, (state.ports().queries.now(), report));

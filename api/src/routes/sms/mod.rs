@@ -142,7 +142,7 @@ pub(super) async fn take(
     // A rejection is final, so it must not rest on an old view.
     let view = state.linearizable().await?;
     if state.api.0.sms.numbers(view.as_ref())?.is_empty() {
-        let detail = "SMS belum diaktifkan di simpul ini. Isi sms.numbers di pengaturannya.";
+        let detail = texts::sms_not_enabled();
         return Err(Problem::with_detail(Code::InvalidState, detail));
     }
     let (sms, now) = (&state.api.0.sms, state.ports().queries.now());

@@ -126,10 +126,7 @@ impl Reader<'_> {
         let cell = rates.cell(&[kind, &account.0.to_string()]).ok_or_else(|| Problem::new(Code::Internal))?;
         let window = cell.at(self.now, WINDOW_MS);
         if window.count >= count_max {
-            let problem = Problem::with_detail(
-                Code::TooManyRequests,
-                "Terlalu banyak SMS untuk akun ini dalam 10 menit.",
-            );
+            let problem = Problem::with_detail(Code::TooManyRequests, texts::sms_rate_exceeded());
             return Err(Problem { retry_after_s: Some(window.ends_in_s(self.now, WINDOW_MS)), ..problem });
         }
         *cell = window.more();

@@ -2,10 +2,13 @@
 //!
 //! Invariant: decoding yields the encoded value or a [`WireError`].
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use tally::ids::NodeId;
+use texts::Message;
 
-use super::{Kind, WireError, decode, encode, membership};
+use super::{Kind, Reader, WireError, decode, encode, membership};
 use crate::error::OperateError;
 use crate::member::Change;
 
@@ -55,20 +58,36 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Change, WireError> {
     Ok(change)
 }
 
-/// Encodes the leader after the change, as far as known, or the error.
-pub(crate) fn encode_response(result: &Result<NodeId, OperateError>) -> Bytes {
-    encode(Kind::ChangeResponse, 64, |writer| match result {
-        Ok(leader) => {
-            writer.u8(0);
-            writer.u64(leader.0);
-        }
-        Err(error) => {
-            writer.u8(match error {
-                OperateError::Precondition(_) => 1,
-                OperateError::Unavailable(_) => 2,
-                OperateError::Failed(_) => 3,
-            });
-            writer.text(&error.to_string());
+/// From this feature level on, every member reads a refusal that has a code.
+pub(crate) const CODED_LEVEL: u32 = 9;
+
+/// Encodes the leader after the change, as far as known, or the error. With `coded`, its code and values follow its text.
+pub(crate) fn encode_response(result: &Result<NodeId, OperateError>, coded: bool) -> Bytes {
+    encode(Kind::ChangeResponse, 64, |writer| {
+        let (kind, message) = match result {
+            Ok(leader) => {
+                writer.u8(0);
+                return writer.u64(leader.0);
+            }
+            Err(OperateError::Precondition(message)) => (1, message.clone()),
+            Err(OperateError::Unavailable(message)) => (2, message.clone()),
+            Err(OperateError::Failed(text)) => (3, texts::verbatim(text)),
+        };
+        let code = message.code().filter(|_| coded);
+        writer.u8(match (kind, code) {
+            (1, Some(_)) => 4,
+            (2, Some(_)) => 5,
+            _ => kind,
+        });
+        writer.text(&message.english());
+        if let Some(code) = code {
+            writer.text(code);
+            let values = message.into_values();
+            writer.length(values.len());
+            for (name, value) in values {
+                writer.text(name);
+                writer.text(&value);
+            }
         }
     })
 }
@@ -77,11 +96,39 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<Result<NodeId, OperateErro
     let mut reader = decode(Kind::ChangeResponse, frame)?;
     let result = match reader.u8()? {
         0 => Ok(NodeId(reader.u64()?)),
-        1 => Err(OperateError::Precondition(reader.text()?)),
-        2 => Err(OperateError::Unavailable(reader.text()?)),
+        1 => Err(OperateError::Precondition(texts::verbatim(reader.text()?))),
+        2 => Err(OperateError::Unavailable(texts::verbatim(reader.text()?))),
         3 => Err(OperateError::Failed(reader.text()?)),
+        4 => Err(OperateError::Precondition(read_message(&mut reader)?)),
+        5 => Err(OperateError::Unavailable(read_message(&mut reader)?)),
         _ => return Err(WireError::Value),
     };
     reader.end()?;
     Ok(result)
+}
+
+/// Falls back to the text if the code is unknown.
+fn read_message(reader: &mut Reader) -> Result<Message, WireError> {
+    let (text, code) = (reader.text()?, reader.text()?);
+    let values = (0..reader.length(2)?).map(|_| Ok((reader.text()?, reader.text()?)));
+    let values: BTreeMap<String, String> = values.collect::<Result<_, WireError>>()?;
+    Ok(Message::from_code(&code, |name| values.get(name).cloned()).unwrap_or_else(|| texts::verbatim(text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use tally::ids::hex;
+
+    use super::*;
+
+    const GOLDEN_REFUSAL: &str = "0113000000409afd837804000000166e6f6465203220646f6573206e6f7420616e737765720000001073\
+        7563636573736f725f73696c656e7400000001000000046e6f64650000000132";
+
+    #[test]
+    fn a_refusal_carries_its_code_only_for_peers_that_read_it() {
+        let refusal = Err(OperateError::Precondition(texts::successor_silent(2)));
+        let as_text = Err(OperateError::Precondition(texts::verbatim("node 2 does not answer")));
+        assert_eq!(encode_response(&refusal, false), encode_response(&as_text, true));
+        assert_eq!(hex(&encode_response(&refusal, true)), GOLDEN_REFUSAL);
+    }
 }

@@ -172,11 +172,13 @@ fn all_kinds_come_back_as_they_went() {
     }
     for result in [
         Ok(NodeId(4)),
-        Err(OperateError::Precondition("a".into())),
-        Err(OperateError::Unavailable("b".into())),
+        Err(OperateError::Precondition(texts::verbatim("a"))),
+        Err(OperateError::Unavailable(texts::verbatim("b"))),
+        Err(OperateError::Precondition(texts::successor_behind(2, 900))),
+        Err(OperateError::Unavailable(texts::no_leader())),
         Err(OperateError::Failed("c".into())),
     ] {
-        assert_eq!(change::decode_response(change::encode_response(&result)), Ok(result));
+        assert_eq!(change::decode_response(change::encode_response(&result, true)), Ok(result));
     }
     for index in [None, Some(9)] {
         let frame = query::encode_read_index_response(index);

@@ -10,6 +10,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
+use crate::client::CallError;
 use crate::operator::{Operator, OperatorClient, block_on};
 use crate::output::{Output, progress};
 
@@ -126,7 +127,9 @@ fn verdict(ended: &[(String, Result<Rescanned, Failure>)]) -> Result<(), Failure
 }
 
 async fn rescan(client: &OperatorClient, on_progress: impl Fn(u64)) -> Result<Rescanned, Failure> {
-    let failed = |error: api_contract::client::ClientError| Failure::unavailable(error.to_string());
+    let failed = |error: api_contract::client::ClientError| {
+        Failure::unavailable(Failure::from(CallError::from(error)).text)
+    };
     let mut rescanned = client.rescan().await.map_err(failed)?.value;
     while rescanned.state == "running" {
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -23,13 +23,16 @@ struct NodeHealth {
     asked: bool,
     healthy: bool,
     reasons: Vec<String>,
+    /// The same in the language of the command.
+    #[serde(skip)]
+    shown: String,
 }
 
 impl NodeHealth {
     fn of((member, own): (&Member, Option<&Cluster>), answers: &Answers) -> Self {
         let node = NodeId(member.id);
         let asked = !answers.unasked().contains(&node);
-        let reasons = match own {
+        let reasons: Vec<String> = match own {
             Some(own) => {
                 let key = own.log_key_damaged.then(|| words::concern(&Concern::LogKey { node }));
                 own.not_ready.iter().cloned().chain(key).collect()
@@ -42,17 +45,20 @@ impl NodeHealth {
             None if member.reachable => Vec::new(),
             None => vec![text!("tidak terjangkau", "unreachable")],
         };
+        let mut shown = own.map(translations::not_ready).unwrap_or_default();
+        shown.extend(reasons.iter().skip(shown.len()).cloned());
         Self {
             id: member.id,
             address: member.peer_address.clone(),
             asked,
             healthy: reasons.is_empty(),
             reasons,
+            shown: shown.join("; "),
         }
     }
 
     fn line(&self) -> String {
-        let (id, address, reasons) = (self.id, &self.address, translations::list(&self.reasons.join("; ")));
+        let (id, address, reasons) = (self.id, &self.address, &self.shown);
         match (self.healthy, self.asked) {
             (true, true) => text!("simpul {id} ({address}) sehat", "node {id} ({address}) is healthy"),
             (true, false) => text!(

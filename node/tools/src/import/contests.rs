@@ -29,6 +29,7 @@ use tally::units;
 use super::contest_corrections::{Difference, compare};
 use crate::amend::Amender;
 use crate::client::Client;
+use crate::translations;
 
 /// A request is sent once it has this many bytes.
 const PART_BYTES: usize = 512 * 1024;
@@ -55,12 +56,8 @@ fn io_failure(error: impl std::fmt::Display) -> Failure {
 /// Applies the checks of a node to one contest.
 pub(super) fn checked(value: &Value, position: usize) -> Result<Contest, Failure> {
     let pointer = format!("/contests/{position}");
-    let contest = contests::parse_one(value, &pointer).map_err(|problem| {
-        let errors = problem.extra.errors.iter().flatten();
-        Failure::failed(
-            errors.map(|error| format!("{}: {}", error.pointer, error.detail)).collect::<Vec<_>>().join("; "),
-        )
-    })?;
+    let contest = contests::parse_one(value, &pointer)
+        .map_err(|problem| Failure::failed(translations::fields(problem.extra.errors.as_deref())))?;
     let id = contest.id;
     match contest_problem(&contest) {
         None => Ok(contest),

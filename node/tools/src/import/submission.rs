@@ -268,7 +268,8 @@ impl Sender<'_> {
         if code == "not-found" {
             return Ok(Step::Done(submission.without_station()));
         }
-        Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, result))))
+        let form = serde_json::json!(submission.item.form);
+        Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, &form, result))))
     }
 
     /// With `--confirm`, releases a form that a rule holds here but that was released at the export's source. The key
@@ -348,16 +349,16 @@ impl Sender<'_> {
     }
 
     /// The cluster's refusal message, attached to the first box that it names.
-    fn refusal(&self, row: &Row, result: &BatchResult) -> Fault {
+    fn refusal(&self, row: &Row, form: &serde_json::Value, result: &BatchResult) -> Fault {
         let problem = result.problem.as_ref();
         let flags = problem.iter().flat_map(|problem| problem.extra.flags.iter().flatten());
         let flags = flags.filter(|flag| flag.severity == "confirm");
-        let flags = flags.map(|flag| (flag.fields.first(), format!("{}: {}", flag.rule, flag.message)));
+        let flags = flags.map(|flag| (flag.fields.first(), translations::flag(flag, form)));
         let errors = problem.iter().flat_map(|problem| problem.extra.errors.iter().flatten());
         let (places, mut words): (Vec<_>, Vec<_>) =
-            errors.map(|error| (Some(&error.pointer), error.detail.clone())).chain(flags).unzip();
+            errors.map(|error| (Some(&error.pointer), translations::field(error))).chain(flags).unzip();
         words.dedup();
-        words.extend(problem.filter(|_| words.is_empty()).map(|problem| problem.detail.clone()));
+        words.extend(problem.filter(|_| words.is_empty()).map(translations::detail));
         let words = words.join(" ");
         let cause =
             if problem.is_some_and(|problem| problem.code == "confirmation-required") && !self.plan.confirm {

@@ -17,6 +17,7 @@ use tally::ids::NodeId;
 
 use crate::client_transport::HttpTransport;
 use crate::operator::{Operator, OperatorClient, once, settings};
+use crate::translations;
 use crate::upgrade::{Certificate, NodeReport, Peer, Survey};
 
 /// A node that has not answered after this is shown as silent.
@@ -236,8 +237,8 @@ impl Answers {
 
 fn why(error: ClientError) -> String {
     match error {
-        ClientError::Unavailable { last, .. } => last,
-        ClientError::Refused(problem) => problem.detail,
+        ClientError::Unavailable { last, problem, .. } => translations::unavailable(last, problem.as_deref()),
+        ClientError::Refused(problem) => translations::detail(&problem),
         ClientError::Malformed(why) => why,
     }
 }
@@ -264,7 +265,7 @@ fn seen(reported: &Cluster) -> NodeReport {
         applied: reported.index,
         committed: reported.committed,
         draining: own.is_some_and(|own| own.draining),
-        not_ready: reported.not_ready.clone(),
+        not_ready: translations::not_ready(reported),
         log_key_damaged: reported.log_key_damaged,
         room: own.map_or(DiskState::Plenty, |own| own.disk),
         certificates: reported

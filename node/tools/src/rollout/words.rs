@@ -6,7 +6,6 @@ use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::NodeRole;
 use node_setup::text;
 
-use crate::translations;
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
 
 /// A short name of a concern for scripts; stable.
@@ -63,7 +62,6 @@ pub fn concern(concern: &Concern) -> String {
             "no other node could lead; mend the others first"
         ),
         Concern::NotReady { why, .. } => {
-            let why = translations::list(why);
             text!("simpul {id} belum siap: {why}", "node {id} is not ready: {why}")
         }
         Concern::Behind { entries, .. } => text!(

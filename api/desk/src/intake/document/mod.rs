@@ -63,20 +63,12 @@ pub(super) enum DocumentFault {
 
 impl DocumentFault {
     /// The error message for the officer.
-    pub(super) fn words(&self) -> String {
+    pub(super) fn message(&self) -> texts::Message {
         match self {
-            Self::Unreadable => {
-                "PDF ini rusak atau tidak lengkap; pindai ulang, atau kirim foto JPEG.".to_owned()
-            }
-            Self::Opaque => {
-                "PDF ini terkunci atau tersandi; simpan tanpa kata sandi, atau kirim foto JPEG.".to_owned()
-            }
-            Self::Active(name) => format!(
-                "PDF ini berisi bagian aktif ({name}); cetak ulang menjadi PDF biasa, atau kirim foto JPEG."
-            ),
-            Self::Excessive => format!(
-                "PDF ini terlalu rumit: paling banyak {PAGES_MAX} halaman hasil pindai; bagi berkasnya, atau kirim foto JPEG."
-            ),
+            Self::Unreadable => texts::pdf_damaged(),
+            Self::Opaque => texts::pdf_locked(),
+            Self::Active(name) => texts::pdf_active(name),
+            Self::Excessive => texts::pdf_too_complex(PAGES_MAX),
         }
     }
 }

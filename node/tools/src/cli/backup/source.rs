@@ -244,8 +244,7 @@ impl Source {
     fn refused(&self, answer: &Response<Bytes>) -> Failure {
         let (base, status) = (&self.base, answer.status());
         let problem = serde_json::from_slice::<api_contract::error::ProblemBody>(answer.body());
-        let detail =
-            problem.map(|problem| translations::detail(&problem.code, &problem.detail)).unwrap_or_default();
+        let detail = problem.map(|problem| translations::detail(&problem)).unwrap_or_default();
         let text = format!("{base}: {status} {detail}");
         if status == StatusCode::CONFLICT { Failure::precondition(text) } else { Failure::unavailable(text) }
     }

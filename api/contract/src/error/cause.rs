@@ -1,0 +1,33 @@
+//! A message as it travels in JSON: a code and its values.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use texts::Message;
+use utoipa::ToSchema;
+
+/// A message for clients that choose their own language. Later releases add codes.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Cause {
+    /// Stable code, such as `level_too_low`.
+    pub code: String,
+    /// The values in the message, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub values: BTreeMap<String, String>,
+}
+
+impl Cause {
+    /// `None` for a text without a code.
+    pub fn of(message: Message) -> Option<Self> {
+        let code = message.code()?.to_owned();
+        Some(Self {
+            code,
+            values: message.into_values().map(|(name, value)| (name.to_owned(), value)).collect(),
+        })
+    }
+
+    /// `None` if this release does not know the code.
+    pub fn message(&self) -> Option<Message> {
+        Message::from_code(&self.code, |name| self.values.get(name).cloned())
+    }
+}
