@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, SECOND, STATION, World, form, misread, refused, tally};
+use super::world::{FAR, SECOND, STATION, World, contest, form, misread, refused, tally, uuid};
 
 async fn counted() -> World {
     let world = World::new().await;
@@ -78,5 +78,43 @@ async fn other_files_are_not_there() {
         "/wilayah/pemilu/ppwp",
     ] {
         refused(&world.get(path).await, 404, "not-found");
+    }
+}
+
+#[tokio::test]
+async fn regional_heads_have_votes_below_tungsura_and_only_within_one_contest() {
+    let world = World::new().await;
+    let mayors = [("pkwkk-3175", "3175"), ("pkwkk-far", &FAR[..4])].map(|(id, region)| {
+        let mut mayor = contest(id, region);
+        mayor["kind"] = "pkwkk".into();
+        mayor
+    });
+    world.define("contests", &json!({"contests": mayors})).await;
+    let token = world.token("petugas").await;
+    let path = format!("/api/v1/tallies/pkwkk-3175/{STATION}");
+    let headers = [("idempotency-key", uuid()), ("if-none-match", "*".to_owned())];
+    let headers = headers.each_ref().map(|(name, value)| (*name, value.as_str()));
+    assert_eq!(world.by(&token, "PUT", &path, &headers, Some(&tally(&form()))).await.status, 201);
+    let file = async |path: &str| world.get(path).await.body;
+    let progress = json!({"total": 2, "persen": 50.0, "progres": 1});
+    let regency = file("/pilkada/hhcw/pkwkk/31/3175.json").await["tungsura"].take();
+    assert_eq!((&regency["chart"]["100025"], &regency["chart"]["progres"]), (&json!(41), &progress));
+    assert_eq!(regency["table"]["317509"]["100025"], 41);
+    let province = file("/pilkada/hhcw/pkwkk/31.json").await["tungsura"].take();
+    assert_eq!(province["chart"], json!({"progres": progress}));
+    assert_eq!(province["table"]["3175"]["100025"], 41);
+    let nation = file("/pilkada/hhcw/pkwkk.json").await;
+    assert_eq!(
+        nation["tungsura"]["table"]["31"],
+        json!({"psu": "Reguler", "progres": progress, "status_progress": true})
+    );
+    let station = file(&station_file(STATION).replace("/pemilu/hhcw/ppwp", "/pilkada/hhcw/pkwkk")).await;
+    assert_eq!(station["tungsura"]["chart"], form()["votes"]);
+    assert_eq!(station["tungsura"]["administrasi"]["suara_sah"], form()["valid"]);
+    assert_eq!(file("/pilkada/paslon/pkwkk.json").await["3175"]["100025"]["nomor_urut"], 1);
+    assert_eq!(file("/wilayah/pilkada/pkwkk/31.json").await[0]["kode"], "3175");
+    for absent in ["/pilkada/hhcw/ppwp.json", "/pilkada/hhcw/pkwkp/31.json", "/pilkada/paslon/pkwkk/31.json"]
+    {
+        assert_eq!(world.get(absent).await.status, 404, "{absent}");
     }
 }

@@ -6,6 +6,7 @@
 
 mod constituencies;
 mod fields;
+mod heads;
 mod lists;
 mod regions;
 mod station;
@@ -42,6 +43,12 @@ pub enum SirekapFile {
     Constituency(ContestId, RegionCode),
     /// `/pemilu/hhcw/{contest}/{2}/{4}/{6}/{10}/{13}.json`: the form of a station.
     Station(ContestId, StationCode),
+    /// `/pilkada/paslon/{election}.json`: the candidates for all regional heads of one kind.
+    HeadOptions(ContestId),
+    /// `/pilkada/hhcw/{election}/...`: sums of a region, in the format of the regional elections.
+    HeadResults(ContestId, RegionCode),
+    /// The form of a station, in that format.
+    HeadStation(ContestId, StationCode),
 }
 
 impl SirekapFile {
@@ -55,7 +62,7 @@ impl SirekapFile {
             }
             return Some(Self::Regions(ContestId::parse(contest)?, named_or_nation(codes)?));
         }
-        let rest = path.strip_prefix("/pemilu/")?;
+        let Some(rest) = path.strip_prefix("/pemilu/") else { return Self::of_heads(path) };
         match rest.split_once('/') {
             None => ContestId::parse(rest).map(Self::Options),
             Some(("hhcw", rest)) => Self::by_region(rest),
@@ -66,6 +73,22 @@ impl SirekapFile {
                 Some(Self::Candidates { code: constituencies::parse_code(code)?, by_party: list == "partai" })
             }
             Some(_) => None,
+        }
+    }
+
+    fn of_heads(path: &str) -> Option<Self> {
+        let ["", first, second, rest] = *path.splitn(4, '/').collect::<Vec<_>>() else { return None };
+        let (election, codes) = rest.split_once('/').unwrap_or((rest, ""));
+        let id = ContestId::parse(election).filter(|_| ["pkwkp", "pkwkk"].contains(&election))?;
+        match (first, second) {
+            ("wilayah", "pilkada") => Some(Self::Regions(id, named_or_nation(codes)?)),
+            ("pilkada", "paslon") if rest == election => Some(Self::HeadOptions(id)),
+            ("pilkada", "hhcw") => match Self::by_region(rest) {
+                Some(Self::Results(id, region)) => Some(Self::HeadResults(id, region)),
+                Some(Self::Station(id, station)) => Some(Self::HeadStation(id, station)),
+                _ => None,
+            },
+            _ => None,
         }
     }
 
@@ -114,6 +137,9 @@ impl SirekapFile {
             Self::Council(id, council) => constituencies::council(view, id, council),
             Self::Constituency(id, council) => constituencies::sums(view, id, council),
             Self::Station(id, station) => station::form(view, id, station),
+            Self::HeadOptions(id) => Ok(view.catalog().election(&id).map(heads::options)),
+            Self::HeadResults(id, region) => heads::sums(view, id, region),
+            Self::HeadStation(id, station) => heads::form(view, id, station),
         }
     }
 }

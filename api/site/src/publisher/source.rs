@@ -144,13 +144,17 @@ fn sirekap(view: &dyn StateView, file: SirekapFile) -> Result<Option<SourceOutpu
     let Some(value) = file.read(view)? else { return Ok(None) };
     let subject = match file {
         SirekapFile::Options(_)
+        | SirekapFile::HeadOptions(_)
         | SirekapFile::Regions(..)
         | SirekapFile::NationalConstituencies(_)
         | SirekapFile::Candidates { .. } => Subject::MasterData,
         SirekapFile::Results(contest, region)
+        | SirekapFile::HeadResults(contest, region)
         | SirekapFile::Council(contest, region)
         | SirekapFile::Constituency(contest, region) => Subject::Region(contest, region),
-        SirekapFile::Station(contest, station) => Subject::Form(contest, station),
+        SirekapFile::Station(contest, station) | SirekapFile::HeadStation(contest, station) => {
+            Subject::Form(contest, station)
+        }
     };
     let page = Page::compressed(Kind::Json, Bytes::from(value.to_string()));
     Ok(Some(SourceOutput { subject, version: version(view, subject)?, page }))

@@ -72,6 +72,7 @@ pub fn public_pages(
         .route("/tentang", get(state_page))
         .route("/cari", get(search_page))
         .route("/pemilu/{*file}", get(sirekap_file))
+        .route("/pilkada/{*file}", get(sirekap_file))
         .route("/wilayah/{*file}", get(sirekap_file))
         .route("/docs", get(docs_page))
         .route("/status", get(status_page));

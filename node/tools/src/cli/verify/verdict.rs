@@ -118,8 +118,8 @@ impl Report {
                 "not compared, because the log lacks them: names and ballot numbers, each candidate's party, the register's counts of stations and voters, flags"
             ),
             text!(
-                "juga tidak dibandingkan: waktu, semua halaman lain (tingkat lebih rendah, TPS, kursi, tren, gambar), unduhan, skrip, dan lembar gaya",
-                "also not compared: times, all other pages (lower levels, stations, seats, trends, pictures), exports, scripts and style sheets"
+                "juga tidak dibandingkan: waktu, semua halaman lain (tingkat lebih rendah, TPS, kursi, tren, gambar), berkas di /pilkada, unduhan, skrip, dan lembar gaya",
+                "also not compared: times, all other pages (lower levels, stations, seats, trends, pictures), the files below /pilkada, exports, scripts and style sheets"
             ),
         ];
         if let count @ 1.. = self.sirekap_undecided {
