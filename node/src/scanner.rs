@@ -25,6 +25,10 @@ const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
 
+/// The reply of `clamd` 1.5 and later with `EnableVersionCommand no`, and the engine that is then recorded.
+const VERSION_REFUSED: &str = "COMMAND UNAVAILABLE";
+const UNKNOWN_ENGINE: &str = "ClamAV";
+
 /// How long a failed scan raises the alarm. Phones with a waiting photo try again sooner than that.
 const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
 
@@ -59,15 +63,24 @@ impl Clamd {
 
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
         let _turn = self.turns.acquire().await.map_err(|error| ScannerError(error.to_string()))?;
+        match self.session(content, true).await {
+            // It closes the session after that refusal.
+            Err(error) if error.0 == VERSION_REFUSED => self.session(content, false).await,
+            verdict => verdict,
+        }
+    }
+
+    async fn session(&self, content: &dyn Content, with_version: bool) -> Result<Finding, ScannerError> {
         match &self.address {
             ScannerAddress::None => Err(ScannerError("no scanner is set (scanner.address)".to_owned())),
             ScannerAddress::Unix(path) => {
                 let stream = UnixStream::connect(path).await;
-                converse(stream.map_err(|error| failed(&path.display(), &error))?, content).await
+                converse(stream.map_err(|error| failed(&path.display(), &error))?, content, with_version)
+                    .await
             }
             ScannerAddress::Tcp(place) => {
                 let stream = TcpStream::connect(place).await;
-                converse(stream.map_err(|error| failed(place, &error))?, content).await
+                converse(stream.map_err(|error| failed(place, &error))?, content, with_version).await
             }
         }
     }
@@ -94,15 +107,20 @@ fn failed(what: &dyn std::fmt::Display, error: &io::Error) -> ScannerError {
 async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     content: &dyn Content,
+    with_version: bool,
 ) -> Result<Finding, ScannerError> {
     let (reading, mut writing) = tokio::io::split(stream);
     let mut replies = BufReader::new(reading);
     let broken = |error: io::Error| ScannerError(format!("clamd: {error}"));
-    writing.write_all(b"zIDSESSION\0zVERSION\0").await.map_err(broken)?;
-    let engine = reply(&mut replies, 1).await?;
+    let start: &[u8] = if with_version { b"zIDSESSION\0zVERSION\0" } else { b"zIDSESSION\0" };
+    writing.write_all(start).await.map_err(broken)?;
+    let engine = if with_version { reply(&mut replies, 1).await? } else { UNKNOWN_ENGINE.to_owned() };
+    if engine == VERSION_REFUSED {
+        return Err(ScannerError(engine));
+    }
     let sent = send(&mut writing, content).await?;
     // Read the reply even if the scanner closed during the upload, because it gives the reason.
-    let verdict = reply(&mut replies, 2).await;
+    let verdict = reply(&mut replies, if with_version { 2 } else { 1 }).await;
     sent.map_err(|error| match &verdict {
         Ok(said) | Err(ScannerError(said)) => {
             ScannerError(format!("clamd took not all: {error}; it said {said}"))

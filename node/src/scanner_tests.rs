@@ -42,7 +42,7 @@ async fn serve(mut stream: DuplexStream, version: &str, verdict: &str) -> Vec<u8
 async fn session(version: &str, verdict: &str) -> Result<Finding, ScannerError> {
     let (ours, theirs) = tokio::io::duplex(1_024);
     let content = Memory(Bytes::from(vec![7; 200_000]));
-    let (asked, came) = tokio::join!(converse(ours, &content), serve(theirs, version, verdict));
+    let (asked, came) = tokio::join!(converse(ours, &content, true), serve(theirs, version, verdict));
     assert_eq!(came, vec![7; 200_000]);
     asked
 }
@@ -86,7 +86,7 @@ async fn a_scanner_that_ends_in_the_middle_is_no_verdict() {
         theirs.read_exact(&mut some).await.unwrap();
         drop(theirs);
     };
-    let (asked, ()) = tokio::join!(converse(ours, &content), ending);
+    let (asked, ()) = tokio::join!(converse(ours, &content, true), ending);
     assert!(asked.is_err(), "{asked:?}");
 }
 
@@ -114,4 +114,27 @@ fn addresses_are_read_strictly() {
     for wrong in ["unix:", "unix:a", "tcp:host", "tcp:host:0", "tcp:host:x", "/run/x", "udp:a:1"] {
         assert!(ScannerAddress::parse(wrong).is_err(), "{wrong}");
     }
+}
+
+#[tokio::test]
+async fn a_scanner_that_refuses_its_version_still_scans() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = format!("tcp:{}", listener.local_addr().unwrap());
+    let clamd = Clamd::new(&settings::Scanner { address, ..settings::Scanner::default() });
+    let sessions: [(&[u8], &[u8]); 2] = [
+        (b"zIDSESSION\0zVERSION\0", b"1: COMMAND UNAVAILABLE\0"),
+        (b"zIDSESSION\0zINSTREAM\0\0\0\0\x01x\0\0\0\0", b"1: stream: Test FOUND\0"),
+    ];
+    let serving = tokio::spawn(async move {
+        for (expected, reply) in sessions {
+            let (mut stream, mut request) = (listener.accept().await.unwrap().0, expected.to_vec());
+            stream.read_exact(&mut request).await.unwrap();
+            assert_eq!(request, expected);
+            stream.write_all(reply).await.unwrap();
+        }
+    });
+    let content = Memory(Bytes::from_static(b"x"));
+    let finding = clamd.scan(&content).await;
+    assert_eq!(finding, Ok(Finding { engine: "ClamAV".to_owned(), found: Some("Test".to_owned()) }));
+    serving.await.unwrap();
 }
