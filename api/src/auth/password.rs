@@ -81,7 +81,7 @@ impl PasswordQueue {
 
 #[cfg(test)]
 mod tests {
-    use api_contract::credentials::password::hash_allowed;
+    use api_contract::credentials::password::{hash_allowed, is_weak};
 
     use super::*;
 
@@ -90,7 +90,11 @@ mod tests {
         let hashed = hash("rahasia").expect("a hash");
         assert!(hashed.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hashed}");
         assert!(matches("rahasia", &hashed) && !matches("Rahasia", &hashed));
-        assert!(hash_allowed(&hashed));
+        assert!(hash_allowed(&hashed) && !is_weak(&hashed));
+        for cheap in ["m=8,t=1", "m=19456,t=1", "m=4608,t=8"].map(|cost| hashed.replace("m=19456,t=2", cost))
+        {
+            assert!(hash_allowed(&cheap) && is_weak(&cheap), "{cheap}");
+        }
         assert!(!matches("", &dummy_hash()));
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use api_contract::credentials::password::is_weak;
 use api_contract::dto::master::{AccountRequest, Secret};
 use api_contract::error::{Code, Problem};
 use tally::account::Account;
@@ -50,6 +51,15 @@ pub(super) async fn credentials(
                 Secret::Hash(_) => {}
             }
         }
+    }
+    // Released versions accept these, so a refusal would break their clients.
+    let weak =
+        requests.iter().filter(|request| matches!(&request.secret, Secret::Hash(hash) if is_weak(hash)));
+    if let count @ 1.. = weak.count() {
+        tracing::warn!(
+            count,
+            "accounts come with weak password hashes; hash with at least 19 MiB and two passes"
+        );
     }
     let mut hashes = if plain.is_empty() {
         Vec::new().into_iter()

@@ -36,6 +36,14 @@ pub fn matches(password: &str, hash: &str) -> bool {
     PasswordHash::new(hash).is_ok_and(|parsed| argon2().verify_password(password.as_bytes(), &parsed).is_ok())
 }
 
+/// Whether a hash is cheaper to guess than OWASP's weakest setting for argon2id: 7 MiB and five passes.
+pub fn is_weak(hash: &str) -> bool {
+    let params = PasswordHash::new(hash).ok().and_then(|hash| Params::try_from(&hash).ok());
+    params.is_none_or(|params| {
+        params.m_cost() < 7_168 || params.m_cost().saturating_mul(params.t_cost()) < 7_168 * 5
+    })
+}
+
 /// Whether an account may store this hash: argon2id in PHC form, within the node's cost limits.
 #[must_use]
 pub fn hash_allowed(text: &str) -> bool {
