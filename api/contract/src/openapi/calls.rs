@@ -15,6 +15,8 @@ pub(super) struct Call {
     pub(super) headers: &'static [&'static str],
     pub(super) body: Option<&'static str>,
     pub(super) answers: &'static [(&'static str, Option<&'static str>)],
+    /// Headers of a successful response, each with its meaning.
+    pub(super) answer_headers: &'static [(&'static str, &'static str)],
     /// Media types of a non-JSON body.
     pub(super) bodies: &'static [&'static str],
 }
@@ -25,7 +27,7 @@ pub(super) const OFFICER: &[&str] = &["officer"];
 pub(super) const OPEN: &[&str] = &["Masuk", COMPLAIN];
 const COMPLAIN: &str = "Laporkan kesalahan formulir, tanpa akun";
 const OFFICER_AND_OPS: &[&str] = &["officer", "ops"];
-const OPS: &[&str] = &["ops"];
+pub(super) const OPS: &[&str] = &["ops"];
 const READ: &[&str] = &["consistency", "max_age_ms", "min_index"];
 const KEY: &[&str] = &["Idempotency-Key"];
 const KEY_AND_CONDITION: &[&str] = &["Idempotency-Key", "If-Match", "If-None-Match"];
@@ -45,6 +47,7 @@ pub(super) const fn read(
         headers: &[],
         body: None,
         answers: answer,
+        answer_headers: &[],
         bodies: &[],
     }
 }
@@ -64,6 +67,7 @@ pub(super) const fn write(
         headers: &[],
         body,
         answers,
+        answer_headers: &[],
         bodies: &[],
     }
 }
@@ -251,115 +255,6 @@ pub(super) fn master_data() -> Vec<Call> {
             listeners: OFFICER_AND_OPS,
             headers: KEY,
             ..write("/api/v1/master/accounts", "Daftarkan akun", Some("AccountsBody"), defined)
-        },
-    ]
-}
-
-pub(super) fn operations() -> Vec<Call> {
-    let get = |path, summary, answers| Call { listeners: OPS, query: &[], ..read(path, summary, answers) };
-    let post = |path, summary, body, answers| Call { listeners: OPS, ..write(path, summary, body, answers) };
-    let nothing: &'static [(&str, Option<&str>)] = &[("204", None)];
-    vec![
-        get("/livez", "Hidup", &[("200", None), ("503", None)]),
-        get("/readyz", "Siap", &[("200", None), ("503", None)]),
-        get("/readyz/public", "Siap bagi publik", &[("200", None), ("503", None)]),
-        get("/readyz/officer", "Siap bagi petugas", &[("200", None), ("503", None)]),
-        get("/metrics", "Metrik", &[("200", None)]),
-        get("/api/v1/cluster", "Klaster bagi operator", &[("200", Some("Cluster"))]),
-        Call {
-            query: &["index"],
-            ..get("/api/v1/state-hash", "Sidik keadaan", &[("200", Some("StateHash"))])
-        },
-        get("/api/v1/state-hash/points", "Sidik keadaan yang diingat", &[("200", Some("HashPoints"))]),
-        get("/api/v1/cluster/epochs", "Asal setiap epoch", &[("200", Some("Epochs"))]),
-        Call {
-            query: &["stale"],
-            ..get(
-                "/api/v1/backup",
-                "Tawarkan cadangan: daftar isinya, atau 202 selama disiapkan",
-                &[("200", None), ("202", None)],
-            )
-        },
-        Call {
-            method: HttpMethod::Put,
-            ..post("/api/v1/backup/{id}/stored", "Cadangan sudah disimpan", None, nothing)
-        },
-        get("/api/v1/backup/{id}", "Daftar isi cadangan yang masih ditawarkan", &[("200", None)]),
-        Call {
-            headers: &["Range"],
-            ..get("/api/v1/backup/{id}/objects/{sha256}", "Sebagian isi cadangan", &[("206", None)])
-        },
-        post("/api/v1/cluster/initialize", "Selalu 409 di simpul yang berjalan", None, &[]),
-        post("/api/v1/cluster/node-numbers", "Ambil nomor simpul", None, &[("201", Some("NodeNumber"))]),
-        post(
-            "/api/v1/cluster/invitations",
-            "Undang satu simpul baru",
-            Some("InvitationBody"),
-            &[("201", Some("Invitation"))],
-        ),
-        get("/api/v1/cluster/invitations/{id}", "Lihat undangan", &[("200", Some("Invitation"))]),
-        Call {
-            method: HttpMethod::Delete,
-            ..post("/api/v1/cluster/invitations/{id}", "Tarik undangan", None, nothing)
-        },
-        post(
-            "/api/v1/cluster/invitations/{id}/answer",
-            "Jawab permintaan simpul yang diundang",
-            Some("JoinAnswer"),
-            &[("200", Some("Invitation"))],
-        ),
-        post("/api/v1/cluster/members", "Tambah atau naikkan anggota", Some("MemberBody"), nothing),
-        Call {
-            method: HttpMethod::Delete,
-            query: &["force"],
-            ..post("/api/v1/cluster/members/{id}", "Keluarkan anggota", None, nothing)
-        },
-        Call {
-            method: HttpMethod::Put,
-            ..post("/api/v1/cluster/members/{id}", "Ganti alamat anggota", Some("MemberBody"), nothing)
-        },
-        post(
-            "/api/v1/cluster/members/{id}/replace",
-            "Gantikan pemilik suara dengan simpul belajar",
-            Some("ReplacementBody"),
-            nothing,
-        ),
-    ]
-}
-
-/// Cluster maintenance calls.
-pub(super) fn maintenance() -> Vec<Call> {
-    let post = |path, summary, body, answers| Call { listeners: OPS, ..write(path, summary, body, answers) };
-    let nothing: &'static [(&str, Option<&str>)] = &[("204", None)];
-    let log: &'static [(&str, Option<&str>)] = &[("200", Some("LogSettings"))];
-    vec![
-        post("/api/v1/cluster/drain", "Kosongkan simpul ini", None, &[("200", Some("Leader"))]),
-        post("/api/v1/cluster/resume", "Pakai lagi simpul ini", None, nothing),
-        Call {
-            method: HttpMethod::Put,
-            ..post("/api/v1/cluster/rollout", "Kabarkan kemajuan pergantian", Some("Rollout"), nothing)
-        },
-        post("/api/v1/cluster/transfer", "Serahkan kepemimpinan", None, &[("200", Some("Leader"))]),
-        post("/api/v1/cluster/snapshot", "Buat potret data", None, &[("200", Some("Snapshot"))]),
-        post("/api/v1/cluster/level", "Naikkan tingkat fitur", Some("Level"), &[("200", Some("Level"))]),
-        post("/api/v1/log-key", "Ganti kunci log transparansi simpul ini", None, nothing),
-        Call {
-            method: HttpMethod::Put,
-            ..post("/api/v1/witnesses/{name}", "Daftarkan saksi log", Some("WitnessBody"), nothing)
-        },
-        Call {
-            method: HttpMethod::Delete,
-            ..post("/api/v1/witnesses/{name}", "Hapus saksi log", None, nothing)
-        },
-        Call { listeners: OPS, query: &[], ..read("/api/v1/log", "Pengaturan log simpul ini", log) },
-        Call {
-            method: HttpMethod::Put,
-            ..post("/api/v1/log", "Ubah log sampai simpul dinyalakan ulang", Some("LogSettings"), log)
-        },
-        Call {
-            listeners: OPS,
-            query: &["seconds"],
-            ..read("/api/v1/profile", "Profil prosesor sebagai tumpukan terlipat", &[("200", None)])
         },
     ]
 }

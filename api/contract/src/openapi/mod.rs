@@ -4,6 +4,7 @@
 //! of the contract.
 
 mod calls;
+mod operators;
 mod reads;
 mod sms;
 mod values;
@@ -19,10 +20,8 @@ use utoipa::openapi::{
     Required, ResponseBuilder,
 };
 
-use calls::{
-    Call, EVERYBODY, OFFICER, OPEN, administration, complaints, maintenance, master_data, operations, photos,
-    writes,
-};
+use calls::{Call, EVERYBODY, OFFICER, OPEN, administration, complaints, master_data, photos, writes};
+use operators::{maintenance, operations};
 
 use crate::dto;
 use crate::error::ProblemBody;
@@ -160,6 +159,10 @@ fn operation(call: &Call) -> OperationBuilder {
     }
     for (status, schema) in call.answers {
         let mut response = ResponseBuilder::new().description(call.summary);
+        for (name, meaning) in call.answer_headers.iter().filter(|_| *status == "200") {
+            let header = utoipa::openapi::HeaderBuilder::new().description(Some(*meaning));
+            response = response.header(*name, header.build());
+        }
         if let Some(schema) = schema {
             let (kind, content) = content("application/json", schema);
             response = response.content(kind, content);
