@@ -136,6 +136,17 @@ async fn a_rollback_starts_upgraded_nodes_that_are_down_before_the_others() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_rollback_begins_with_an_upgraded_node_that_runs_but_is_not_ready() {
+    let (mut world, mut rollout) = (World::new(3, 0), to_new());
+    let pace = RolloutTiming { pause_after: Some(2), ..PACE };
+    assert_eq!(run(&mut world, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
+    world.change(3, |node| node.ready = false);
+    (world.restarted, world.saved) = (Vec::new(), rollout.back(1).ok());
+    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(world.restarted, [3, 2]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_node_that_was_done_and_has_its_old_release_again_gets_another_turn() {
     let (mut world, pace) = (World::new(3, 0), RolloutTiming { pause_after: Some(1), ..PACE });
     assert_eq!(run(&mut world, &mut to_new(), &pace).await, Ok(RolloutOutcome::Paused));
