@@ -6,6 +6,26 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::{Cause, cause};
 
+const SUM_WORDS: [&str; 7] = ["jumlah", "jml", "total", "subtotal", "sub", "grand", "sum"];
+/// Words that mark the row of all valid or invalid votes.
+const VALIDITY_WORDS: [&str; 3] = ["sah", "valid", "invalid"];
+/// Other words of such labels, as in `Jumlah seluruh suara sah`.
+const LABEL_WORDS: [&str; 8] = ["suara", "tidak", "dan", "seluruh", "semua", "keseluruhan", "akhir", "votes"];
+
+/// Whether the first word of a text is one such as `Jumlah`.
+pub fn begins_like_sum(text: &str) -> bool {
+    let word = text.split(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default();
+    SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum))
+}
+
+/// Whether a text is only the label of a sum, and not a name that begins like one.
+pub fn is_sum_label(text: &str) -> bool {
+    let text = crate::normalised(text);
+    let marks_sum = |word: &str| SUM_WORDS.contains(&word) || VALIDITY_WORDS.contains(&word);
+    text.split('_').any(marks_sum)
+        && text.split('_').all(|word| marks_sum(word) || LABEL_WORDS.contains(&word))
+}
+
 /// Placeholders that people and programs write for an unknown number.
 const UNKNOWN: [&str; 11] =
     ["", "-", "--", "\u{2013}", "\u{2014}", "n/a", "#n/a", "na", "nan", "null", "none"];

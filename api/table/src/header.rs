@@ -1,6 +1,9 @@
 //! Finds the header of a table: its line, its separator and the wanted columns.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use csv::StringRecord;
 
 use crate::fault::shortened;
 use crate::records::Records;
@@ -60,7 +63,7 @@ impl Column {
 pub struct Shape {
     /// The columns.
     pub columns: Vec<Column>,
-    /// Whether to skip rows such as `Jumlah`. Only for keys that are numbers.
+    /// Whether keys are numbers. Then every key that begins like `Jumlah` marks a row of sums.
     pub skips_sums: bool,
 }
 
@@ -92,38 +95,54 @@ pub struct Header {
     pub(crate) reject_cells: usize,
 }
 
+/// The normalised names of a shape's columns.
+pub(crate) struct Spellings(Vec<Vec<String>>);
+
+impl Spellings {
+    pub(crate) fn of(shape: &Shape) -> Self {
+        let spellings = |column: &Column| column.spellings().iter().map(|name| normalised(name)).collect();
+        Self(shape.columns.iter().map(spellings).collect())
+    }
+
+    /// For each column of the shape, its position in a line.
+    pub(crate) fn positions(&self, cells: &StringRecord) -> Vec<Option<usize>> {
+        let keys: Vec<String> = cells.iter().map(normalised).collect();
+        let position =
+            |names: &Vec<String>| names.iter().find_map(|name| keys.iter().position(|key| key == name));
+        self.0.iter().map(position).collect()
+    }
+
+    /// The names of all columns, in the shape or in a header.
+    pub(crate) fn known_names(&self, header: &Header) -> BTreeSet<String> {
+        self.0.iter().flatten().cloned().chain(header.names.iter().map(|name| normalised(name))).collect()
+    }
+}
+
 impl Header {
     /// Finds the line and separator that fit best. If none fits, picks those that give the most cells.
     pub(crate) fn find(input: &Input, shape: &Shape) -> Result<Self, Fault> {
-        let wanted: Vec<Vec<String>> = shape
-            .columns
-            .iter()
-            .map(|column| column.spellings().iter().map(|name| normalised(name)).collect())
-            .collect();
+        let spellings = Spellings::of(shape);
         let mut candidates = Vec::new();
         for separator in SEPARATORS {
             let mut records = Records::new(input, separator);
             while let Some(record) = records.next()?.filter(|record| record.line <= HEADER_LINE_MAX) {
-                let keys: Vec<String> = record.cells.iter().map(normalised).collect();
-                let position = |names: &Vec<String>| {
-                    names.iter().find_map(|name| keys.iter().position(|key| key == name))
-                };
                 candidates.push(Self {
                     line: record.line,
                     separator,
                     names: record.cells.iter().map(|name| name.trim().to_owned()).collect(),
                     shape: shape.clone(),
-                    positions: wanted.iter().map(position).collect(),
+                    positions: spellings.positions(&record.cells),
                     width: (1..)
                         .zip(&record.cells)
                         .filter(|(_, name)| !name.trim().is_empty())
                         .last()
                         .map_or(0, |(width, _)| width),
                     converted: input.converted,
-                    reject_cells: keys
+                    reject_cells: record
+                        .cells
                         .iter()
                         .zip(REJECT_COLUMNS)
-                        .take_while(|(key, name)| key == name)
+                        .take_while(|(cell, name)| normalised(cell) == *name)
                         .count(),
                 });
                 candidates

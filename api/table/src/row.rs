@@ -1,21 +1,25 @@
 //! The rows below a header, and their cells as counts, codes and names.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::header::Spellings;
 use crate::records::{Record, Records};
-use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell};
+use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell, normalised};
 
 /// Limit on lines, which bounds the per-row data of callers. The largest real table has 1.6 million.
 const LINE_MAX: u64 = 20_000_000;
-const SUM_WORDS: [&str; 6] = ["jumlah", "jml", "total", "subtotal", "grand", "sum"];
 
 /// Yields the rows that hold data. An error ends the table; a faulty row does not, see [`Row::check`].
 pub struct Table {
     header: Arc<Header>,
     records: Option<Records>,
+    spellings: Spellings,
+    /// Each name that a later header may have.
+    names: BTreeSet<String>,
 }
 
 impl Table {
@@ -24,9 +28,44 @@ impl Table {
         let header = Header::find(input, shape)?;
         header.check()?;
         let mut records = Records::new(input, header.separator);
-        while records.next()?.is_some_and(|record| record.line < header.line) {}
+        let (spellings, mut first_key) = (Spellings::of(shape), None);
+        while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
+            // The best header may be that of a second table. The first table must not pass for a title.
+            let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
+            if has_key || is_row_of_counts(&record) {
+                let line = header.line;
+                return Err(Fault::of_line(
+                    record.line,
+                    cause!(
+                        "data di atas judul kolom di baris {line}; muat tiap tabel dari berkasnya sendiri",
+                        "data above the header in line {line}; load each table from a file of its own"
+                    ),
+                ));
+            }
+            let positions = spellings.positions(&record.cells);
+            if shape
+                .columns
+                .iter()
+                .zip(&positions)
+                .all(|(column, position)| !column.required || position.is_some())
+            {
+                first_key = positions.first().copied().flatten();
+            }
+        }
         records.width = header.width;
-        Ok(Self { header: Arc::new(header), records: Some(records) })
+        let names = spellings.known_names(&header);
+        Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
+    }
+
+    /// Whether most cells of a row are names of columns, or its key is the name of the key.
+    fn is_header(&self, row: &Row) -> bool {
+        if is_number(row.cell(0)) {
+            return false;
+        }
+        let cells = row.record.cells.iter().map(normalised).filter(|cell| !cell.is_empty());
+        let (names, others): (Vec<_>, Vec<_>) = cells.partition(|cell| self.names.contains(cell));
+        let names_key = || self.spellings.positions(&row.record.cells).first().is_some_and(Option::is_some);
+        names.len() > others.len().max(1) || self.header.shape.skips_sums && !names.is_empty() && names_key()
     }
 
     /// The header.
@@ -51,13 +90,39 @@ impl Iterator for Table {
                     "has more than 20 million lines; split it into several files"
                 ));
             }
-            if row.holds_data() {
+            if !row.record.open_quote && self.is_header(&row) {
+                if self.spellings.positions(&row.record.cells) != self.header.positions {
+                    break other_header(row.line(), self.header.line);
+                }
+            } else if row.holds_data() {
                 return Some(Ok(row));
             }
         };
         self.records = None;
         Some(Err(fault))
     }
+}
+
+fn is_number(text: &str) -> bool {
+    let text = cell::trimmed(text);
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
+}
+
+/// Whether a line has the code of a station and at least two more numbers, under any separator.
+fn is_row_of_counts(record: &Record) -> bool {
+    let cells = record.cells.iter().flat_map(|cell| cell.split([',', ';', '\t', '|']));
+    let numbers: Vec<&str> = cells.filter(|cell| is_number(cell)).collect();
+    numbers.len() > 2 && numbers.iter().any(|number| number.bytes().filter(u8::is_ascii_digit).count() == 13)
+}
+
+fn other_header(line: u64, first: u64) -> Fault {
+    Fault::of_line(
+        line,
+        cause!(
+            "judul kolom ini berbeda dari yang di baris {first}; muat tiap tabel dari berkasnya sendiri",
+            "this header has other columns than that in line {first}; load each table from a file of its own"
+        ),
+    )
 }
 
 /// One row.
@@ -79,15 +144,18 @@ impl Row {
         &self.header
     }
 
-    /// False for an empty row, a repeated header and a row of sums.
+    /// False for an empty row and a row of sums.
     fn holds_data(&self) -> bool {
         let cells = || self.record.cells.iter().map(cell::trimmed);
-        let is_sum = |text: &str| {
-            let word = text.split(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default();
-            SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum))
-        };
+        let is_sum = cell::begins_like_sum;
         let key = self.cell(0);
-        let sums = self.header.shape.skips_sums && (is_sum(key) || key.is_empty() && cells().any(is_sum));
+        let sums = if self.header.shape.skips_sums {
+            is_sum(key) || key.is_empty() && cells().any(is_sum)
+        } else {
+            // A key may be a word here, so only numbers may stand with it.
+            let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
+            words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
+        };
         self.record.open_quote || !(sums || cells().all(str::is_empty) || cells().eq(&self.header.names))
     }
 

@@ -231,3 +231,39 @@ proptest! {
         prop_assert_eq!(&found[1..], &expected()[..]);
     }
 }
+
+#[test]
+fn a_repeated_header_is_skipped_in_any_spelling_and_another_one_ends_the_table() {
+    for same in ["KODE,Nama:,SUARA", "code, nama ,suara", "kode,nama,suara,"] {
+        assert_eq!(rows(CLEAN.replace("1234\n", &format!("1234\n{same}\n"))), expected(), "{same}");
+    }
+    let refusal = "line 3: this header has other columns than that in line 1";
+    for other in ["kode,suara,nama", "Nama,Code,Suara", "kode,nama", "kode,calon 2,calon 1", "tps,suara,nama"]
+    {
+        let read = rows(CLEAN.replace("1234\n", &format!("1234\n{other}\n")));
+        assert!(matches!(&read[..], [Ok(_), Err(fault)] if fault.starts_with(refusal)), "{other}: {read:?}");
+    }
+    // The second header fits better.
+    for first in ["kode,nama\n31,DKI", "TPS;p1;p2\n3101011001003;5;6"] {
+        let read = rows(format!("{first}\n{CLEAN}"));
+        assert!(
+            matches!(&read[..], [Err(fault)] if fault.starts_with("line 2: data above the header")),
+            "{read:?}"
+        );
+    }
+    assert_eq!(rows(format!("Kode:,31.01,Nama:,SERIBU\nDicetak:,20.02.2024\n{CLEAN}")), expected());
+    assert_eq!(rows("kode,nama\n31,KODE\n"), [Ok(("31".into(), "KODE".into(), None))]);
+}
+
+#[test]
+fn a_row_of_sums_is_skipped_where_keys_are_words() {
+    let shape =
+        Shape { columns: vec![Column::required(&["akun"]), Column::required(&["peran"])], skips_sums: false };
+    let input =
+        Input::of_bytes("akun,peran\ntotal,admin\nakun,admin\nTotal,2\nJumlah semua,\n".into(), 1 << 20);
+    let keys: Vec<String> = Table::open(&input.unwrap(), &shape)
+        .unwrap()
+        .map(|row| row.unwrap().cell("akun").to_owned())
+        .collect();
+    assert_eq!(keys, ["total", "akun"]);
+}

@@ -20,11 +20,16 @@ async fn a_broken_file_stores_nothing_wherever_its_fault_is() {
         ("3101011001002;10;5", "cut off"),
         ("3101011001001;11;5;1", "line 2 already"),
         ("3,10E+12;10;5;1", "rounded"),
+        ("Kode TPS;suara_p2;suara_p1;suara_p3\n3101011001002;5;10;1", "other columns"),
+        ("TPS;Paslon 2;Paslon 1;Paslon 3\n3101011001002;5;10;1", "another table"),
     ] {
         let ended = load(&cluster, "tallies", &format!("{sound}{last}\n"), &[]).await.expect_code(2);
         assert!(ended.stderr.contains("line 3") && ended.stderr.contains(words), "{}", ended.stderr);
         assert_eq!(votes(&cluster).await, 0);
     }
+    let joined = format!("{sound}kode_tps;suara_p2;suara_p1;suara_p3\n");
+    drop(load(&cluster, "tallies", &joined, &["--partial"]).await.expect_code(2));
+    assert_eq!(votes(&cluster).await, 0);
     let ended = load(&cluster, "tallies", &format!("{sound}3101011001002;10;5\n"), &["--partial"]).await;
     assert_eq!(counts(&ended.expect_code(1).json()), [2, 0, 1, 0, 0, 0, 1]);
     assert_eq!(votes(&cluster).await, 10);

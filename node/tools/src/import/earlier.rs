@@ -53,12 +53,22 @@ fn too_many(region: RegionCode) -> table::Cause {
     )
 }
 
-/// Reads the whole file. A repeated row counts once.
+/// Reads the whole file. A repeated row counts once. Rows of sums and of invalid votes are skipped.
 pub fn read(file: &TableFile) -> Result<Totals, Failure> {
     let (mut totals, mut lines) = (Totals::new(), BTreeMap::new());
     file.rows(&shape(), |row| {
+        if table::cell::is_sum_label(row.cell("peserta")) {
+            return Ok(());
+        }
         let (region, contestant) = contestant(row)?;
         let known = totals.entry(region).or_default();
+        if table::cell::begins_like_sum(&contestant.name) {
+            let sum: u64 = known.iter().map(|other| u64::from(other.votes)).sum();
+            return (sum == u64::from(contestant.votes)).then_some(()).ok_or_else(|| row.fault("peserta", cause!(
+                "tampak seperti jumlah, tetapi baris di atasnya berjumlah {sum}; hapus baris ini, atau ganti namanya",
+                "looks like a sum, but the rows above it add up to {sum}; remove this row, or rename it"
+            )));
+        }
         let position = known.iter().position(|other| other.name.eq_ignore_ascii_case(&contestant.name));
         let first_line =
             *lines.entry((region, position.unwrap_or(known.len()))).or_insert_with(|| row.line());
@@ -127,6 +137,14 @@ mod tests {
         let text = "Kode Wilayah;Peserta;Suara\n31.01;A;1.000\n31.01;B;5\n31.71;b;7\n31.71;b;7\n32;A;20\n32.01;A;3\n";
         let expected = [("0", vec![1_020, 12]), ("31", vec![1_000, 12]), ("32", vec![20])];
         assert_eq!(votes(text).unwrap()[..3], expected.map(|(code, votes)| (code.to_owned(), votes)));
+    }
+
+    #[test]
+    fn a_sum_with_a_region_is_no_contestant() {
+        let text =
+            "kode,peserta,suara\n31,A,6\n31,Tidak,4\n31,JUMLAH,10\n31,Suara tidak sah,1\n31,Total DKI,10\n";
+        assert!(votes(&text.replace("DKI,10", "DKI,9")).unwrap_err().text.contains("add up to 10"));
+        assert_eq!(votes(text).unwrap()[1], ("31".to_owned(), vec![6, 4]));
     }
 
     #[test]

@@ -85,20 +85,18 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let (file, mut rejects) = table.open(&layout.shape, output)?;
     note_sequence(&contest, output);
     let feed = Feed::open(&file, &layout)?;
-    let (mut found, mut added) = (None, None);
-    if !table.partial || arguments.add_stations.is_some() {
-        let bar = progress(None);
-        let survey = survey(feed, (!table.partial).then_some(&mut rejects), &bar)?;
-        bar.finish_and_clear();
-        if rejects.count() > 0 {
-            return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
-        }
-        if arguments.add_stations.is_some() {
-            added = Some(add_stations(arguments, &client, &survey).await?);
-        }
-        found = Some(survey.forms);
+    // Also with --partial: a fault that ends the table must stop the import before anything is stored.
+    let bar = progress(None);
+    let survey = survey(feed, (!table.partial).then_some(&mut rejects), &bar)?;
+    bar.finish_and_clear();
+    if rejects.count() > 0 {
+        return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
     }
-    let bar = progress(found);
+    let added = match arguments.add_stations {
+        Some(ExtraStations::Abroad) => Some(add_stations(arguments, &client, &survey).await?),
+        None => None,
+    };
+    let bar = progress(Some(survey.forms));
     let mut import =
         Import { summary: Summary::default(), changes: Vec::new(), rejects: &mut rejects, progress: &bar };
     let result = import.run(&client, &plan, &contest, (&file, &layout)).await;

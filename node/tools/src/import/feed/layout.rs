@@ -209,6 +209,12 @@ impl Layout {
         counted.into_iter().any(|name| normalised(name) == state)
     }
 
+    /// Whether each vote of a row is a text, as in a header with unknown names.
+    pub(super) fn has_text_for_votes(&self, row: &Row) -> bool {
+        let sources = self.sources.get(self.votes()).unwrap_or_default();
+        sources.iter().all(|columns| columns.first().is_some_and(|column| self.count(row, *column).is_err()))
+    }
+
     pub(super) fn selects(&self, row: &Row) -> bool {
         self.only.iter().all(|(column, value)| normalised(row.cell(*column)) == *value)
     }

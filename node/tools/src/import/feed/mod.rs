@@ -104,6 +104,15 @@ impl<'f> Feed<'f> {
         }
         let station = match station {
             Ok(station) => station,
+            Err(_) if self.layout.has_text_for_votes(first) => {
+                return Err(Fault::of_line(
+                    first.line(),
+                    cause!(
+                        "tampak seperti judul kolom tabel lain; muat tiap tabel dari berkasnya sendiri",
+                        "looks like the header of another table; load each table from a file of its own"
+                    ),
+                ));
+            }
             Err(fault) => return Ok(Content::WrongStation(fault)),
         };
         let mark = self.hasher.hash_one(counts.as_ref().ok());
