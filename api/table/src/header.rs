@@ -273,6 +273,12 @@ impl ColumnKey for &str {
 }
 
 impl Shape {
+    /// The line and the names of the header that fits best, even if it is not valid.
+    #[must_use]
+    pub fn header(&self, input: &Input) -> Option<(u64, Vec<String>)> {
+        Header::find(input, self).ok().map(|header| (header.line, header.names))
+    }
+
     /// How well a file fits.
     #[must_use]
     pub fn fit(&self, input: &Input) -> Fit {

@@ -66,6 +66,12 @@ impl TableFile {
         api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
 
+    /// The line and the names of its header, even if that is not valid.
+    #[must_use]
+    pub fn header(&self, shape: &Shape) -> Option<(u64, Vec<String>)> {
+        shape.header(&self.input)
+    }
+
     /// Notes on the sheets and columns that this shape ignores.
     #[must_use]
     pub fn notes(&self, shape: &Shape) -> Vec<String> {

@@ -261,6 +261,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Confirm and resend the forms that need confirmation",
     ),
     (
+        "Arti N di kolom `suara_pN`, bila keduanya berbeda: number (nomor urut) atau position (posisi dalam pemilihan)",
+        "What N in a column `suara_pN` means, where the two differ: number (on the ballot) or position (in the contest)",
+    ),
+    (
         "Menambahkan TPS yang belum terdaftar: abroad (luar negeri)",
         "Add stations that are not registered: abroad",
     ),

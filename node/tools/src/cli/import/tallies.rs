@@ -6,13 +6,12 @@ use api_contract::dto::master::Defined;
 use clap::{Args, ValueEnum};
 use node_setup::failure::Failure;
 use serde_json::json;
-use tally::contest::{Contest, ContestOption};
 use tokio::time::Instant;
 
 use super::TableSource;
 use super::report::Report;
 use crate::client::Client;
-use crate::import::feed::{Feed, Layout};
+use crate::import::feed::{Feed, Layout, Numbering};
 use crate::import::mapping::Mapping;
 use crate::import::summary::Summary;
 use crate::import::tallies::{Import, Plan, Survey, survey};
@@ -39,6 +38,9 @@ pub(super) struct Arguments {
     /// Names of the file's columns (TOML)
     #[arg(long, value_name = "FILE")]
     columns: Option<PathBuf>,
+    /// What N in a column `suara_pN` means, where the two differ: number (on the ballot) or position (in the contest)
+    #[arg(long, value_name = "WHICH")]
+    vote_columns: Option<Numbering>,
     /// Add stations that are not registered: abroad
     #[arg(long, value_name = "WHICH")]
     add_stations: Option<ExtraStations>,
@@ -78,12 +80,11 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let client = table.source.connection.officer(plan.patience)?;
     let contest = contests::stored(&client, &plan.contest).await?;
     let layout = match &arguments.columns {
-        Some(path) => Layout::mapped(&contest, &Mapping::read(path)?)?,
-        None => Layout::own(&contest),
+        Some(path) => Layout::mapped(&contest, &Mapping::read(path)?, arguments.vote_columns)?,
+        None => Layout::numbered(&contest, arguments.vote_columns)?,
     };
     let begun = Instant::now();
     let (file, mut rejects) = table.open(&layout.shape, output)?;
-    note_sequence(&contest, output);
     let feed = Feed::open(&file, &layout)?;
     // Also with --partial: a fault that ends the table must stop the import before anything is stored.
     let bar = progress(None);
@@ -107,23 +108,6 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         object.insert("added".to_owned(), json!(added));
     }
     report.conclude(&file.name, rejects, result, output)
-}
-
-/// A correction of ballot numbers leaves the stored sequence of options as it is.
-fn note_sequence(contest: &Contest, output: &Output) {
-    if contest.options.iter().any(ContestOption::is_party)
-        || contest.options.is_sorted_by_key(|option| option.order)
-    {
-        return;
-    }
-    let columns = (1_usize..)
-        .zip(&contest.options)
-        .map(|(number, option)| format!("suara_p{number} = {}. {}", option.order, option.name));
-    let columns = columns.collect::<Vec<_>>().join("; ");
-    output.note(&node_setup::text!(
-        "kolom suara_pN tidak mengikuti nomor urut: {columns}",
-        "the columns suara_pN do not follow the ballot numbers: {columns}"
-    ));
 }
 
 async fn add_stations(arguments: &Arguments, client: &Client, survey: &Survey) -> Result<Defined, Failure> {

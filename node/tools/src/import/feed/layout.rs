@@ -8,10 +8,12 @@ use api_contract::loading::register::station_code;
 use node_setup::failure::Failure;
 use node_setup::text;
 use table::{Cause, Column, Fault, Header, Row, Shape, cause, normalised};
-use tally::contest::Contest;
+use tally::contest::{Contest, ContestOption};
 use tally::region::StationCode;
 
 use super::super::mapping::{JOINT, Mapping};
+use super::numbering::{self, Numbering};
+use crate::table_file::{TableFile, localised};
 
 /// The parts of a form with several boxes. A part is known only as a whole.
 const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOXES];
@@ -35,6 +37,8 @@ pub struct Layout {
     only: Vec<(usize, String)>,
     unknown: Vec<String>,
     pub(super) computes_sums: bool,
+    /// The options, if the file's columns `suara_pN` are read without a choice of the operator.
+    options_to_check: Vec<ContestOption>,
 }
 
 #[derive(Debug)]
@@ -68,12 +72,57 @@ impl Layout {
             only: Vec::new(),
             unknown: Vec::new(),
             computes_sums: false,
+            options_to_check: contest.options.clone(),
         }
     }
 
+    /// Rakit's own columns, with `suara_pN` as the operator has chosen.
+    pub fn numbered(contest: &Contest, numbering: Option<Numbering>) -> Result<Self, Failure> {
+        let mut layout = Self::own(contest);
+        if numbering.is_some() {
+            layout.options_to_check.clear();
+        } else if !numbering::is_in_ballot_order(&contest.options) {
+            // A later header must not bring these names in.
+            layout
+                .shape
+                .columns
+                .iter_mut()
+                .for_each(|column| column.names.retain(|name| !numbering::is_numbered(name)));
+        }
+        if numbering == Some(Numbering::Number) {
+            let names = numbering::by_number(&contest.options).ok_or_else(|| Failure::usage(text!(
+                "--vote-columns: nomor urut berulang di pemilihan ini; pakai position, atau kolom votes.ID",
+                "--vote-columns: ballot numbers repeat in this contest; use position, or columns votes.ID"
+            )))?;
+            let votes =
+                layout.boxes.iter_mut().zip(layout.shape.columns.iter_mut().skip(1)).skip(LEADING_BOXES);
+            for ((vote, column), name) in votes.zip(names) {
+                column.names.splice(..1, [name.clone()]);
+                vote.feed_name = name;
+            }
+        }
+        Ok(layout)
+    }
+
+    /// Refuses a file whose columns `suara_pN` are ambiguous.
+    pub(super) fn check_numbering(&self, file: &TableFile) -> Result<(), Failure> {
+        let Some((line, names)) = file.header(&self.shape) else { return Ok(()) };
+        let ambiguity = numbering::ambiguity(&self.options_to_check, names.iter().map(String::as_str));
+        ambiguity.map_or(Ok(()), |cause| Err(file.failure(&Fault::of_line(line, cause))))
+    }
+
     /// The columns of a mapping.
-    pub fn mapped(contest: &Contest, mapping: &Mapping) -> Result<Self, Failure> {
-        let own = Self::own(contest);
+    pub fn mapped(
+        contest: &Contest,
+        mapping: &Mapping,
+        numbering: Option<Numbering>,
+    ) -> Result<Self, Failure> {
+        let own = Self::numbered(contest, numbering)?;
+        if let Some(cause) =
+            numbering::ambiguity(&own.options_to_check, mapping.columns.keys().map(String::as_str))
+        {
+            return Err(Failure::usage(format!("--columns: {}", localised(&cause))));
+        }
         let station = if mapping.station.is_empty() { "kode_tps" } else { &mapping.station };
         let mut columns = vec![Column::required(&[station])];
         let mut place = |names: &[String]| -> Vec<usize> {
@@ -93,7 +142,7 @@ impl Layout {
         for (name, origins) in &mapping.columns {
             let is_named =
                 |column: &Column| column.names.iter().any(|known| normalised(known) == normalised(name));
-            let position = own.shape.columns.iter().skip(1).position(is_named).ok_or_else(|| Failure::usage(text!(
+            let position = own.shape.columns.iter().skip(1).take(own.boxes.len()).position(is_named).ok_or_else(|| Failure::usage(text!(
                 "--columns: {name:?} bukan kotak formulir ini; tulis nama seperti suara_p1 atau suara_sah",
                 "--columns: {name:?} is no box of this form; write a name such as suara_p1 or suara_sah"
             )))?;
@@ -121,6 +170,7 @@ impl Layout {
             unknown: mapping.unknown.clone(),
             computes_sums: mapping.compute_sums,
             boxes: own.boxes,
+            options_to_check: Vec::new(),
         })
     }
 
@@ -143,9 +193,7 @@ impl Layout {
     /// Refuses a header that would silently lose numbers.
     pub(super) fn check(&self, header: &Header) -> Result<(), Fault> {
         let is_vote = |name: &&str| {
-            let name = normalised(name);
-            name.strip_prefix("suara_p").is_some_and(|number| number.parse::<u32>().is_ok())
-                || name.trim_start_matches("form_").starts_with("votes_")
+            numbering::is_numbered(name) || normalised(name).trim_start_matches("form_").starts_with("votes_")
         };
         if let Some(name) = header.unused().find(is_vote) {
             return Err(header.fault(
@@ -171,7 +219,7 @@ impl Layout {
 
     /// Whether the file is the feed of 2024, which writes zeros where nothing was read.
     pub(super) fn zeros_are_unknown(&self, header: &Header) -> bool {
-        self.spelling(header, LEADING_BOXES).is_some_and(|name| normalised(name) == "suara_p1")
+        self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
     }
 
     /// Refuses a form that is not counted at its source, because it could be counted here.

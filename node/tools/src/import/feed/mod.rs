@@ -3,6 +3,7 @@
 //! Invariant: a missing value is unknown, never zero. Each station yields one form.
 
 mod layout;
+mod numbering;
 #[cfg(test)]
 mod tests;
 
@@ -18,6 +19,7 @@ use tally::region::StationCode;
 use crate::table_file::TableFile;
 
 pub use layout::Layout;
+pub use numbering::Numbering;
 
 /// A form has a row for each box at most. More rows with one station begin another form.
 const FORM_ROWS_MAX: usize = 4_096;
@@ -63,6 +65,7 @@ pub struct Feed<'f> {
 impl<'f> Feed<'f> {
     /// Starts at the first row.
     pub fn open(file: &'f TableFile, layout: &'f Layout) -> Result<Self, Failure> {
+        layout.check_numbering(file)?;
         let table: Table = file.table(&layout.shape)?;
         layout.check(table.header()).map_err(|fault| file.failure(&fault))?;
         let zeros_are_unknown = layout.zeros_are_unknown(table.header());

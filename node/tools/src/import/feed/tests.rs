@@ -9,7 +9,8 @@ suara_sah,suara_tidak_sah,suara_total,ts_kpu,jumlah_foto";
 
 fn contents(text: &str, mapping: Option<&str>) -> Result<Vec<Content>, Failure> {
     let (file, contest) = (TableFile::embedded("feed", text.as_bytes())?, crate::demo::contest(true)?.1);
-    let mapped = mapping.map(|text| Layout::mapped(&contest, &toml::from_str(text).unwrap())).transpose()?;
+    let mapped =
+        mapping.map(|text| Layout::mapped(&contest, &toml::from_str(text).unwrap(), None)).transpose()?;
     let layout = mapped.unwrap_or_else(|| Layout::own(&contest));
     Feed::open(&file, &layout)?.map(|entry| Ok(entry?.content)).collect()
 }
@@ -157,4 +158,44 @@ fn a_mapping_reads_a_row_for_each_box() {
         (form.votes.as_slice(), form.valid, form.invalid, form.total),
         (&[1_200, 0, 5][..], Some(1_205), Some(3), Some(1_208))
     );
+}
+
+#[test]
+fn numbered_columns_are_refused_where_position_and_ballot_number_differ() {
+    let votes = |numbers: [u32; 3], columns: &str, numbering| {
+        let mut contest = crate::demo::contest(true).unwrap().1;
+        contest.options.iter_mut().zip(numbers).for_each(|(option, number)| option.order = number);
+        let file =
+            TableFile::embedded("feed", format!("kode_tps,{columns}\n1101012001001,10,20,30\n").as_bytes())?;
+        let layout = Layout::numbered(&contest, numbering)?;
+        let Content::Form(_, form) = Feed::open(&file, &layout)?.next().unwrap()?.content else {
+            panic!("no form")
+        };
+        Ok::<_, Failure>(form.votes)
+    };
+    let (first, later) = ("suara_p1,suara_p2,suara_p3", "Suara P2,Suara P3,Suara P5");
+    for (numbers, columns) in [([2, 1, 3], first), ([5, 3, 2], first), ([2, 3, 5], later)] {
+        let text = votes(numbers, columns, None).unwrap_err().text;
+        assert!(
+            text.contains("--vote-columns number") && text.contains("votes.100025, votes.100026"),
+            "{text}"
+        );
+    }
+    for (numbers, columns, numbering, expected) in [
+        ([2, 3, 5], first, None, [10, 20, 30]),
+        ([2, 1, 3], "votes.100026,votes.100025,votes.100027", None, [20, 10, 30]),
+        ([2, 1, 3], first, Some(Numbering::Position), [10, 20, 30]),
+        ([2, 1, 3], first, Some(Numbering::Number), [20, 10, 30]),
+        ([5, 3, 2], later, Some(Numbering::Number), [30, 20, 10]),
+    ] {
+        assert_eq!(votes(numbers, columns, numbering).unwrap(), expected, "{numbers:?} {columns}");
+    }
+    let mut contest = crate::demo::contest(true).unwrap().1;
+    contest.options.swap(0, 1);
+    let joined = format!("kode_tps,votes.100026,votes.100025,votes.100027\nkode_tps,{first}\n");
+    let (file, layout) =
+        (TableFile::embedded("feed", joined.as_bytes()).unwrap(), Layout::numbered(&contest, None));
+    assert!(Feed::open(&file, &layout.unwrap()).unwrap().next().unwrap().is_err());
+    let mapping = toml::from_str("[columns]\nsuara_p1 = 'A'\nsuara_p2 = 'B'\nsuara_p3 = 'C'").unwrap();
+    assert!(Layout::mapped(&contest, &mapping, None).unwrap_err().text.contains("--vote-columns"));
 }
