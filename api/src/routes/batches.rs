@@ -21,7 +21,7 @@ use tally::account::Role;
 use tally::audit::RejectionKind;
 use tally::command::{Command, FormStep, Item, RequestIdentity};
 use tally::form::Form;
-use tally::ids::RequestKey;
+use tally::ids::{RequestKey, hex};
 use tally::outcome::Answer;
 use tally::station::Submission;
 
@@ -86,13 +86,24 @@ pub(super) async fn write(
     {
         return Err(error.into());
     }
+    let checks_replays = parts.headers.contains_key(batch::CHECK_REPLAYS)
+        && outcomes.iter().flatten().any(|answer| answer.replay);
+    let view = if checks_replays { Some(state.linearizable().await?) } else { None };
     let mut outcomes = outcomes.into_iter();
     let mut results = Vec::with_capacity(keys.len());
     for (key, validation) in keys.into_iter().zip(validated) {
         let result = match validation {
             Ok(ready) => {
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
-                result(key, &ready, outcome, id)
+                let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
+                let mut result = result(key, &ready, outcome, id);
+                // An earlier refusal names the form that was stored then.
+                let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
+                let digest = result.receipt.as_ref().map(|receipt| &receipt.digest).or_else(named);
+                if let (Some(view), Some(digest)) = (view, digest) {
+                    result.superseded = !is_current(view, &ready.target, digest)?;
+                }
+                result
             }
             Err(problem) => {
                 if problem.code == Code::Forbidden {
@@ -104,6 +115,14 @@ pub(super) async fn write(
         results.push(result);
     }
     json(StatusCode::OK, &BatchResults { results })
+}
+
+/// Whether the form with this digest still counts as the station's.
+fn is_current(view: &dyn StateView, target: &Target, digest: &str) -> Result<bool, Problem> {
+    let station = target.station.code;
+    let is_open = view.station(station)?.is_some_and(|station| station.withdrawal.is_none());
+    let tally = view.tally(&target.contest.id, station)?;
+    Ok(is_open && tally.is_some_and(|tally| hex(&tally.digest.0) == digest))
 }
 
 /// Applies the account's write rate limit (R30) to an item.
@@ -216,6 +235,7 @@ fn result(
             receipt: Some(accepted.receipt),
             state: Some(accepted.state),
             flags: Some(accepted.flags),
+            superseded: false,
             problem: None,
         },
         Err(problem) => refused(key, &problem, id),
@@ -229,6 +249,7 @@ fn refused(key: String, problem: &Problem, id: &RequestId) -> BatchResult {
         receipt: None,
         state: None,
         flags: None,
+        superseded: false,
         problem: Some(problem.body(&id.0)),
     }
 }

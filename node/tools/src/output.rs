@@ -3,23 +3,28 @@
 //! Invariant: with `--json`, standard output holds only JSON. A closed pipe does not end the command.
 
 use std::io::{IsTerminal as _, Write as _};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
 
+/// Most notes that are kept for the JSON.
+const NOTES_MAX: usize = 100;
+
 /// Prints results as text or JSON.
 #[derive(Clone, Debug)]
 pub struct Output {
     json: bool,
+    notes: Arc<Mutex<Vec<String>>>,
 }
 
 impl Output {
     /// As JSON, or as text for people.
     #[must_use]
-    pub const fn new(json: bool) -> Self {
-        Self { json }
+    pub fn new(json: bool) -> Self {
+        Self { json, notes: Arc::default() }
     }
 
     /// Whether JSON was asked for.
@@ -66,11 +71,30 @@ impl Output {
         Err(Failure::failed(text!("dibatalkan; tidak ada yang berubah", "called off; nothing was changed")))
     }
 
-    /// Prints a progress note, except with `--json`.
+    /// Prints a note. With `--json` it is kept for [`Self::notes`] instead.
     pub fn note(&self, text: &str) {
-        if !self.json {
+        if self.json {
+            self.keep(text);
+        } else {
             drop(writeln!(std::io::stderr(), "{text}"));
         }
+    }
+
+    /// Prints a warning, also with `--json`, and keeps it for [`Self::notes`].
+    pub fn warn(&self, text: &str) {
+        node_setup::messages::complain(text);
+        self.keep(text);
+    }
+
+    fn keep(&self, text: &str) {
+        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
+        notes.push(text.to_owned());
+        notes.truncate(NOTES_MAX);
+    }
+
+    /// The notes and warnings for a JSON summary.
+    pub fn notes(&self) -> Vec<String> {
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 

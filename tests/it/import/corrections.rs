@@ -123,3 +123,25 @@ async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_file_that_was_loaded_before_is_not_unchanged_once_its_forms_are_not_stored() {
+    let cluster = alone().await;
+    let rows = "3101011001001;91;5;1;a\n3101011001002;20;5;1;b\n3101011001003;30;5;1;c\n";
+    let first = format!("{};catatan\n{rows}", HEADER.trim_end());
+    let loaded = load(&cluster, "tallies", &first, &[]).await.expect_code(0).json();
+    assert!(loaded["notes"][0].as_str().unwrap().ends_with("columns that are not read: catatan"), "{loaded}");
+    drop(load(&cluster, "tallies", &first.replace(";91;", ";41;"), &["--corrections"]).await.expect_code(0));
+    let file = cluster.file_path();
+    let withdraw =
+        ["stations", "withdraw", "3101011001002", "--reason", "uji", "--cluster", file.to_str().unwrap()];
+    drop(tests::program::rakit(withdraw).await.expect_code(0));
+    let again = load(&cluster, "tallies", &first, &[]).await.expect_code(1).json();
+    assert_eq!((&again["unchanged"], &again["refused"]), (&json!(1), &json!(2)), "{again}");
+    assert!(again["rejects"].to_string().contains("differs from the stored revision 2"), "{again}");
+    // This file never stored its form: it only found it there.
+    let second = format!("{HEADER}3101011001001;41;5;1\n");
+    assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(0).json()["unchanged"], 1);
+    drop(load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0));
+    assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(1).json()["refused"], 1);
+}

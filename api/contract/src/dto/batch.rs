@@ -76,6 +76,9 @@ pub struct BatchResults {
     pub results: Vec<BatchResult>,
 }
 
+/// The request header that asks for [`BatchResult::superseded`].
+pub const CHECK_REPLAYS: &str = "rakit-check-replays";
+
 /// Result of one item: a receipt with state and flags, or a problem.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BatchResult {
@@ -92,6 +95,9 @@ pub struct BatchResult {
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
+    /// With `Rakit-Check-Replays`: this repeats an earlier answer, and the form that it names is not the current one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub superseded: bool,
     /// Why it was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<ProblemBody>,

@@ -132,12 +132,15 @@ pub(super) fn writes() -> Vec<Call> {
                 &[("200", Some("Reviewed"))],
             )
         },
-        write(
-            "/api/v1/batches",
-            "Banyak formulir sekaligus",
-            Some("BatchBody"),
-            &[("200", Some("BatchResults"))],
-        ),
+        Call {
+            headers: &["Rakit-Check-Replays"],
+            ..write(
+                "/api/v1/batches",
+                "Banyak formulir sekaligus",
+                Some("BatchBody"),
+                &[("200", Some("BatchResults"))],
+            )
+        },
     ]
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api_contract::client::Call;
-use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
+use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS};
 use api_contract::dto::form::Form;
 use api_contract::dto::outcome::Moved;
 use api_contract::dto::stations::TallyPage;
@@ -170,7 +170,10 @@ impl Sender<'_> {
         let mut answered = Instant::now();
         while !batch.is_empty() {
             let body = BatchBody { items: batch.iter().map(|submission| submission.item.clone()).collect() };
-            let answer = self.client.post::<_, BatchResults>("/api/v1/batches", &body, None).await?;
+            let call = Call::new(Method::POST, "/api/v1/batches".to_owned()).with_json(&body);
+            let call =
+                call.and_then(|call| call.with_header(CHECK_REPLAYS, "true")).map_err(CallError::from)?;
+            let answer = self.client.call::<BatchResults>(&call).await?;
             let mut results: BTreeMap<String, _> =
                 answer.value.results.into_iter().map(|result| (result.key.clone(), result)).collect();
             let mut unknown = 0_usize;
@@ -240,6 +243,10 @@ impl Sender<'_> {
     ) -> Result<Step, Failure> {
         let (code, rules) = match verdict {
             RowDecision::Unknown => return Ok(Step::Again(submission)),
+            // The answer to an earlier run says nothing about the stored form. A new request does.
+            _ if result.superseded && !submission.fresh => {
+                return Ok(Step::Again(submission.with_fresh_key()));
+            }
             RowDecision::Confirm(rules) if self.plan.confirm && !rules.is_empty() => {
                 submission.item.confirm = rules;
                 submission.item.reason.get_or_insert_with(|| CONFIRMATION_REASON.to_owned());

@@ -7,7 +7,6 @@ use api_contract::dto::status::Status;
 use api_contract::loading::accounts::{AccountList, shape};
 use clap::Args;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
 use node_setup::text;
 use serde_json::json;
 use tally::units;
@@ -47,7 +46,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     if table.source.dry_run {
         defined = accounts::preview(&client, &list, &mut changes).await?;
     } else {
-        printed = store(arguments, &client, &list, &mut defined).await;
+        printed = store(arguments, &client, &list, &mut defined, output).await;
     }
     let summary = json!({
         "read": list.rows.len(),
@@ -73,6 +72,7 @@ async fn store(
     client: &Client,
     list: &AccountList,
     defined: &mut Defined,
+    output: &Output,
 ) -> Result<u64, Failure> {
     let mut issued = arguments.codes.as_deref().map(CodeStore::open).transpose()?.unwrap_or_default();
     let bodies = accounts::bodies(&list.rows, arguments.reset, &mut issued)?;
@@ -90,7 +90,7 @@ async fn store(
     let Some(directory) = &arguments.codes else { return Ok(0) };
     if let Some(first) = defined.kept.first() {
         let (count, shown) = (defined.kept.len(), directory.display());
-        complain(&text!(
+        output.warn(&text!(
             "{count} akun, antara lain {first}, tetap memakai kode atau sandi yang tidak ada di {shown}; --reset memberi kode baru",
             "{count} accounts, such as {first}, keep a code or password that is not in {shown}; --reset gives them new codes"
         ));

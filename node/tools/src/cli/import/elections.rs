@@ -8,7 +8,6 @@ use api_contract::dto::seats::SeatsBody;
 use api_contract::dto::status::Status;
 use clap::Args;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
 use node_setup::text;
 use serde_json::json;
 use table::{Fault, cause};
@@ -115,19 +114,20 @@ async fn send(spool: &Spool, arguments: &ContestsArguments, output: &Output) -> 
         None => (spool.send(&client, source.dry_run, &bar).await?, Vec::new()),
     };
     bar.finish_and_clear();
-    Report::of(&defined, changes, source.dry_run).print(output);
-    let mut alone = catalog(&client).await?;
+    let catalog = catalog(&client).await;
+    let mut alone = catalog.iter().flatten().collect::<Vec<_>>();
     alone.retain(|entry| {
         entry.election.is_none() && entry.id != entry.kind && Kind::of(&entry.kind).is_some()
     });
     if let Some(first) = alone.first() {
         let (count, id) = (alone.len(), &first.id);
-        complain(&text!(
+        output.warn(&text!(
             "{count} kontes, antara lain {id}, tidak ikut jumlah pemilihannya: wilayahnya tumpang tindih, atau calonnya tanpa baris partai",
             "{count} contests, such as {id}, are not in the sums of their election: they overlap another, or candidates lack their party's line"
         ));
     }
-    Ok(())
+    Report::of(&defined, changes, source.dry_run).print(output);
+    catalog.map(drop)
 }
 
 pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result<(), Failure> {
@@ -182,7 +182,7 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
         if let Some(contest) = members.find(|contest| !arguments.off && !plan.seats.contains_key(&contest.id))
         {
             let id = &contest.id;
-            complain(&text!(
+            output.warn(&text!(
                 "{id} tanpa kursi: dewannya tidak mendapat perkiraan",
                 "{id} has no seats: its council gets no estimate"
             ));

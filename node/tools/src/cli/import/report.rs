@@ -43,6 +43,8 @@ impl Report {
         if let Some(object) = value.as_object_mut() {
             object.extend(self.dry_run.then(|| ("dry_run".to_owned(), json!(true))));
             object.extend((!self.changes.is_empty()).then(|| ("changes".to_owned(), json!(self.changes))));
+            let notes = Some(output.notes()).filter(|notes| !notes.is_empty());
+            object.extend(notes.map(|notes| ("notes".to_owned(), json!(notes))));
             object.extend(more.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
         }
         output.answer(&value, || {
