@@ -30,6 +30,7 @@ pub struct Input {
     pub(crate) converted: bool,
     /// Notes for the user about content that was not read.
     pub notes: Vec<Cause>,
+    facts: json::Cells,
 }
 
 fn io_fault(error: &io::Error) -> Fault {
@@ -63,8 +64,15 @@ impl Input {
     }
 
     fn of(content: Content, bytes_max: u64) -> io::Result<Self> {
-        let mut input =
-            Self { content, bytes_max, packed: false, encoding: UTF_8, converted: false, notes: Vec::new() };
+        let mut input = Self {
+            content,
+            bytes_max,
+            packed: false,
+            encoding: UTF_8,
+            converted: false,
+            notes: Vec::new(),
+            facts: Vec::new(),
+        };
         input.packed = input.start()?.starts_with(GZIP);
         input.encoding = input.detect_encoding()?;
         Ok(input)
@@ -132,14 +140,15 @@ impl Input {
         if !is_workbook && !json::begins(self.text()) {
             return Ok(self);
         }
+        let limit = json::EntryLimit::default();
         let convert = || {
             let mut builder = csv::WriterBuilder::new();
             let mut rows =
                 builder.delimiter(b'\t').flexible(true).from_writer(self.content.spool(self.bytes_max)?);
-            let notes = if is_workbook {
-                workbook::convert(self.unpacked()?, self.bytes_max, &mut rows)?
+            let (notes, facts) = if is_workbook {
+                (workbook::convert(self.unpacked()?, self.bytes_max, &mut rows)?, Vec::new())
             } else {
-                json::convert(|| self.text(), &mut rows).map(|()| Vec::new())?
+                (Vec::new(), json::convert(|| self.text(), &limit, &mut rows)?)
             };
             let content = rows.into_inner().map_err(csv::IntoInnerError::into_error)?.finish()?;
             Ok(Self {
@@ -149,9 +158,16 @@ impl Input {
                 encoding: UTF_8,
                 converted: true,
                 notes,
+                facts,
             })
         };
-        convert().map_err(|error| io_fault(&error))
+        convert().map_err(|error| limit.fault().unwrap_or_else(|| io_fault(&error)))
+    }
+
+    /// What a JSON export says about itself: `contest`, or a key below `as_of` such as `as_of.rehearsal`.
+    #[must_use]
+    pub fn fact(&self, name: &str) -> Option<&str> {
+        self.facts.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
     fn unpacked(&self) -> io::Result<Content> {

@@ -1,7 +1,8 @@
 //! A JSON list of objects as a table. Nested keys are joined with dots.
 //!
-//! Invariant: one entry is in memory at a time. Entry 1 is line 2, below the header.
+//! Invariant: one entry of limited size is in memory at a time. Entry 1 is line 2, below the header.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, BufRead};
@@ -10,11 +11,56 @@ use serde::de::{DeserializeSeed, Deserializer, Error as _, IgnoredAny, MapAccess
 use serde_json::Value;
 
 use crate::spool::{RowWriter, write_row};
+use crate::{Fault, cause};
 
 /// Keys under which an object may hold the list.
 const LISTS: [&str; 3] = ["stations", "regions", "accounts"];
 /// The column limit of a spreadsheet.
 const COLUMNS_MAX: usize = 16_384;
+/// Keys next to the list that say where it comes from.
+const FACTS: [&str; 2] = ["contest", "as_of"];
+const FACTS_MAX: usize = 32;
+/// An object below a longer name stays one cell. Each of its keys would copy that name.
+const NAME_BYTES_MAX: usize = 256;
+/// The same as for a line of text.
+const ENTRY_BYTES_MAX: usize = 1 << 20;
+
+/// Limits the bytes of one entry of a JSON file. Parsed, an entry takes many times its size.
+#[derive(Default)]
+pub struct EntryLimit(Cell<usize>);
+
+struct LimitedReader<'l, R>(R, &'l EntryLimit);
+
+impl<R: io::Read> io::Read for LimitedReader<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let Self(text, limit) = self;
+        let count = text.read(buffer)?;
+        limit.0.set(limit.0.get().saturating_add(count));
+        if limit.fault().is_some() { Err(io::ErrorKind::InvalidData.into()) } else { Ok(count) }
+    }
+}
+
+impl EntryLimit {
+    /// A reader that fails once an entry is too long.
+    pub fn watch<R: io::Read>(&self, text: R) -> impl io::Read {
+        LimitedReader(text, self)
+    }
+
+    /// Call it after each entry.
+    pub fn reset(&self) {
+        self.0.set(0);
+    }
+
+    /// The refusal, if an entry was too long.
+    pub fn fault(&self) -> Option<Fault> {
+        (self.0.get() > ENTRY_BYTES_MAX).then(|| {
+            Fault::of_file(cause!(
+                "satu isiannya lebih dari 1 MiB; hapus kunci yang tidak diperlukan",
+                "has an entry of more than 1 MiB; remove the keys that are not needed"
+            ))
+        })
+    }
+}
 
 /// Whether a text starts like an object or a list of objects. A title such as `[Rekap]` does not.
 pub(crate) fn begins(text: impl BufRead) -> bool {
@@ -23,10 +69,15 @@ pub(crate) fn begins(text: impl BufRead) -> bool {
     [b"{\"", b"[{"].iter().any(|known| start == *known)
 }
 
-/// `text` is called twice: the first pass finds the columns, and the second writes the rows.
-pub(crate) fn convert<R: io::Read>(text: impl Fn() -> R, rows: &mut RowWriter) -> io::Result<()> {
+/// `text` is called twice: the first pass finds the columns, and the second writes the rows. Returns the
+/// facts next to the list.
+pub(crate) fn convert<R: io::Read>(
+    text: impl Fn() -> R,
+    limit: &EntryLimit,
+    rows: &mut RowWriter,
+) -> io::Result<Cells> {
     let (mut header, mut positions) = (Vec::new(), BTreeMap::new());
-    each_entry(text(), |cells| {
+    each_entry(text(), limit, |cells| {
         for (name, _) in cells {
             positions.entry(name).or_insert_with_key(|name| {
                 header.push(name.clone());
@@ -36,7 +87,7 @@ pub(crate) fn convert<R: io::Read>(text: impl Fn() -> R, rows: &mut RowWriter) -
         if header.len() > COLUMNS_MAX { Err(io::Error::other("too many different keys")) } else { Ok(()) }
     })?;
     write_row(rows, &header)?;
-    each_entry(text(), |cells| {
+    each_entry(text(), limit, |cells| {
         let mut row = vec![String::new(); header.len()];
         for (name, value) in cells {
             if let Some(cell) = positions.get(&name).and_then(|position| row.get_mut(*position)) {
@@ -47,29 +98,42 @@ pub(crate) fn convert<R: io::Read>(text: impl Fn() -> R, rows: &mut RowWriter) -
     })
 }
 
-type Cells = Vec<(String, String)>;
+pub(crate) type Cells = Vec<(String, String)>;
 
-fn each_entry(text: impl io::Read, visit: impl FnMut(Cells) -> io::Result<()>) -> io::Result<()> {
-    let mut json = serde_json::Deserializer::from_reader(text);
-    json.deserialize_any(&mut Entries(visit)).and_then(|()| json.end()).map_err(io::Error::other)
+fn each_entry(
+    text: impl io::Read,
+    limit: &EntryLimit,
+    visit: impl FnMut(Cells) -> io::Result<()>,
+) -> io::Result<Cells> {
+    limit.reset();
+    let mut json = serde_json::Deserializer::from_reader(limit.watch(text));
+    let mut entries = Entries { visit, limit, facts: Vec::new() };
+    json.deserialize_any(&mut entries).and_then(|()| json.end()).map_err(io::Error::other)?;
+    Ok(entries.facts)
 }
 
 fn flatten(name: String, value: Value, cells: &mut Cells) {
     match value {
         Value::Null => {}
         Value::String(text) => cells.push((name, text)),
-        Value::Object(object) => {
+        Value::Object(object) if name.len() <= NAME_BYTES_MAX => {
             for (key, value) in object {
                 flatten(if name.is_empty() { key } else { format!("{name}.{key}") }, value, cells);
             }
         }
-        Value::Bool(_) | Value::Number(_) | Value::Array(_) => cells.push((name, value.to_string())),
+        Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_) => {
+            cells.push((name, value.to_string()));
+        }
     }
 }
 
-struct Entries<F>(F);
+struct Entries<'l, F> {
+    visit: F,
+    limit: &'l EntryLimit,
+    facts: Cells,
+}
 
-impl<'de, F: FnMut(Cells) -> io::Result<()>> DeserializeSeed<'de> for &mut Entries<F> {
+impl<'de, F: FnMut(Cells) -> io::Result<()>> DeserializeSeed<'de> for &mut Entries<'_, F> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -77,7 +141,7 @@ impl<'de, F: FnMut(Cells) -> io::Result<()>> DeserializeSeed<'de> for &mut Entri
     }
 }
 
-impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<F> {
+impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<'_, F> {
     type Value = ();
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -90,9 +154,12 @@ impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<F> {
             if LISTS.contains(&key.as_str()) {
                 lists = lists.saturating_add(1);
                 map.next_value_seed(&mut *self)?;
+            } else if FACTS.contains(&key.as_str()) && self.facts.len() < FACTS_MAX {
+                flatten(key, map.next_value()?, &mut self.facts);
             } else {
                 map.next_value::<IgnoredAny>()?;
             }
+            self.limit.reset();
         }
         if lists == 1 {
             Ok(())
@@ -105,7 +172,8 @@ impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<F> {
         while let Some(entry) = list.next_element()? {
             let mut cells = Vec::new();
             flatten(String::new(), Value::Object(entry), &mut cells);
-            self.0(cells).map_err(A::Error::custom)?;
+            self.limit.reset();
+            (self.visit)(cells).map_err(A::Error::custom)?;
         }
         Ok(())
     }

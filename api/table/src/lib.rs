@@ -18,4 +18,5 @@ mod workbook;
 pub use fault::{Cause, Fault};
 pub use header::{Column, ColumnKey, Fit, Header, REJECT_COLUMNS, Shape, normalised};
 pub use input::Input;
+pub use json::EntryLimit;
 pub use row::{Row, Table};

@@ -267,3 +267,14 @@ fn a_row_of_sums_is_skipped_where_keys_are_words() {
         .collect();
     assert_eq!(keys, ["total", "akun"]);
 }
+
+#[test]
+fn a_json_entry_is_limited_like_a_line_and_a_long_list_is_not() {
+    let open = |text: String| Input::of_bytes(text.into(), 1 << 30).unwrap().into_rows();
+    let huge = open(format!(r#"[{{"kode":"33","nama":"A","x":[{}0]}}]"#, "0,".repeat(600_000)));
+    assert!(huge.unwrap_err().message().english.contains("more than 1 MiB"));
+    let entries = vec![format!(r#"{{"kode":"33","nama":"{}"}}"#, "A".repeat(2_000)); 600].join(",");
+    let long =
+        open(format!(r#"{{"contest":"ppwp","stations":[{entries}],"as_of":{{"rehearsal":true}}}}"#)).unwrap();
+    assert_eq!((long.fact("contest"), long.fact("as_of.rehearsal")), (Some("ppwp"), Some("true")));
+}

@@ -66,6 +66,12 @@ impl TableFile {
         api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
 
+    /// What a JSON export says about itself.
+    #[must_use]
+    pub fn fact(&self, name: &str) -> Option<&str> {
+        self.input.fact(name)
+    }
+
     /// The line and the names of its header, even if that is not valid.
     #[must_use]
     pub fn header(&self, shape: &Shape) -> Option<(u64, Vec<String>)> {

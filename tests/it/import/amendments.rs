@@ -103,8 +103,8 @@ async fn rehearse(cluster: &Cluster) {
     drop(shows(cluster, "/ppwp/0", "LATIHAN").await);
     let exported = shows(cluster, "/api/v1/exports/ppwp/0.csv", ",reported,").await;
     assert_eq!(amend(cluster, "rehearsal end --yes").await.expect_code(0).json()["removed"], 1_000);
-    let late = load(cluster, "tallies", &exported, &[]).await.expect_code(1).json();
-    assert_eq!(late["refused"], 1_000, "an export of the rehearsal: {late}");
+    let late = load(cluster, "tallies", &exported, &[]).await.expect_code(2);
+    assert!(late.stderr.contains("export of a rehearsal"), "{late:?}");
     assert_eq!(public().await, before);
     assert_eq!(read(cluster, "changes").await["changes"], json!([]));
     assert!(!shows(cluster, "/api/v1/exports/ppwp/0.csv", HELD).await.contains(",reported,"));

@@ -145,3 +145,37 @@ async fn a_file_that_was_loaded_before_is_not_unchanged_once_its_forms_are_not_s
     drop(load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0));
     assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(1).json()["refused"], 1);
 }
+
+#[tokio::test]
+async fn an_export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
+    let cluster = alone().await;
+    let export = |contest: &str, rehearsal: bool| {
+        let form = json!({"votes": {"100025": 10, "100026": 5, "100027": 1}});
+        json!({"contest": contest, "as_of": {"rehearsal": rehearsal}, "stations": [{"station": "3101011001001", "form": form}]})
+            .to_string()
+    };
+    for (text, flags, cure) in [
+        (export("pdpr-3101", false), &[][..], "--allow other-contest"),
+        (export("ppwp", true), &[], "--allow rehearsal"),
+        (export("pdpr-3101", true), &["--allow", "other-contest"], "--allow rehearsal"),
+    ] {
+        let refused = load(&cluster, "tallies", &text, flags).await.expect_code(2);
+        assert!(refused.stderr.contains(cure), "{refused:?}");
+    }
+    let garbled = format!("{};count_kind\n3101011001001;10;5;1;latihn\n", HEADER.trim_end());
+    assert_eq!(load(&cluster, "tallies", &garbled, &[]).await.expect_code(1).json()["refused"], 1);
+    assert_eq!(votes(&cluster).await, 0);
+    let flags = ["--allow", "other-contest,rehearsal"];
+    drop(load(&cluster, "tallies", &export("pdpr-3101", true), &flags).await.expect_code(0));
+    assert_eq!(votes(&cluster).await, 10);
+}
+
+#[tokio::test]
+async fn the_nist_report_of_a_rehearsal_is_marked_as_a_test() {
+    let cluster = alone().await;
+    let (path, file) = ("exports/ppwp/0.cdf.json", cluster.file_path());
+    assert_eq!(read(&cluster, path).await["IsTest"], Value::Null);
+    let begin = ["rehearsal", "begin", "--reason", "gladi", "--cluster", file.to_str().unwrap()];
+    drop(tests::program::rakit(begin).await.expect_code(0));
+    assert_eq!(read(&cluster, path).await["IsTest"], true);
+}

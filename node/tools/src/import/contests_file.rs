@@ -6,6 +6,7 @@ use std::path::Path;
 use node_setup::failure::Failure;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
+use table::EntryLimit;
 
 use super::contests::Spool;
 use crate::table_file::failure;
@@ -13,11 +14,15 @@ use crate::table_file::failure;
 /// Reads `{"contests": [...]}` or the bare list.
 pub fn read(path: &Path) -> Result<Spool, Failure> {
     let file = table::Input::open(path).map_err(|fault| failure(path.display(), &fault))?.text();
-    let mut reader = ListReader { spool: Spool::new()?, failure: None };
-    let mut json = serde_json::Deserializer::from_reader(file);
+    let limit = EntryLimit::default();
+    let mut reader = ListReader { spool: Spool::new()?, limit: &limit, failure: None };
+    let mut json = serde_json::Deserializer::from_reader(limit.watch(file));
     let Err(error) = json.deserialize_any(&mut reader).and_then(|()| json.end()) else {
         return Ok(reader.spool);
     };
+    if let Some(fault) = limit.fault() {
+        return Err(failure(path.display(), &fault));
+    }
     let failure = reader.failure.unwrap_or_else(|| {
         if error.is_data() { Failure::failed(error.to_string()) } else { Failure::usage(error.to_string()) }
     });
@@ -35,13 +40,14 @@ fn whole_orders(contest: &mut Value) {
     }
 }
 
-struct ListReader {
+struct ListReader<'l> {
     spool: Spool,
+    limit: &'l EntryLimit,
     /// The reason for stopping, which serde's error type cannot carry.
     failure: Option<Failure>,
 }
 
-impl<'de> DeserializeSeed<'de> for &mut ListReader {
+impl<'de> DeserializeSeed<'de> for &mut ListReader<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -49,7 +55,7 @@ impl<'de> DeserializeSeed<'de> for &mut ListReader {
     }
 }
 
-impl<'de> Visitor<'de> for &mut ListReader {
+impl<'de> Visitor<'de> for &mut ListReader<'_> {
     type Value = ();
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -68,6 +74,7 @@ impl<'de> Visitor<'de> for &mut ListReader {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
         while let Some(mut contest) = list.next_element::<Value>()? {
+            self.limit.reset();
             whole_orders(&mut contest);
             self.spool.push(&contest).map_err(|failure| A::Error::custom(self.failure.insert(failure)))?;
         }

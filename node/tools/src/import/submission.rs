@@ -139,7 +139,7 @@ impl Sender<'_> {
             reason: None,
             attachments: Vec::new(),
             observed_at: None,
-            count_kind: rows.iter().any(Layout::is_of_rehearsal).then(|| "rehearsal".to_owned()),
+            count_kind: self.plan.rehearsal.then(|| "rehearsal".to_owned()),
         };
         let digest = hex(&form_digest(form, self.contest).0);
         self.keyed(Submission { rows, item, digest, fresh: false, changes: Vec::new() })

@@ -36,6 +36,8 @@ pub struct Plan {
     pub confirm: bool,
     /// With a reason, forms that differ from the stored ones are sent as corrections.
     pub correction_reason: Option<String>,
+    /// Whether the forms are sent as those of a rehearsal. The cluster takes these only during one.
+    pub rehearsal: bool,
     /// Whether to compare only.
     pub dry_run: bool,
     /// Concurrent batches.
@@ -51,6 +53,8 @@ pub struct Survey {
     pub forms: u64,
     /// Stations abroad that have a form.
     pub abroad: BTreeSet<StationCode>,
+    /// Whether a row was exported during a rehearsal.
+    pub rehearsal: bool,
 }
 
 /// Reads the whole file. Malformed rows go to `rejects`.
@@ -63,6 +67,7 @@ pub fn survey(
     for entry in feed {
         let Entry { rows, content } = entry?;
         survey.forms = survey.forms.saturating_add(1);
+        survey.rehearsal |= rows.iter().any(Layout::is_of_rehearsal);
         progress.inc(1);
         if let Content::Form(station, _) = content {
             survey.abroad.extend(station.abroad().then_some(station));

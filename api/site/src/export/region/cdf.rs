@@ -58,6 +58,9 @@ pub(super) fn report(page: &ResultsPage, contest: &Contest) -> Value {
     if let Some(fields) = report.as_object_mut().filter(|_| is_by_party(contest)) {
         fields.insert("Party".to_owned(), contest.options.iter().map(party).collect());
     }
+    if let Some(fields) = report.as_object_mut().filter(|_| page.as_of.rehearsal) {
+        fields.extend([("IsTest".to_owned(), true.into()), ("TestType".to_owned(), "rehearsal".into())]);
+    }
     report
 }
 

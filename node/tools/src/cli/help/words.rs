@@ -265,6 +265,10 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "What N in a column `suara_pN` means, where the two differ: number (on the ballot) or position (in the contest)",
     ),
     (
+        "Memuat ekspor meskipun dari pemilihan lain atau dari latihan: other-contest, rehearsal",
+        "Load an export although it is of another contest or of a rehearsal: other-contest, rehearsal",
+    ),
+    (
         "Menambahkan TPS yang belum terdaftar: abroad (luar negeri)",
         "Add stations that are not registered: abroad",
     ),

@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
+use api_contract::dto::status::Status;
 use clap::{Args, ValueEnum};
 use node_setup::failure::Failure;
+use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -41,6 +43,9 @@ pub(super) struct Arguments {
     /// What N in a column `suara_pN` means, where the two differ: number (on the ballot) or position (in the contest)
     #[arg(long, value_name = "WHICH")]
     vote_columns: Option<Numbering>,
+    /// Load an export although it is of another contest or of a rehearsal: other-contest, rehearsal
+    #[arg(long, value_name = "WHICH", value_delimiter = ',')]
+    allow: Vec<Origin>,
     /// Add stations that are not registered: abroad
     #[arg(long, value_name = "WHICH")]
     add_stations: Option<ExtraStations>,
@@ -57,6 +62,12 @@ enum ExtraStations {
     Abroad,
 }
 
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+enum Origin {
+    OtherContest,
+    Rehearsal,
+}
+
 fn parse_in_flight(text: &str) -> Result<usize, String> {
     text.parse().ok().filter(|number| (1..=64).contains(number)).ok_or_else(|| "1..64".to_owned())
 }
@@ -64,15 +75,16 @@ fn parse_in_flight(text: &str) -> Result<usize, String> {
 pub(in crate::cli) fn parse_reason(text: &str) -> Result<String, String> {
     let fits = !text.trim().is_empty() && text.len() <= tally::command::REASON_BYTES_MAX;
     fits.then(|| text.to_owned())
-        .ok_or_else(|| node_setup::text!("harus 1 sampai 2.000 bita", "must be 1 to 2,000 bytes"))
+        .ok_or_else(|| text!("harus 1 sampai 2.000 bita", "must be 1 to 2,000 bytes"))
 }
 
 pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let Arguments { table, .. } = arguments;
-    let plan = Plan {
+    let mut plan = Plan {
         contest: arguments.contest.clone(),
         confirm: arguments.confirm,
         correction_reason: arguments.corrections.then(|| arguments.reason.clone()),
+        rehearsal: false,
         dry_run: table.source.dry_run,
         in_flight: arguments.in_flight,
         patience: table.source.patience(),
@@ -85,6 +97,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     };
     let begun = Instant::now();
     let (file, mut rejects) = table.open(&layout.shape, output)?;
+    check_contest(arguments, &file)?;
     let feed = Feed::open(&file, &layout)?;
     // Also with --partial: a fault that ends the table must stop the import before anything is stored.
     let bar = progress(None);
@@ -92,6 +105,11 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     bar.finish_and_clear();
     if rejects.count() > 0 {
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
+    }
+    let is_of_rehearsal = survey.rehearsal || file.fact("as_of.rehearsal") == Some("true");
+    plan.rehearsal = is_of_rehearsal && !arguments.allow.contains(&Origin::Rehearsal);
+    if plan.rehearsal {
+        check_rehearsal(&client, &file.name).await?;
     }
     let added = match arguments.add_stations {
         Some(ExtraStations::Abroad) => Some(add_stations(arguments, &client, &survey).await?),
@@ -108,6 +126,30 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         object.insert("added".to_owned(), json!(added));
     }
     report.conclude(&file.name, rejects, result, output)
+}
+
+/// Two contests may have the same ids for their options, so the columns do not show a mix-up.
+fn check_contest(arguments: &Arguments, file: &TableFile) -> Result<(), Failure> {
+    let (name, wanted) = (&file.name, &arguments.contest);
+    match file.fact("contest") {
+        Some(own) if own != wanted && !arguments.allow.contains(&Origin::OtherContest) => {
+            Err(Failure::usage(text!(
+                "{name}: ini ekspor pemilihan {own:?}, bukan {wanted}; perbaiki --contest, atau pakai --allow other-contest",
+                "{name}: this is an export of the contest {own:?}, not of {wanted}; correct --contest, or use --allow other-contest"
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn check_rehearsal(client: &Client, name: &str) -> Result<(), Failure> {
+    if client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.rehearsal.is_some() {
+        return Ok(());
+    }
+    Err(Failure::usage(text!(
+        "{name}: ini ekspor latihan, dan klaster tidak sedang berlatih. Tidak ada yang disimpan; --allow rehearsal menghitungnya sebagai hasil sebenarnya",
+        "{name}: this is an export of a rehearsal, and the cluster is not in one. Nothing was stored; --allow rehearsal counts it as real results"
+    )))
 }
 
 async fn add_stations(arguments: &Arguments, client: &Client, survey: &Survey) -> Result<Defined, Failure> {

@@ -22,6 +22,7 @@ const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOX
 const STATE_COLUMN: &str = "state";
 /// The column in which exports mark a rehearsal.
 const KIND_COLUMN: &str = "count_kind";
+const KIND_NAMES: &[&str] = &[KIND_COLUMN, "jenis_penghitungan"];
 
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
 #[derive(Debug)]
@@ -61,7 +62,7 @@ impl Layout {
         let boxes = boxes::boxes(&contest.options);
         let mut shape = boxes::shape(&contest.options);
         shape.columns.push(Column::optional(&[STATE_COLUMN, "status"]));
-        shape.columns.push(Column::optional(&[KIND_COLUMN, "jenis_penghitungan"]));
+        shape.columns.push(Column::optional(KIND_NAMES));
         Self {
             shape,
             sources: (1..=boxes.len()).map(|column| vec![column]).collect(),
@@ -156,6 +157,7 @@ impl Layout {
         if let Some(name) = own.missing_box(|position| mapped.contains(&position)) {
             return Err(Failure::usage(text!("--columns: petakan juga {name}", "--columns: map {name} too")));
         }
+        columns.push(Column::optional(KIND_NAMES));
         Ok(Self {
             shape: Shape { columns, skips_sums: true },
             sources,
@@ -239,6 +241,18 @@ impl Layout {
     /// Whether the row was exported during a rehearsal.
     pub(in crate::import) fn is_of_rehearsal(row: &Row) -> bool {
         ["rehearsal", "latihan"].contains(&normalised(row.cell(KIND_COLUMN)).as_str())
+    }
+
+    /// Refuses a kind of count that would be stored as a regular one.
+    pub(super) fn check_kind(row: &Row) -> Result<(), Fault> {
+        let kind = row.cell(KIND_COLUMN);
+        let is_regular =
+            table::cell::is_unknown(kind) || ["regular", "reguler"].contains(&normalised(kind).as_str());
+        if is_regular || Self::is_of_rehearsal(row) {
+            return Ok(());
+        }
+        let cause = cause!("harus reguler, latihan, atau kosong", "must be regular, rehearsal or empty");
+        Err(row.fault(KIND_COLUMN, cause))
     }
 
     /// Whether the row is of an export that counts its form.

@@ -124,7 +124,7 @@ impl<'f> Feed<'f> {
             (_, earlier) if earlier == mark && counts.is_ok() => return Ok(Content::Repeated),
             (line, _) => return Ok(Content::Malformed(api_contract::loading::repeated(first, line))),
         }
-        let counts = match counts {
+        let counts = match Layout::check_kind(first).and(counts) {
             Ok(counts) => counts,
             Err(fault) => return Ok(Content::WrongCount(fault)),
         };
