@@ -36,7 +36,7 @@ async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
     // A follower passes the leader's refusal on.
     for node in cluster.nodes() {
         shows(
-            refusal(&cluster, &["node", "remove", "2", "--name", "rakit", "--ops", &node.ops]).await,
+            refusal(&cluster, &["node", "remove", "2", "--ops", &node.ops]).await,
             ["without node 2 only 2 voters are left", "tanpa simpul 2 hanya tersisa 2 pemilik suara"],
         );
     }
