@@ -58,6 +58,10 @@ async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
   await phone.signIn(stage.officer);
   await phone.prepared();
   await phone.shows("LATIHAN.");
+  // The app fetches these after it shows the list. Without them no form opens offline.
+  for (const path of ["/contests/ppwp", `/stations/${first}`, `/stations/${second}`]) {
+    await until(`${path} on the phone`, async () => (await phone.stored("answers")).some(({ id }) => id.endsWith(`|${path}`)));
+  }
   stage.door.shut();
   await sent(phone, first, true);
   await phone.shows("1 menunggu");
