@@ -1,8 +1,12 @@
 //! The `flood` scenario: clients without an account must not delay forms, on whichever listener they ask (P8).
 //!
 //! Invariant: the check is a ratio within one run. The quiet figures are the worse of a period before and one after.
+//! A period counts at once unless the disk stalled for the harness too. A flood that causes such stalls still fails.
 
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
@@ -22,6 +26,11 @@ const SLOWDOWN_MAX: u32 = 3;
 /// Requests a second below which a flood proves nothing.
 const REQUESTS_PER_S_MIN: u64 = 20;
 
+/// A flush of the harness's own file that takes longer is a stall. Virtual disks have one every few minutes.
+const STALL: Duration = Duration::from_millis(50);
+/// Runs of one period. The last one counts, whatever the disk did.
+const ATTEMPTS_MAX: u32 = 3;
+
 /// Floods each listener for `seconds`, and reports each period to `say`.
 ///
 /// # Errors
@@ -32,24 +41,27 @@ pub fn run(
     seconds: u64,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), Trouble> {
-    on_one_thread(runner::run(&Blueprint::new(rakit, below), say, async |stage| play(stage, seconds).await))
+    let probe =
+        Arc::new(tempfile::tempfile_in(below.clone().unwrap_or_else(std::env::temp_dir)).map_err(harness)?);
+    let play = async |stage: &mut Stage<'_>| play(stage, (seconds, &probe)).await;
+    on_one_thread(runner::run(&Blueprint::new(rakit, below), say, play))
 }
 
-async fn play(stage: &mut Stage<'_>, seconds: u64) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, setup: (u64, &Arc<File>)) -> Result<(), Trouble> {
     let nodes = (0..NODES).map(|place| stage.fleet.spec(place).cloned()).collect::<Result<Vec<_>, _>>()?;
     let authority = std::fs::read(stage.fleet.authority()).map_err(harness)?;
-    let before = period(stage, "quiet", seconds).await?;
+    let before = steady_period(stage, "quiet", setup).await?;
     let mut flooded = Vec::new();
     for listener in Listener::ALL {
-        let flood = Flood::start(listener, &nodes, &authority).map_err(harness)?;
-        flooded.push((listener, period(stage, &format!("{listener:?} flooded"), seconds).await?));
-        let rate = flood.requests() / seconds;
+        let (flood, began) = (Flood::start(listener, &nodes, &authority).map_err(harness)?, Instant::now());
+        flooded.push((listener, steady_period(stage, &format!("{listener:?} flooded"), setup).await?));
+        let rate = flood.requests() / began.elapsed().as_secs().max(1);
         (stage.say)(&format!("    by {rate} requests a second"));
         if rate < REQUESTS_PER_S_MIN {
             return Err(Trouble::TooLittle(format!("{listener:?} got {rate} requests a second")));
         }
     }
-    let after = period(stage, "quiet", seconds).await?;
+    let after = steady_period(stage, "quiet", setup).await?;
     stage.judge().await?;
     let median_max = before.median.max(after.median) * SLOWDOWN_MAX;
     let percentile_max = before.percentile_99.max(after.percentile_99) * SLOWDOWN_MAX;
@@ -57,6 +69,38 @@ async fn play(stage: &mut Stage<'_>, seconds: u64) -> Result<(), Trouble> {
     slow.map_or(Ok(()), |(listener, _)| {
         Err(violation(format!("a flood of {listener:?} slows forms more than {SLOWDOWN_MAX} times")))
     })
+}
+
+/// The longest of the flushes that the harness makes for `seconds`.
+#[expect(clippy::disallowed_methods, reason = "the pause sets the rate of flushes, and waits for nothing")]
+fn longest_flush(file: &File, seconds: u64) -> std::io::Result<Duration> {
+    let (began, mut longest) = (std::time::Instant::now(), Duration::ZERO);
+    while began.elapsed().as_secs() < seconds {
+        let flush = std::time::Instant::now();
+        file.write_all_at(&[1], 0).and_then(|()| file.sync_data())?;
+        longest = longest.max(flush.elapsed());
+        std::thread::sleep(PACE);
+    }
+    Ok(longest)
+}
+
+/// A period, which is repeated if the disk stalled.
+async fn steady_period(
+    stage: &mut Stage<'_>,
+    name: &str,
+    (seconds, probe): (u64, &Arc<File>),
+) -> Result<WriteFigures, Trouble> {
+    for _ in 1..ATTEMPTS_MAX {
+        let probe = Arc::clone(probe);
+        let probe = tokio::task::spawn_blocking(move || longest_flush(&probe, seconds));
+        let figures = period(stage, name, seconds).await?;
+        let longest = probe.await.map_err(harness)?.map_err(harness)?;
+        if longest <= STALL {
+            return Ok(figures);
+        }
+        (stage.say)(&format!("    repeated: a flush outside the nodes took {longest:.0?}"));
+    }
+    period(stage, name, seconds).await
 }
 
 /// Writes forms at a fixed rate, at all nodes.
