@@ -1,6 +1,7 @@
-//! Indonesian names of roles, for pages and imported tables.
+//! Indonesian names of roles and of kinds of count, for pages and imported tables.
 
 use tally::account::Role;
+use tally::station::CountKind;
 
 /// The label of a role. Pages name the role, never the person.
 #[must_use]
@@ -19,4 +20,23 @@ pub const fn role(role: Role) -> &'static str {
 /// The Indonesian label for a role's API name.
 pub fn role_words(name: &str) -> &'static str {
     Role::parse(name).map_or("", role)
+}
+
+/// KPU's term for a kind of count.
+#[must_use]
+pub const fn count_kind(kind: CountKind) -> &'static str {
+    match kind {
+        CountKind::Regular | CountKind::Unmarked => "Reguler",
+        CountKind::Recount => "Penghitungan Suara Ulang",
+        CountKind::DelayedCount => "Penghitungan Suara Susulan",
+        CountKind::Revote => "Pemungutan Suara Ulang",
+        CountKind::DelayedVote => "Pemungutan Suara Susulan",
+        CountKind::ContinuedVote => "Pemungutan Suara Lanjutan",
+        CountKind::Rehearsal => "Latihan",
+    }
+}
+
+/// KPU's term for the API name of a kind of count; `Reguler` without one.
+pub fn count_kind_words(name: Option<&str>) -> &'static str {
+    count_kind(name.and_then(CountKind::parse).unwrap_or_default())
 }

@@ -5,9 +5,10 @@
 
 use std::sync::Arc;
 
-use tally::aggregate::Aggregate;
+use api_contract::dto::results::Totals;
+use tally::aggregate::{self, Aggregate};
 use tally::contest::Contest;
-use tally::election::{Coverage, Election};
+use tally::election::{Constituency, Coverage, Election};
 use tally::ids::ContestId;
 use tally::region::{Region, RegionCode, StationCode};
 use tally::station::Tally;
@@ -100,4 +101,40 @@ fn sum_by_party(election: &Election, contest: &ContestId, tally: &mut Tally) {
     let sums = constituency.by_party(tally.form.votes.iter().copied().map(u64::from));
     tally.form.votes = sums.into_iter().map(|sum| u32::try_from(sum).unwrap_or(u32::MAX)).collect();
     tally.form.votes.resize(election.summary().options.len(), 0);
+}
+
+/// The totals of a region on the wire. In an election, a disqualification counts only in its constituency.
+pub(crate) fn totals(
+    view: &dyn StateView,
+    contest: &Contest,
+    region: RegionCode,
+    sums: Option<&Aggregate>,
+) -> Result<Totals, ReadError> {
+    let mut totals = Totals::of(sums.map_or(&aggregate::Totals::default(), |sums| &sums.totals), contest);
+    for part in with_disqualified(view, contest, region) {
+        let votes = view.aggregate(&part.contest.id, region)?.unwrap_or_default().totals.votes;
+        take_void(&mut totals, part, &votes);
+    }
+    Ok(totals)
+}
+
+/// The constituencies in a region that have a disqualified option, if `contest` is an election among parties.
+pub fn with_disqualified<'v>(
+    view: &'v dyn StateView,
+    contest: &Contest,
+    region: RegionCode,
+) -> Vec<&'v Constituency> {
+    let election = view.catalog().election(&contest.id).filter(|_| !contest.options.is_empty());
+    let parts = election.map(|election| election.constituencies_in(region)).unwrap_or_default();
+    parts.iter().map(AsRef::as_ref).filter(|part| part.contest.has_disqualified()).collect()
+}
+
+/// Takes those of a constituency's votes that do not count out of the totals of its election.
+pub(crate) fn take_void(totals: &mut Totals, part: &Constituency, votes: &[u64]) {
+    let on_forms = part.by_party(votes.iter().copied());
+    let counted = part.by_party(part.contest.counted_votes(votes.iter().copied()));
+    let sums = totals.counted_votes.get_or_insert_with(|| totals.votes.clone());
+    for ((_, sum), (on_forms, counted)) in sums.0.iter_mut().zip(on_forms.into_iter().zip(counted)) {
+        *sum = sum.saturating_sub(on_forms.saturating_sub(counted));
+    }
 }

@@ -19,6 +19,7 @@ pub mod regions;
 pub mod results;
 pub mod search;
 pub mod seats;
+pub mod shares;
 pub mod sirekap;
 pub mod slots;
 pub mod stations;

@@ -7,13 +7,14 @@ use api_contract::dto::results::{
 };
 use api_contract::dto::text::station_name;
 use api_contract::limits::NEXT_POLL_MS;
-use tally::aggregate::{self, Aggregate};
+use tally::aggregate::Aggregate;
 use tally::contest::Contest;
 use tally::region::{Level, RegionCode, StationCode};
-use tally::station::{Station, Tally};
+use tally::station::Tally;
 use tally::units;
 
 use super::regions::path_above;
+use super::stations::count_kinds;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
@@ -60,7 +61,7 @@ pub fn read_sums(
         },
         as_of,
         progress,
-        totals: Totals::of(&aggregate.unwrap_or_default().totals, contest),
+        totals: elections::totals(view, contest, code, aggregate.as_ref())?,
         children: Vec::new(),
         next_poll_ms: NEXT_POLL_MS,
     }))
@@ -84,8 +85,7 @@ fn region_lines(
             aggregates.remove(&region.code)
         };
         let aggregate = aggregate.as_ref();
-        let empty = aggregate::Totals::default();
-        let totals = Totals::of(aggregate.map_or(&empty, |aggregate| &aggregate.totals), contest);
+        let totals = elections::totals(view, contest, region.code, aggregate)?;
         lines.push(ResultChild::Region(ResultRegionLine {
             code: region.code.to_string(),
             version: aggregate.map_or(0, |aggregate| aggregate.version),
@@ -104,19 +104,31 @@ fn station_lines(
 ) -> Result<Vec<ResultChild>, ReadError> {
     let tallies: BTreeMap<StationCode, Tally> =
         elections::tallies_of(view, &contest.id, village)?.into_iter().collect();
-    let stations = view.stations_of(village)?;
-    let held = stations.iter().filter(|station| contest.held_at(station.code));
-    Ok(held.map(|station| station_line(station, tallies.get(&station.code), contest)).collect())
-}
-
-fn station_line(station: &Station, tally: Option<&Tally>, contest: &Contest) -> ResultChild {
-    let counted = tally.filter(|tally| tally.state.counted());
-    ResultChild::Station(ResultStationLine {
-        code: station.code.to_string(),
-        name: station_name(station),
-        state: tally.map_or("absent", |tally| tally.state.name()).to_owned(),
-        revision: tally.map_or(0, |tally| tally.revision),
-        flags: tally.map_or(0, |tally| units::to_u64(tally.findings().count())),
-        totals: counted.map(|tally| Totals::of_form(&tally.form, contest)),
-    })
+    let kinds = count_kinds(view, contest, village)?;
+    let part = elections::with_disqualified(view, contest, village).pop();
+    let mut lines = Vec::new();
+    for station in view.stations_of(village)?.iter().filter(|station| contest.held_at(station.code)) {
+        let tally = tallies.get(&station.code);
+        let counted = tally.filter(|tally| tally.state.counted());
+        let mut totals = counted.map(|tally| Totals::of_form(&tally.form, contest));
+        if let Some((totals, part)) = totals.as_mut().zip(part)
+            && let Some(own) = view.tally(&part.contest.id, station.code)?
+        {
+            elections::take_void(
+                totals,
+                part,
+                &own.form.votes.into_iter().map(u64::from).collect::<Vec<_>>(),
+            );
+        }
+        lines.push(ResultChild::Station(ResultStationLine {
+            code: station.code.to_string(),
+            name: station_name(station),
+            state: tally.map_or("absent", |tally| tally.state.name()).to_owned(),
+            revision: tally.map_or(0, |tally| tally.revision),
+            flags: tally.map_or(0, |tally| units::to_u64(tally.findings().count())),
+            totals,
+            count_kind: kinds.get(&station.code).map(|kind| kind.name().to_owned()),
+        }));
+    }
+    Ok(lines)
 }

@@ -1,40 +1,88 @@
 //! Seat plans and the seats that the current votes give.
 
-use api_contract::dto::seats::{PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
-use tally::contest::ContestOption;
+use api_contract::dto::seats::{MissingSeats, PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
+use tally::contest::{Contest, ContestOption};
 use tally::election::{Constituency, Election};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
-use tally::seats::{Quotient, SeatPlan, allocate};
+use tally::seats::{ConstituencySeats, Quotient, SeatPlan, allocate};
 
 use crate::ports::{ReadError, StateView};
 
-/// The plan for the council of this region; `None` unless it has the seats of every constituency there.
-pub fn plan_for(
+/// Longest chain of replaced contests that is followed.
+const SUCCESSORS_MAX: usize = 16;
+
+/// The seats of one council.
+pub struct Council {
+    /// The stored plan, in which a contest that replaced another has its seats.
+    pub plan: SeatPlan,
+    missing: Vec<MissingSeats>,
+}
+
+/// The constituency that replaced a contest in all its regions, directly or through others.
+fn successor_constituency(
+    view: &dyn StateView,
+    election: &Election,
+    contest: &Contest,
+) -> Result<Option<ContestId>, ReadError> {
+    let mut next = contest.status.successor;
+    for _ in 0..SUCCESSORS_MAX {
+        let Some(id) = next else { break };
+        if let Some(part) = election.constituency(&id) {
+            return Ok((part.contest.areas() == contest.areas()).then_some(id));
+        }
+        next = view.contest(&id)?.and_then(|contest| contest.status.successor);
+    }
+    Ok(None)
+}
+
+/// The council of this region; `None` if its estimate is off, or never had the seats of every constituency.
+pub fn council(
     view: &dyn StateView,
     election: &Election,
     region: RegionCode,
-) -> Result<Option<SeatPlan>, ReadError> {
-    let constituencies = election.constituencies_in(region);
-    let inside = constituencies.iter().all(|part| region.contains(part.contest.region()));
-    if election.kind().council != Some(region.level()) || constituencies.is_empty() || !inside {
+) -> Result<Option<Council>, ReadError> {
+    let parts = election.constituencies_in(region);
+    let inside = parts.iter().all(|part| region.contains(part.contest.region()));
+    if election.kind().council != Some(region.level()) || parts.is_empty() || !inside {
         return Ok(None);
     }
-    let complete =
-        |plan: &SeatPlan| constituencies.iter().all(|part| plan.seats_of(part.contest.id).is_some());
-    Ok(view.seat_plan(&election.summary().id)?.filter(complete))
+    let Some(mut plan) = view.seat_plan(&election.summary().id)? else { return Ok(None) };
+    let lacking = |contest: &Contest, seats| MissingSeats {
+        contest: contest.id.to_string(),
+        name: contest.name.clone(),
+        seats,
+    };
+    let (mut inherited, mut missing) = (Vec::new(), Vec::new());
+    for entry in plan.constituencies.iter().filter(|entry| election.constituency(&entry.contest).is_none()) {
+        let Some(closed) = view.contest(&entry.contest)? else { continue };
+        match successor_constituency(view, election, &closed)? {
+            Some(contest) => inherited.push(ConstituencySeats { contest, seats: entry.seats }),
+            None if region.contains(closed.region()) => missing.push(lacking(&closed, Some(entry.seats))),
+            None => {}
+        }
+    }
+    // The sort is stable, so a contest's own seats win over inherited ones.
+    plan.constituencies.append(&mut inherited);
+    plan.constituencies.sort_by_key(|entry| entry.contest);
+    plan.constituencies.dedup_by_key(|entry| entry.contest);
+    let has_closed = !missing.is_empty();
+    let without_seats = parts.iter().filter(|part| plan.seats_of(part.contest.id).is_none());
+    missing.extend(without_seats.map(|part| lacking(&part.contest, None)));
+    Ok((has_closed || missing.is_empty()).then_some(Council { plan, missing }))
 }
 
 /// The estimate for a council; `None` if there is no such council or the estimate is off.
 pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<Option<SeatsPage>, ReadError> {
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
-    let Some(plan) = plan_for(view, election, region)? else { return Ok(None) };
+    let Some(Council { plan, missing }) = council(view, election, region)? else { return Ok(None) };
     let Some(page) = crate::results::read_sums(view, election.summary(), region)? else { return Ok(None) };
-    let votes: Vec<u64> = page.totals.votes.0.iter().map(|(_, votes)| *votes).collect();
+    let votes: Vec<u64> = page.totals.counted().counts().collect();
     let votes_needed = plan.votes_needed(votes.iter().copied().fold(0, u64::saturating_add));
     let qualified: Vec<bool> = votes.iter().map(|votes| *votes >= votes_needed).collect();
     let (parts, options) = (election.constituencies_in(region), &election.summary().options);
-    let constituencies = parts.iter().map(|part| allocation(view, part, &plan, options, &qualified));
+    let with_seats = parts.iter().filter(|part| plan.seats_of(part.contest.id).is_some());
+    let constituencies = with_seats.map(|part| allocation(view, part, &plan, options, &qualified));
     let constituencies: Vec<SeatAllocation> = constituencies.collect::<Result<_, _>>()?;
     let mut parties = Vec::new();
     for (position, (party, votes)) in options.iter().zip(votes).enumerate() {
@@ -46,6 +94,7 @@ pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<O
                 order: party.order,
                 name: party.name.clone(),
                 votes,
+                votes_on_forms: Some(page.totals.votes.at(position)).filter(|all| *all > votes),
                 seats,
             });
         }
@@ -61,6 +110,7 @@ pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<O
         votes_needed,
         parties,
         constituencies,
+        missing,
     }))
 }
 
@@ -73,7 +123,7 @@ fn allocation(
 ) -> Result<SeatAllocation, ReadError> {
     let contest = &constituency.contest;
     let sums = view.aggregate(&contest.id, RegionCode::NATION)?.unwrap_or_default();
-    let votes = constituency.by_party(sums.totals.votes).into_iter().zip(qualified);
+    let votes = constituency.by_party(contest.counted_votes(sums.totals.votes)).into_iter().zip(qualified);
     let votes: Vec<u64> = votes.map(|(votes, qualified)| if *qualified { votes } else { 0 }).collect();
     let seats = plan.seats_of(contest.id).unwrap_or_default();
     let result = allocate(&votes, seats);

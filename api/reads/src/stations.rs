@@ -1,16 +1,22 @@
 //! A station, its forms and their history.
 
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
 use api_contract::dto::amendments::Closure;
 use api_contract::dto::flags::{Flag, Subject, pointer};
 use api_contract::dto::form::Form;
+use api_contract::dto::results::Totals;
 use api_contract::dto::stations::{Attachment, HistoryEntry, StationPage, TallyPage};
 use api_contract::dto::text::{station_name, time};
 use tally::contest::Contest;
 use tally::ids::{AttachmentId, hex};
-use tally::region::StationCode;
+use tally::region::{RegionCode, StationCode};
+use tally::row::{Row, RowKey};
 use tally::station::{CountKind, Event, Station};
 
 use super::regions::path_to;
+use crate::elections;
 use crate::ports::{ReadError, StateView};
 
 /// Reads the page of a station; `None` when there is no such station.
@@ -57,7 +63,33 @@ pub fn read_tally(
             .map(|level| level.name().to_owned()),
         approval_pending: tally.as_ref().is_some_and(|tally| tally.approval_pending),
         rehearsal: view.ledger()?.master_data.rehearsal.is_some(),
+        count_kind: count_kind(&events).map(|kind| kind.name().to_owned()),
+        counted_votes: tally.and_then(|tally| Totals::of_form(&tally.form, contest).counted_votes),
     })
+}
+
+/// The kind of a form's last irregular count.
+#[must_use]
+pub fn count_kind(events: &[Event]) -> Option<CountKind> {
+    events.iter().fold(None, |mark, event| event.count_kind.mark_after(mark))
+}
+
+/// The stations of a village that had an irregular count, each with the kind of its last one.
+pub fn count_kinds(
+    view: &dyn StateView,
+    contest: &Contest,
+    village: RegionCode,
+) -> Result<BTreeMap<StationCode, CountKind>, ReadError> {
+    let (id, mut kinds) = (elections::narrowed(view, contest, village).id, BTreeMap::new());
+    let Some((first, last)) = village.stations() else { return Ok(kinds) };
+    view.rows(&RowKey::Event(id, first, 0), &RowKey::Event(id, last, u32::MAX), &mut |key, row| {
+        if let (RowKey::Event(_, station, _), Row::Event(event)) = (key, row) {
+            let mark = event.count_kind.mark_after(kinds.remove(&station));
+            kinds.extend(mark.map(|kind| (station, kind)));
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(kinds)
 }
 
 /// An event without a form repeats the form that is current at that point.
@@ -90,9 +122,7 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
 #[must_use]
 pub fn photos(events: &[Event]) -> &[AttachmentId] {
     for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
-        if !event.attachments.is_empty()
-            || !matches!(event.count_kind, CountKind::Regular | CountKind::Rehearsal)
-        {
+        if !event.attachments.is_empty() || event.count_kind.is_irregular() {
             return &event.attachments;
         }
     }

@@ -84,18 +84,25 @@ struct Basis {
     rehearsal: Option<u64>,
     constituencies: Vec<ContestId>,
     parties: Vec<String>,
+    disqualified: Vec<(ContestId, String)>,
 }
 
 impl Basis {
     fn of(view: &dyn StateView) -> Result<Self, ReadError> {
         let ledger = view.ledger()?;
         let elections = || view.catalog().elections();
-        let constituencies = elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
+        let constituencies =
+            || elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
         let parties = elections().flat_map(|election| &election.summary().options);
+        let contests = constituencies().map(|part| &part.contest).chain(view.catalog().singles());
+        let disqualified = contests.flat_map(|contest| {
+            contest.status.disqualified.iter().map(|mark| (contest.id, mark.option.clone()))
+        });
         Ok(Self {
+            disqualified: disqualified.collect(),
             epoch: ledger.epoch,
             rehearsal: ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index),
-            constituencies: constituencies.map(|part| part.contest.id).collect(),
+            constituencies: constituencies().map(|part| part.contest.id).collect(),
             parties: parties.map(|party| party.id.clone()).collect(),
         })
     }
@@ -160,8 +167,8 @@ impl History {
         let Some(contest) = view.contest(&entry.contest)? else { return Ok(()) };
         let part = party_election(view, &contest.id).and_then(|election| election.constituency(&contest.id));
         let votes = |form: &Form| {
-            let votes = form.votes.iter().copied().map(u64::from);
-            part.map_or_else(|| votes.clone().collect(), |part| part.by_party(votes.clone()))
+            let votes = contest.counted_votes(form.votes.iter().copied().map(u64::from));
+            part.map(|part| part.by_party(votes.iter().copied())).unwrap_or(votes)
         };
         let (before, after) = (before.as_ref().map(votes), after.map(votes));
         let subject = subject(view, &contest);

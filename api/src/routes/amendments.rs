@@ -5,7 +5,7 @@ use api_contract::error::{Code, Problem};
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use tally::amendment::{AMENDMENTS_LEVEL, Subject};
+use tally::amendment::Subject;
 use tally::command::Command;
 use tally::outcome::Refusal;
 use tally::region::{RegionCode, StationCode};
@@ -27,7 +27,7 @@ pub(super) async fn amend(
     allowed(&caller)?;
     // A leader on an earlier release cannot decode the command, so it could not explain the refusal.
     let level = state.linearizable().await?.ledger()?.level;
-    if level < AMENDMENTS_LEVEL {
+    if amendments.iter().any(|amendment| level < amendment.level_required()) {
         return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));
     }
     let part = |(offset, amendment)| Part {

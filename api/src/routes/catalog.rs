@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api_contract::dto::catalog::{BallotChoices, CatalogEntry, CatalogPage, ContestPage};
-use api_contract::dto::contests::Contest;
+use api_contract::dto::contests::{Contest, DisqualifiedOption};
 use api_contract::error::{Code, Problem};
 use api_http::address::ClientAddress;
 use api_reads::elections;
@@ -34,6 +34,8 @@ pub(super) struct FullList(Arc<Mutex<Option<(u64, TaggedBody)>>>);
 struct AllContests {
     #[serde(serialize_with = "one_by_one")]
     contests: Vec<Arc<contest::Contest>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    disqualified: Vec<DisqualifiedOption>,
 }
 
 fn one_by_one<S: Serializer>(contests: &[Arc<contest::Contest>], serializer: S) -> Result<S::Ok, S::Error> {
@@ -58,7 +60,9 @@ async fn full_list(state: &HandlerState) -> Result<Response, Problem> {
     if let Some((_, body)) = cache.as_ref().filter(|(cached, _)| *cached == version) {
         return Ok(body.clone().respond(pinned));
     }
-    let list = AllContests { contests: view.contests()? };
+    let contests = view.contests()?;
+    let disqualified = contests.iter().flat_map(|contest| DisqualifiedOption::all(contest)).collect();
+    let list = AllContests { contests, disqualified };
     let body = tokio::task::spawn_blocking(move || {
         *cache = None;
         let bytes = serde_json::to_vec(&list).ok()?.into_boxed_slice();
@@ -81,6 +85,7 @@ pub(super) async fn one(
         photos_max: attachments_max(view.ledger()?.level),
         retired: contest.status.retired,
         successor: contest.status.successor.map(|id| id.to_string()),
+        disqualified: DisqualifiedOption::all(&contest),
     };
     page(ViewStamp::of(&*view), &answer)
 }
@@ -138,4 +143,17 @@ pub(super) async fn seats(
         page(ViewStamp::of(&*view), &api_reads::seats::read(&*view, id, region)?.ok_or_else(missing)?)
     });
     answer.await?
+}
+
+/// `GET /earlier-results/{contest}/{region}`.
+pub(super) async fn earlier(
+    State(state): State<HandlerState>,
+    Path((id, region)): Path<(String, String)>,
+    ClientAddress(address): ClientAddress,
+    params: Params,
+) -> Result<Response, Problem> {
+    let view = state.view(params.read_options()?).await?;
+    let (id, region) = (contest_or_election(&*view, &id)?.id, region_of(&*view, &region)?);
+    let read = move || page(ViewStamp::of(&*view), &api_reads::earlier::read(&*view, id, region)?);
+    state.api.0.walks.run(address, read).await?
 }

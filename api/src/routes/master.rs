@@ -22,6 +22,7 @@ use tally::command::{
     AccountDefinition, Command, Item, NewCredential, Principal, RegionDefinition, RequestIdentity,
     StationDefinition,
 };
+use tally::contest::Contest;
 use tally::ids::RequestKey;
 use tally::outcome::{DefinitionProblem, Outcome, Refusal};
 
@@ -89,6 +90,20 @@ pub(super) async fn regions_by_operator(
     define(&state, Principal::Operator, (&parts, key, &value), commands).await
 }
 
+/// The contests of a body. One that an earlier release stored keeps its names, so that the same body changes nothing.
+fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Problem> {
+    let mut definitions = contests::Contests::parse(value)?;
+    let Ok(view) = state.ports().queries.local() else { return Ok(definitions) };
+    for definition in &mut definitions {
+        if let Some(stored) =
+            view.contest(&definition.id)?.filter(|stored| contests::is_cleaned(definition, stored))
+        {
+            *definition = Contest::clone(&stored);
+        }
+    }
+    Ok(definitions)
+}
+
 /// `POST /master/contests` by a super admin.
 pub(super) async fn contests_by_account(
     State(state): State<HandlerState>,
@@ -96,7 +111,7 @@ pub(super) async fn contests_by_account(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(contest_parts(contests::Contests::parse(&value)?)?);
+    let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
     allowed(&caller)?;
     define(&state, caller.principal(), (&parts, key, &value), commands).await
 }
@@ -107,7 +122,7 @@ pub(super) async fn contests_by_operator(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(contest_parts(contests::Contests::parse(&value)?)?);
+    let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
     define(&state, Principal::Operator, (&parts, key, &value), commands).await
 }
 
@@ -199,7 +214,7 @@ fn region_parts((regions, stations): (Vec<RegionDefinition>, Vec<StationDefiniti
     parts
 }
 
-fn contest_parts(contests: Vec<tally::contest::Contest>) -> Result<Vec<Part>, Problem> {
+fn contest_parts(contests: Vec<Contest>) -> Result<Vec<Part>, Problem> {
     if contests.is_empty() {
         return Err(Problem::wrong("/contests", texts::contests_empty()));
     }

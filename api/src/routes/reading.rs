@@ -31,6 +31,7 @@ pub(super) fn router() -> Router<HandlerState> {
         .route("/api/v1/ballots/{place}", get(catalog::ballots))
         .route("/api/v1/catalog/{place}", get(catalog::list))
         .route("/api/v1/seats/{contest}/{region}", get(catalog::seats))
+        .route("/api/v1/earlier-results/{contest}/{region}", get(catalog::earlier))
         .route("/api/v1/amendments/contests/{contest}", get(amendments::of_contest))
         .route("/api/v1/amendments/places/{place}", get(amendments::of_place))
         .route("/api/v1/regions/{region}", get(region))

@@ -40,6 +40,21 @@ pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|letter: char| letter.is_whitespace() || ['\u{feff}', '\u{200b}'].contains(&letter))
 }
 
+/// A name as it is stored: in normal form C, with single spaces and without invisible marks. `None` if it has a broken
+/// character, or a word that mixes Latin letters with Greek or Cyrillic ones, which look the same.
+#[must_use]
+pub fn name(text: &str) -> Option<String> {
+    let is_visible = |letter: &char| !matches!(letter, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    let text: String = text.chars().filter(is_visible).nfc().collect();
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let is_broken = |word: &&str| {
+        let is_mixed = word.contains(|letter: char| letter.is_ascii_alphabetic())
+            && word.contains(|letter| ('\u{370}'..='\u{52f}').contains(&letter));
+        is_mixed || word.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER)
+    };
+    (!words.iter().any(is_broken)).then(|| words.join(" "))
+}
+
 /// Without the marks that keep digits as text: `'12`, `'12'` and `="12"`. Full-width digits become plain ones.
 fn bare(text: &str) -> String {
     let text = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(text);

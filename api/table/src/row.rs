@@ -4,8 +4,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use unicode_normalization::UnicodeNormalization as _;
-
 use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell, normalised};
@@ -224,25 +222,19 @@ impl Row {
         cell::code(self.cell(column)).map_err(|cause| self.fault(column, cause))
     }
 
-    /// A text of 1 to `bytes_max` bytes, in normal form C.
+    /// A name of 1 to `bytes_max` bytes, cleaned by [`cell::name`].
     pub fn name(&self, column: impl ColumnKey, bytes_max: usize) -> Result<String, Fault> {
-        let text = cell::unescaped(self.cell(column));
-        let name: String =
-            text.nfc().map(|letter| if letter.is_whitespace() { ' ' } else { letter }).collect();
-        let cause =
-            if name.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER) {
-                cause!(
-                    "berisi karakter rusak; ketik ulang dan simpan sebagai UTF-8",
-                    "has a broken character; type it again and save as UTF-8"
-                )
-            } else if name.is_empty() || name.len() > bytes_max {
-                cause!(
-                    "harus nama sepanjang 1 sampai {bytes_max} bita",
-                    "must be a name of 1 to {bytes_max} bytes"
-                )
-            } else {
-                return Ok(name);
-            };
+        let cause = match cell::name(&cell::unescaped(self.cell(column))) {
+            Some(name) if (1..=bytes_max).contains(&name.len()) => return Ok(name),
+            Some(_) => cause!(
+                "harus nama sepanjang 1 sampai {bytes_max} bita",
+                "must be a name of 1 to {bytes_max} bytes"
+            ),
+            None => cause!(
+                "berisi karakter rusak; ketik ulang dan simpan sebagai UTF-8",
+                "has a broken character; type it again and save as UTF-8"
+            ),
+        };
         Err(self.fault(column, cause))
     }
 

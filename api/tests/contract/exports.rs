@@ -59,13 +59,15 @@ async fn a_comma_file_shows_held_forms_and_empty_boxes() {
         lines[0]
             .starts_with("station,nation,province,regency,district,village,state,revision,registered.male")
     );
-    assert!(lines[0].ends_with("votes.100025,votes.100026,votes.100027,valid,invalid,total"));
+    assert!(
+        lines[0].ends_with("votes.100025,votes.100026,votes.100027,valid,invalid,total,contest,count_kind")
+    );
     assert_eq!(lines.len(), 5, "three stations, a head and the end of the last line: {text}");
     assert!(
         lines[1].starts_with(&format!("{STATION},")) && lines[1].contains(",reported,1,120,130,250,"),
         "{text}"
     );
-    assert!(lines[2].contains(",held,1,") && lines[2].ends_with(",91,99,60,200,5,205"), "{text}");
+    assert!(lines[2].contains(",held,1,") && lines[2].ends_with(",91,99,60,200,5,205,ppwp,"), "{text}");
     assert!(lines[3].contains(",absent,0,,,"), "{text}");
     let index = world.get("/api/v1/results/ppwp/0").await.body["as_of"]["index"].as_u64().unwrap();
     assert!(headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap() >= index);

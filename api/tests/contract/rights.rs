@@ -47,6 +47,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/ballots/0"),
         read("/api/v1/catalog/0"),
         read("/api/v1/seats/ppwp/0"),
+        read("/api/v1/earlier-results/ppwp/0"),
         read("/api/v1/regions/0"),
         read("/api/v1/results/ppwp/0"),
         read("/api/v1/stations/STATION"),

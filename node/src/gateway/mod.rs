@@ -17,7 +17,8 @@ use std::sync::{Arc, OnceLock};
 
 use api_contract::dto::rollout::Rollout;
 use api_reads::ports::{
-    Commands, Consistency, DirtyPages, Freshness, Queries, ReadError, ReadOptions, StateView, SubmitError,
+    Commands, Consistency, DirtyPages, Freshness, Queries, ReadError, ReadOptions, ShareCache, StateView,
+    SubmitError,
 };
 use api_site::publisher::Publisher;
 use arc_swap::ArcSwapOption;
@@ -27,10 +28,11 @@ use form_rate::FormRate;
 use futures_util::future::BoxFuture;
 use node_setup::tls::live::LiveTls;
 use store::RocksEngine;
-use tally::command::{Item, Principal};
+use tally::command::{Command, Item, Principal};
 use tally::ids::LogTime;
-use tally::outcome::Answer;
+use tally::outcome::{Answer, Outcome, Refusal};
 use tally::query::StateQueries as _;
+use tally::station::{CountKind, UNMARKED_LEVEL};
 use tokio::sync::watch;
 use view::NodeView;
 
@@ -58,6 +60,7 @@ pub struct Gateway {
     pace: Arc<FormRate>,
     scanner: Arc<Clamd>,
     signer: Arc<Signer>,
+    shares: Arc<ShareCache>,
 }
 
 impl Gateway {
@@ -72,6 +75,7 @@ impl Gateway {
         let process = Process::of(cluster.now());
         Self {
             signer: Arc::new(Signer::new(cluster.clone(), data)),
+            shares: Arc::default(),
             cluster,
             stopping: Arc::default(),
             publisher: Arc::default(),
@@ -142,8 +146,7 @@ impl Queries for Gateway {
                 cluster::ReadError::Quarantined(_) => ReadError::Quarantined,
             })?;
             // At least as new as the one that was read.
-            let view: Arc<dyn StateView> =
-                Arc::new(NodeView::pin(&self.cluster, &self.public_url, &self.signer));
+            let view: Arc<dyn StateView> = Arc::new(NodeView::pin(self));
             Ok(view)
         })
     }
@@ -155,7 +158,7 @@ impl Queries for Gateway {
         if !self.cluster.is_member() {
             return Err(ReadError::Stale);
         }
-        Ok(Arc::new(NodeView::pin(&self.cluster, &self.public_url, &self.signer)))
+        Ok(Arc::new(NodeView::pin(self)))
     }
 
     fn withheld(&self) -> bool {
@@ -197,9 +200,25 @@ impl Commands for Gateway {
         items: Vec<Item>,
     ) -> BoxFuture<'_, Vec<Result<Answer, SubmitError>>> {
         Box::pin(async move {
-            let answers = self.cluster.propose(principal, items).await;
-            answers.into_iter().map(|answer| answer.map_err(submit_error)).collect()
+            let refusals: Vec<Option<Answer>> = items.iter().map(|item| self.above_level(item)).collect();
+            let known = items.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
+            let known: Vec<Item> = known.map(|(item, _)| item).collect();
+            let answers =
+                if known.is_empty() { Vec::new() } else { self.cluster.propose(principal, known).await };
+            let mut answers = answers.into_iter().map(|answer| answer.map_err(submit_error));
+            refusals.into_iter().filter_map(|refusal| refusal.map(Ok).or_else(|| answers.next())).collect()
         })
+    }
+}
+
+impl Gateway {
+    /// Refuses a form that a leader on release 0.3.0 could not decode, so that it fails no other form of its frame.
+    fn above_level(&self, item: &Item) -> Option<Answer> {
+        let Command::OnForm { step, .. } = &item.command else { return None };
+        step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;
+        let level = self.cluster.view().ledger().ok()?.level;
+        let outcome = Outcome::Refused(Refusal::LevelTooLow { level });
+        (level < UNMARKED_LEVEL).then_some(Answer { outcome, replay: false })
     }
 }
 

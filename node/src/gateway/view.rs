@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use api_reads::ports::{ConfirmationTime, ReadError, StateView};
+use api_reads::ports::{ConfirmationTime, ReadError, ShareCache, StateView};
 use cluster::Cluster;
 use store::{RocksEngine, StoreError, View};
 use tally::contest::Contest;
@@ -12,6 +12,7 @@ use tally::query::{RowVisitor, StateQueries};
 use tally::row::{Change, Row, RowKey};
 use transparency::totals::SignedTotals;
 
+use super::Gateway;
 use crate::signer::Signer;
 
 /// A consistent snapshot of this node's state.
@@ -21,11 +22,12 @@ pub(super) struct NodeView {
     public_url: Arc<str>,
     cluster: Cluster<RocksEngine>,
     signer: Arc<Signer>,
+    shares: Arc<ShareCache>,
 }
 
 impl NodeView {
     /// Pins the applied state. The age is read first, so the view is at least as fresh as it says.
-    pub(super) fn pin(cluster: &Cluster<RocksEngine>, public_url: &Arc<str>, signer: &Arc<Signer>) -> Self {
+    pub(super) fn pin(Gateway { cluster, public_url, signer, shares, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {
             view: cluster.view(),
@@ -33,6 +35,7 @@ impl NodeView {
             public_url: Arc::clone(public_url),
             cluster: cluster.clone(),
             signer: Arc::clone(signer),
+            shares: Arc::clone(shares),
         }
     }
 }
@@ -50,6 +53,10 @@ impl StateView for NodeView {
 
     fn public_url(&self) -> &str {
         &self.public_url
+    }
+
+    fn share_cache(&self) -> &ShareCache {
+        &self.shares
     }
 
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {

@@ -1,14 +1,15 @@
 //! Rows that have an extra field from feature level 4 on (ledger, region, station, contest) or 9 on (account).
 //!
 //! Invariant: a row whose new field has its default is written as format 1, so that earlier releases read it and hash
-//! it alike. Any other is format 2: the fields of format 1, then the new one. A ledger that also has the
-//! field of level 9 is format 3.
+//! it alike. Any other is format 2: the fields of format 1, then the new one. A ledger or contest that also has
+//! its field of level 9 is format 3.
 
+use tally::contest::Contest;
 use tally::ids::LogTime;
 use tally::row::Ledger;
 
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
-use super::v1::{LedgerV1, MasterDataV1};
+use super::v1::{ContestStatusV1, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1};
 
 /// Writes a row and its new field.
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
@@ -46,6 +47,25 @@ pub(super) fn unseal_ledger(frame: &[u8]) -> Result<Ledger, CodecError> {
     let (row, master_data, at) = unseal::<(LedgerV1, MasterDataV1, u64)>(Format::RowV3, frame)?;
     let mut row = Ledger { master_data: master_data.restore()?, ..row.restore()? };
     row.master_data.rehearsal_ended_at = Some(LogTime(at));
+    Ok(row)
+}
+
+pub(super) fn seal_contest(row: &Contest) -> Vec<u8> {
+    if !row.has_disqualified() {
+        return seal_extended::<_, _, ContestStatusV1>(ContestV1::of(row), &row.status);
+    }
+    let marks = Vec::<DisqualificationV1>::of(&row.status.disqualified);
+    seal(Format::RowV3, &(ContestV1::of(row), ContestStatusV1::of(&row.status), marks))
+}
+
+pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
+    if row_format(frame) != Format::RowV3 {
+        return unseal_extended::<Contest, ContestV1, _, ContestStatusV1>(frame, |row| &mut row.status);
+    }
+    let (row, status, marks) =
+        unseal::<(ContestV1, ContestStatusV1, Vec<DisqualificationV1>)>(Format::RowV3, frame)?;
+    let mut row = Contest { status: status.restore()?, ..row.restore()? };
+    row.status.disqualified = marks.restore()?;
     Ok(row)
 }
 

@@ -18,7 +18,6 @@ mod v1;
 use bytes::Bytes;
 use tally::account::Account;
 use tally::command::Proposal;
-use tally::contest::Contest;
 use tally::outcome::Answer;
 use tally::region::Region;
 use tally::row::{Row, RowKey};
@@ -35,7 +34,9 @@ pub(crate) use meta::{
     encode_mark, encode_sums, encode_vote,
 };
 
-use extended::{row_format, seal_extended, seal_ledger, unseal_extended, unseal_ledger};
+use extended::{
+    row_format, seal_contest, seal_extended, seal_ledger, unseal_contest, unseal_extended, unseal_ledger,
+};
 use frame::{Format, Stored, seal, unseal};
 
 /// Encodes a proposal as the payload of a log entry.
@@ -72,9 +73,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Station(row) => {
             seal_extended::<_, _, Option<v1::WithdrawalV1>>(v1::StationV1::of(row), &row.withdrawal)
         }
-        Row::Contest(row) => {
-            seal_extended::<_, _, v1::ContestStatusV1>(v1::ContestV1::of(&**row), &row.status)
-        }
+        Row::Contest(row) => seal_contest(row),
         Row::Account(row) => {
             seal_extended::<_, _, Option<v1::SmsKeyV1>>(v1::AccountV1::of(row), &row.sms_key)
         }
@@ -121,10 +120,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
                 |row| &mut row.withdrawal,
             )?)
         }
-        RowKey::Contest(_) => Row::Contest(
-            unseal_extended::<Contest, v1::ContestV1, _, v1::ContestStatusV1>(bytes, |row| &mut row.status)?
-                .into(),
-        ),
+        RowKey::Contest(_) => Row::Contest(unseal_contest(bytes)?.into()),
         RowKey::Account(_) => {
             Row::Account(unseal_extended::<Account, v1::AccountV1, _, Option<v1::SmsKeyV1>>(bytes, |row| {
                 &mut row.sms_key

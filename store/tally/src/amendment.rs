@@ -16,6 +16,9 @@ pub const AMENDMENTS_LEVEL: u32 = 4;
 /// The feature level from which the ledger has [`MasterData::rehearsal_ended_at`].
 pub const REHEARSAL_END_LEVEL: u32 = 9;
 
+/// The feature level from which an option can be disqualified.
+pub const DISQUALIFICATION_LEVEL: u32 = 9;
+
 /// One change of master data.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Amendment {
@@ -59,6 +62,23 @@ pub enum Amendment {
     BeginRehearsal,
     /// Stops a rehearsal and removes some of its forms. Repeat it until it changes nothing.
     EndRehearsal,
+    /// Disqualifies an option, or reinstates it. Forms and sums stay as they are.
+    SetDisqualified {
+        /// The contest.
+        contest: ContestId,
+        /// The option's identifier.
+        option: String,
+        /// False reinstates it.
+        disqualified: bool,
+    },
+}
+
+impl Amendment {
+    /// The feature level from which it is known.
+    #[must_use]
+    pub const fn level_required(&self) -> u32 {
+        if matches!(self, Self::SetDisqualified { .. }) { DISQUALIFICATION_LEVEL } else { AMENDMENTS_LEVEL }
+    }
 }
 
 /// Why the master data does not allow a command.
@@ -88,6 +108,8 @@ pub enum Obstacle {
     RehearsalEnding,
     /// The form or request belongs to a rehearsal that is over.
     RehearsalOver,
+    /// The contest has no such option.
+    OptionUnknown,
 }
 
 /// Why a station is out of the count.

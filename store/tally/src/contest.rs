@@ -39,6 +39,15 @@ impl ContestOption {
     }
 }
 
+/// Whether two names differ only in case, spacing and punctuation.
+#[must_use]
+pub fn same_name(one: &str, other: &str) -> bool {
+    fn letters(name: &str) -> impl Iterator<Item = char> {
+        name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
+    }
+    one == other || (letters(one).next().is_some() && letters(one).eq(letters(other)))
+}
+
 /// A rule that does not apply in a region of a contest.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Exemption {
@@ -48,8 +57,17 @@ pub struct Exemption {
     pub region: RegionCode,
 }
 
+/// The mark of a disqualified option.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Disqualification {
+    /// The option's identifier.
+    pub option: String,
+    /// The public reason.
+    pub reason: String,
+}
+
 /// The status of a contest after amendments.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ContestStatus {
     /// Log index of the last amendment; 0 without one.
     pub index: u64,
@@ -57,6 +75,8 @@ pub struct ContestStatus {
     pub retired: bool,
     /// The contest that replaced it.
     pub successor: Option<ContestId>,
+    /// Its disqualified options, in the order of their disqualification. From level 9 on.
+    pub disqualified: Vec<Disqualification>,
 }
 
 /// A contest as defined.

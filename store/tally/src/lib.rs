@@ -33,6 +33,7 @@ pub mod contest;
 pub mod contest_changes;
 pub mod decide;
 pub mod digest;
+pub mod disqualification;
 pub mod earlier;
 pub mod election;
 pub mod epoch;
@@ -58,6 +59,7 @@ pub mod rules;
 #[cfg(any(test, feature = "model"))]
 pub mod sample;
 pub mod seats;
+pub mod shares;
 pub mod station;
 #[cfg(test)]
 mod tests;

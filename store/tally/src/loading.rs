@@ -100,7 +100,9 @@ impl<S: RowSource> Loader<'_, S> {
                 self.rows([RowKey::Contest(*contest)])?;
                 successor.iter().try_for_each(|successor| self.contest(successor))
             }
-            Amendment::RestoreContest(contest) => self.rows([RowKey::Contest(*contest)]),
+            Amendment::RestoreContest(contest) | Amendment::SetDisqualified { contest, .. } => {
+                self.rows([RowKey::Contest(*contest)])
+            }
             Amendment::WithdrawStation { station, merged_into } => {
                 self.rows(merged_into.map(RowKey::Station))?;
                 self.station(*station).map(drop)

@@ -213,8 +213,12 @@ fn every_row() -> Vec<(RowKey, Row)> {
         } else if let Row::Station(station) = row {
             station.withdrawal = Some(Withdrawal::MovedTo(code(4)));
         } else if let Row::Contest(stored) = row {
-            std::sync::Arc::make_mut(stored).status =
-                ContestStatus { index: 8, retired: true, successor: Some(contest(0).id) };
+            std::sync::Arc::make_mut(stored).status = ContestStatus {
+                index: 8,
+                retired: true,
+                successor: Some(contest(0).id),
+                disqualified: Vec::new(),
+            };
         }
     }
     let changes = vec![ValueChange { field: "name".to_owned(), before: None, after: Some("Ani".to_owned()) }];
@@ -242,6 +246,26 @@ fn the_bytes_of_level_4_do_not_change() {
         assert_eq!(&decode_row(key, frame).unwrap(), row);
     }
     assert_eq!(frames[2..].iter().map(|frame| frame[0]).collect::<Vec<_>>(), [2, 2, 2, 2, 1, 1, 1, 1, 1]);
+}
+
+#[test]
+fn the_bytes_of_a_disqualification_and_an_unmarked_count_do_not_change() {
+    let (option, mut unmarked) = (contest(0).options[0].id.clone(), submission(form([1, 2, 3], 0)));
+    unmarked.count_kind = CountKind::Unmarked;
+    let amendment =
+        Amendment::SetDisqualified { contest: ppwp(), option: option.clone(), disqualified: true };
+    let correction = FormStep::Correct { revision: 1, submission: unmarked }.on(ppwp(), code(0));
+    let proposed = proposal(1, unkeyed(vec![amend(amendment), correction]));
+    let outcome = Outcome::Refused(Refusal::Obstructed(Obstacle::OptionUnknown));
+    let answers = vec![Answer { outcome, replay: false }];
+    let disqualified = vec![tally::disqualification::Disqualification { option, reason: "SK 1".to_owned() }];
+    let status = ContestStatus { index: 8, disqualified, ..ContestStatus::default() };
+    let row = Row::Contest(Contest { status, ..contest(0) }.into());
+    let frames = [encode_proposal(&proposed).to_vec(), encode_answers(&answers).to_vec(), encode_row(&row)];
+    golden("disqualification-v1", &frames);
+    assert_eq!(decode_proposal(&frames[0]).unwrap(), proposed);
+    assert_eq!(decode_answers(&frames[1]).unwrap(), answers);
+    assert_eq!(decode_row(&RowKey::Contest(contest(0).id), &frames[2]).unwrap(), row);
 }
 
 #[test]

@@ -72,6 +72,11 @@ catalog! {
         "Pemilihan dengan kode ini sudah ada dengan isi lain. Ubah dengan `rakit import contests --corrections --reason`.",
         "A different contest has this id. Change it with `rakit import contests --corrections --reason`.";
     contest_not_loaded(): "Pemilihan ini belum dimuat.", "This contest is not loaded.";
+    name_broken(): "Nama ini berisi karakter rusak atau huruf dari aksara lain; ketik ulang.",
+        "This name has a broken character or a letter of another script; type it again.";
+    party_repeated(): "Partai ini muncul dua kali; hapus salah satunya.", "This party appears twice; remove one of them.";
+    disqualified_not_loaded(): "Pembatalan tidak dimuat bersama pemilihan; hapus kunci ini, lalu pakai `rakit contests disqualify`.",
+        "Disqualifications are not loaded with contests; remove this key, then use `rakit contests disqualify`.";
     option_repeated(): "Pilihan ini muncul dua kali.", "This option appears twice.";
     region_count_wrong(most): "Harus 1 sampai {most} wilayah.", "Must be 1 to {most} regions.";
     too_many_contestants(most): "Paling banyak {most} peserta.", "At most {most} contestants.";

@@ -83,6 +83,7 @@ catalog! {
         "A rehearsal can begin only before the first form. Rehearse on another cluster.";
     rehearsal_ending(): "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai.",
         "The rehearsal's forms are being deleted. Send it again when `rakit rehearsal end` is done.";
+    option_not_on_ballot(): "Pemilihan ini tidak punya pilihan dengan id itu.", "This contest has no option with that id.";
     rehearsal_over():
         "Kiriman ini berasal dari latihan yang sudah selesai dan tidak dihitung. Jika ini hasil sebenarnya, periksa jam perangkat, lalu isi lagi.",
         "This was made during a rehearsal that has ended, and does not count. If it is a real result, check the device's clock and enter it again.";

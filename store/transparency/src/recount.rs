@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
+use tally::form::Form;
 use tally::ids::{ContestId, FormDigest};
 use tally::log::Entry;
 use tally::region::{Level, RegionCode, StationCode};
@@ -166,6 +167,13 @@ impl Recount {
     pub fn station(&self, contest: ContestId, station: StationCode) -> Option<TableRow> {
         let form = self.forms.get(&contest)?.get(&station)?;
         Some(TableRow::of_station(station, form.digest, &forms::decode(&form.bytes)?, form.state?))
+    }
+
+    /// A station's form, if it has one that is counted.
+    #[must_use]
+    pub fn counted_form(&self, contest: ContestId, station: StationCode) -> Option<Form> {
+        let form = self.forms.get(&contest)?.get(&station)?;
+        form.state?.counted().then(|| forms::decode(&form.bytes))?
     }
 
     /// Each contest and station that has a form, in order.

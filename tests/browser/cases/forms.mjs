@@ -240,6 +240,24 @@ async function wrongClockAndNoVotes(stage) {
   await phone.close();
 }
 
+async function repeatedVote(stage) {
+  const [phone, station] = [await ready(stage), stage.stations.at(-1)];
+  await sent(phone, sound(), station);
+  await phone.receipt();
+  await phone.blankForm(PPWP, station);
+  equal(await phone.box("/votes/100025").inputValue(), "41", "a correction begins with the stored numbers");
+  await phone.page.getByText("Pemungutan ulang atau susulan?").click();
+  await phone.page.getByLabel("Jenis formulir ini").selectOption("revote");
+  await phone.shows(/^0 dari \d+ kotak terisi/);
+  await phone.fillIn(numbers({ 100025: 30, 100026: 50, 100027: 20 }));
+  await phone.page.locator("#alasan").fill("Rekomendasi Bawaslu");
+  await phone.readBack();
+  await phone.shows("Pemungutan suara ulang (PSU)");
+  await phone.send();
+  await until("the mark", async () => (await stage.station(0, stage.admin, PPWP, station)).count_kind === "revote");
+  await phone.close();
+}
+
 async function noDatabase(stage) {
   const phone = await stage.phone();
   await phone.page.addInitScript(() => (IDBFactory.prototype.open = () => {
@@ -255,4 +273,4 @@ function flags(seen) {
   return seen.flags.map((flag) => flag.rule).filter((rule) => rule !== "R26");
 }
 
-export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, noRoom, wrongClockAndNoVotes, noDatabase };
+export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, noRoom, wrongClockAndNoVotes, repeatedVote, noDatabase };

@@ -1,5 +1,6 @@
 //! A general election on a real cluster, loaded from the example tables of `docs/contests`.
 
+mod decisions;
 mod loading;
 mod reading;
 mod sirekap;

@@ -9,7 +9,7 @@ use tokio::process::Command;
 use super::{command, counted, counted_on, example, report};
 
 /// Cached pages follow a moment after the write.
-async fn shows(cluster: &Cluster, path: &str, text: &str) {
+pub(super) async fn shows(cluster: &Cluster, path: &str, text: &str) {
     wait::until(&format!("{text} in {path}"), async || {
         cluster.public(0, path).await.text.contains(text).then_some(())
     })
@@ -24,8 +24,10 @@ async fn party_totals_are_the_same_in_every_format() {
         ("/api/v1/results/pdpr/0", totals),
         ("/api/v1/results/pdpr/32", r#""stations":6,"reported":2"#),
         ("/api/v1/results/pdprdp/0", r#""stations":4,"reported":0"#),
-        ("/api/v1/exports/pdpr/0.csv", ",110,75,15,200,2,202"),
+        ("/api/v1/exports/pdpr/0.csv", ",110,75,15,200,2,202,pdpr,"),
         ("/api/v1/exports/pdpr/0.cdf.json", r#""PartyIds":["party-3"]"#),
+        ("/api/v1/exports/pdpr-3205/0.cdf.json", r#""PartyId":"party-3""#),
+        ("/api/v1/exports/pdpr-3205/0.cdf.json", r#""VoteVariation":"proportional""#),
         ("/api/v1/exports/pdpr/32.pdf", "%PDF"),
         ("/pdpr/0", "230 suara"),
         ("/pdpr/32", r#"href="/pdpr-3205/3201""#),

@@ -156,6 +156,11 @@ async fn an_export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
     };
     for (text, flags, cure) in [
         (export("pdpr-3101", false), &[][..], "--allow other-contest"),
+        (
+            format!("{};state;contest\n3101011001001;10;5;1;reported;pdpr\n", HEADER.trim_end()),
+            &[],
+            "--allow other-contest",
+        ),
         (export("ppwp", true), &[], "--allow rehearsal"),
         (export("pdpr-3101", true), &["--allow", "other-contest"], "--allow rehearsal"),
     ] {

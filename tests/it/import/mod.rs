@@ -4,6 +4,8 @@
 mod amendments;
 mod corrections;
 mod master_data;
+mod names;
+mod repeated_votes;
 
 use std::path::Path;
 

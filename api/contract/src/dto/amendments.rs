@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tally::amendment::{Amendment, Obstacle, Withdrawal};
-use tally::command::REASON_BYTES_MAX;
+use tally::command::{NAME_BYTES_MAX, REASON_BYTES_MAX};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 use utoipa::ToSchema;
@@ -50,6 +50,20 @@ pub enum AmendmentEntry {
     RestoreContest {
         /// Its identifier.
         contest: String,
+    },
+    /// Disqualifies a party or candidate. Forms stay as they are. Needs feature level 9.
+    DisqualifyOption {
+        /// Its contest.
+        contest: String,
+        /// Its identifier.
+        option: String,
+    },
+    /// Takes a disqualification back.
+    ReinstateOption {
+        /// Its contest.
+        contest: String,
+        /// Its identifier.
+        option: String,
     },
     /// Excludes a station and its forms from the count.
     WithdrawStation {
@@ -153,15 +167,17 @@ impl Closure {
 /// A variant of [`AmendmentEntry`]: its name, its keys and its parser. `body!` describes only structs.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
-const ACTIONS: [Action; 10] = [
+const ACTIONS: [Action; 12] = [
     ("correct_contest", &["definition"], |entry| {
-        contests::Contest::read(&entry.get("definition")).map(Amendment::CorrectContest)
+        contests::definition(&entry.get("definition")).map(Amendment::CorrectContest)
     }),
     ("retire_contest", &["contest", "successor"], |entry| {
-        let successor = contests::Contest::read(&entry.get("successor").optional());
+        let successor = contests::definition(&entry.get("successor").optional());
         Some(Amendment::RetireContest { contest: contest_id(entry)?, successor })
     }),
     ("restore_contest", &["contest"], |entry| contest_id(entry).map(Amendment::RestoreContest)),
+    ("disqualify_option", &["contest", "option"], |entry| set_disqualified(entry, true)),
+    ("reinstate_option", &["contest", "option"], |entry| set_disqualified(entry, false)),
     ("withdraw_station", &["station", "merged_into"], |entry| {
         let merged_into = entry.get("merged_into").optional().station();
         Some(Amendment::WithdrawStation { station: entry.get("station").station()?, merged_into })
@@ -182,6 +198,11 @@ const ACTIONS: [Action; 10] = [
 
 fn contest_id(entry: &BodyField<'_>) -> Option<ContestId> {
     entry.get("contest").parsed(ContestId::parse, texts::not_a_contest())
+}
+
+fn set_disqualified(entry: &BodyField<'_>, disqualified: bool) -> Option<Amendment> {
+    let option = entry.get("option").filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX));
+    Some(Amendment::SetDisqualified { contest: contest_id(entry)?, option: option?, disqualified })
 }
 
 fn amendment(entry: &BodyField<'_>) -> Option<Amendment> {
@@ -216,6 +237,7 @@ pub(crate) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
         Obstacle::CodeTaken => texts::code_taken(),
         Obstacle::FormsExist => texts::rehearsal_after_forms(),
         Obstacle::RehearsalEnding => texts::rehearsal_ending(),
+        Obstacle::OptionUnknown => texts::option_not_on_ballot(),
         Obstacle::RehearsalOver => texts::rehearsal_over(),
     }
 }

@@ -6,7 +6,7 @@ use tally::election::{Catalog, Election, KINDS};
 use tally::region::{Level, RegionCode};
 use utoipa::ToSchema;
 
-use super::contests::Contest;
+use super::contests::{Contest, DisqualifiedOption};
 use super::text::day;
 
 /// Limit on ballots listed for one place. A general election has five.
@@ -83,6 +83,9 @@ pub struct ContestPage {
     /// The contest that replaced it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
+    /// Its disqualified options; none when missing. For an election, ask its constituencies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub disqualified: Vec<DisqualifiedOption>,
 }
 
 impl CatalogEntry {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tally::amendment::ContestStatus;
-use tally::contest::{self, Exemption};
+use tally::contest::{self, Exemption, OPTIONS_MAX, same_name};
+use tally::disqualification::Disqualification;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tally::rules::RuleId;
@@ -20,10 +21,17 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct Contests {
         /// All contests, by id.
-        pub contests: Vec<Contest> => nullable().list(Contest::read),
+        pub contests: Vec<Contest> => nullable().list(definition),
+        /// Their disqualified options; none when missing. An upload must not have any.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub disqualified: Vec<DisqualifiedOption>,
     }
 
     fn build(body) -> Option<Vec<contest::Contest>> {
+        let marks = body.get("disqualified").optional();
+        if marks.items().len() > 0 {
+            marks.refuse(texts::disqualified_not_loaded());
+        }
         Some(contests)
     }
 }
@@ -118,6 +126,36 @@ body! {
     }
 }
 
+/// A disqualified option.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct DisqualifiedOption {
+    /// Its contest.
+    pub contest: String,
+    /// Its identifier.
+    pub option: String,
+    /// The public reason.
+    pub reason: String,
+}
+
+impl DisqualifiedOption {
+    /// The disqualified options of a contest.
+    #[must_use]
+    pub fn all(contest: &contest::Contest) -> Vec<Self> {
+        let wire = |mark: &Disqualification| Self {
+            contest: contest.id.to_string(),
+            option: mark.option.clone(),
+            reason: mark.reason.clone(),
+        };
+        contest.status.disqualified.iter().map(wire).collect()
+    }
+
+    /// The mark in its contest.
+    #[must_use]
+    pub fn into_mark(self) -> Disqualification {
+        Disqualification { option: self.option, reason: self.reason }
+    }
+}
+
 impl Contest {
     /// The wire shape of a contest.
     #[must_use]
@@ -157,9 +195,54 @@ impl ContestOption {
     }
 }
 
-/// Reads one contest; errors begin with `pointer`.
+/// Reads a stored contest with its names as they are; errors begin with `pointer`.
 pub fn parse_one(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
     description::parse(value, pointer, Contest::read)
+}
+
+/// Reads a contest that is to be stored; errors begin with `pointer`.
+pub fn parse_definition(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
+    description::parse(value, pointer, definition)
+}
+
+/// Whether a definition is a stored contest with its names cleaned. Releases up to 0.3.0 stored names as they came.
+#[must_use]
+pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> bool {
+    let cleaned = parse_definition(&serde_json::json!(Contest::of(stored)), "");
+    cleaned.is_ok_and(|cleaned| cleaned == *definition)
+}
+
+/// The rule for a contest that is to be stored. Its names are cleaned, and each party has one spelling.
+pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
+    let clean = |object: &BodyField<'_>, key, name: &mut String| {
+        *name = object.get(key).or_refuse(table::cell::name(name), texts::name_broken()).unwrap_or_default();
+    };
+    let mut contest = Contest::read(field)?;
+    clean(field, "name", &mut contest.name);
+    let (list, mut parties) = (field.get("options").optional(), Vec::<String>::new());
+    // After a wrong option the positions do not match, and the body is refused anyway. A list beyond the limit is too.
+    if list.value().and_then(Value::as_array).is_none_or(|all| all.len() != contest.options.len())
+        || contest.options.len() > OPTIONS_MAX
+    {
+        return Some(contest);
+    }
+    for (option, item) in contest.options.iter_mut().zip(list.items()) {
+        clean(&item, "name", &mut option.name);
+        let Some(party) = &mut option.party else { continue };
+        clean(&item, "party", party);
+        if same_name(party, &option.name) {
+            if parties.iter().any(|known| same_name(known, party)) {
+                item.get("name").refuse(texts::party_repeated());
+            }
+            parties.push(option.name.clone());
+        }
+    }
+    for party in contest.options.iter_mut().filter_map(|option| option.party.as_mut()) {
+        if let Some(line) = parties.iter().find(|line| same_name(line, party)) {
+            party.clone_from(line);
+        }
+    }
+    Some(contest)
 }
 
 fn distinct_regions(list: &BodyField<'_>) -> Vec<RegionCode> {

@@ -1,7 +1,7 @@
 //! Totals of an earlier election on the wire.
 
 use serde::{Deserialize, Serialize};
-use tally::earlier::{CONTESTANTS_MAX, Contestant, EarlierResult, NAME_BYTES_MAX, REGIONS_MAX, is_name};
+use tally::earlier::{CONTESTANTS_MAX, Contestant, EarlierResult, NAME_BYTES_MAX, REGIONS_MAX};
 use tally::ids::ContestId;
 use utoipa::ToSchema;
 
@@ -67,8 +67,37 @@ body! {
     }
 }
 
+/// Response of `/earlier-results/{contest}/{region}`.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct EarlierPage {
+    /// The stored results of the region and of the regions right below it, by code.
+    pub results: Vec<StoredEarlier>,
+}
+
+/// The stored earlier result of one region.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct StoredEarlier {
+    /// Today's code of the region.
+    pub code: String,
+    /// Name of the earlier election.
+    pub name: String,
+    /// In the order in which they are shown.
+    pub contestants: Vec<EarlierContestant>,
+}
+
+impl StoredEarlier {
+    /// The wire shape of a result.
+    #[must_use]
+    pub fn of(result: EarlierResult) -> Self {
+        let contestant =
+            |Contestant { name, votes, number_now }| EarlierContestant { name, votes, number_now };
+        let contestants = result.contestants.into_iter().map(contestant).collect();
+        Self { code: result.region.to_string(), name: result.name, contestants }
+    }
+}
+
 fn one_line(field: &BodyField<'_>) -> Option<String> {
-    field.text_if(is_name, texts::not_one_line(NAME_BYTES_MAX))
+    field.name(NAME_BYTES_MAX, texts::not_one_line(NAME_BYTES_MAX))
 }
 
 fn contestants(list: &BodyField<'_>) -> Option<Vec<Contestant>> {

@@ -15,6 +15,12 @@ impl BodyField<'_> {
         self.text_if(|text| !text.trim().is_empty() && text.len() <= bytes_max, detail)
     }
 
+    /// A name of 1 to `bytes_max` bytes, cleaned as in tables.
+    pub(super) fn name(&self, bytes_max: usize, detail: Message) -> Option<String> {
+        let name = self.parsed(table::cell::name, texts::name_broken())?;
+        self.or_refuse(Some(name).filter(|name| (1..=bytes_max).contains(&name.len())), detail)
+    }
+
     /// A required integer above 0.
     pub(super) fn positive(&self, detail: Message) -> Option<u64> {
         self.or_refuse(self.value().and_then(Value::as_u64).filter(|number| *number > 0), detail)

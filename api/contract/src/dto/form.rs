@@ -87,6 +87,23 @@ impl Votes {
         self.0.iter().find(|(id, _)| id == option).map(|(_, votes)| *votes)
     }
 
+    /// The count at a position; 0 beyond the end.
+    #[must_use]
+    pub fn at(&self, position: usize) -> u64 {
+        self.0.get(position).map_or(0, |(_, votes)| *votes)
+    }
+
+    /// The counts, in order.
+    pub fn counts(&self) -> impl Iterator<Item = u64> {
+        self.0.iter().map(|(_, votes)| *votes)
+    }
+
+    /// The sum of all counts.
+    #[must_use]
+    pub fn sum(&self) -> u64 {
+        self.counts().fold(0, u64::saturating_add)
+    }
+
     /// Pairs counts with the contest's options, in order. Options without a count get 0.
     #[must_use]
     pub fn named(contest: &Contest, counts: impl IntoIterator<Item = u64>) -> Self {

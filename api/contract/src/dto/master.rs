@@ -42,7 +42,7 @@ body! {
         /// Code.
         pub code: String => parsed(RegionCode::parse, texts::region_code_wrong()),
         /// Name.
-        pub name: String => filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
+        pub name: String => name(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
     }
 
     fn build(entry) -> Option<RegionDefinition> {
@@ -62,7 +62,7 @@ body! {
             one_of(StationKind::ALL, StationKind::name, texts::station_kind_unknown()),
         /// Custom name, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        pub name: Option<String> => optional().filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
+        pub name: Option<String> => optional().name(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
         /// Voters in the register, if known. 0 is stored as not known.
         #[serde(default)]
         pub registered: Option<u32> => optional().count(10_000_000),

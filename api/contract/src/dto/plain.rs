@@ -250,7 +250,6 @@ impl<'a> PlainBody<'a> {
     pub fn read(&self, contest: &Contest) -> Option<(Submission, String)> {
         let mut rules = self.confirm.value().into_iter().flatten();
         let attachments = self.attachments.value().into_iter().flatten();
-        let kind_named = |name: &&str| CountKind::ALL.into_iter().find(|kind| kind.name() == *name);
         let submission = Submission {
             form: self.form.0.read(contest)?,
             confirm: rules.try_fold(RuleSet::default(), |set, rule| Some(set.with(RuleId::parse(rule)?)))?,
@@ -258,7 +257,10 @@ impl<'a> PlainBody<'a> {
             attachments: attachments.map(|hash| parse_hex(hash).map(AttachmentId)).collect::<Option<_>>()?,
             holders: Vec::new(),
             observed_at: self.observed_at.value().map_or(Some(None), |time| parse_time(time).map(Some))?,
-            count_kind: self.count_kind.value().map_or(Some(CountKind::default()), kind_named)?,
+            count_kind: self
+                .count_kind
+                .value()
+                .map_or(Some(CountKind::default()), |name| CountKind::parse(name))?,
         };
         let canonical = self.canonical(&canonical_json(&submission.form, contest));
         Some((submission, canonical))

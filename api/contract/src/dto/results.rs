@@ -16,7 +16,7 @@ use super::text::time;
 /// Sums over the counted forms.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Totals {
-    /// Votes by option.
+    /// Votes by option, as on the forms.
     #[schema(value_type = BTreeMap<String, u64>)]
     pub votes: Votes,
     /// Valid votes.
@@ -27,8 +27,12 @@ pub struct Totals {
     pub total: u64,
     /// Registered voters, from the forms.
     pub registered: u64,
-    /// Voters who voted.
+    /// Voters who voted. Where forms are partial, this and `registered` may be sums over different forms.
     pub turnout: u64,
+    /// The votes that count for shares and seats. Present only where an option is disqualified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<BTreeMap<String, u64>>)]
+    pub counted_votes: Option<Votes>,
 }
 
 /// Counting progress.
@@ -142,6 +146,29 @@ pub struct ResultStationLine {
     /// Its totals; null when absent or held.
     #[schema(required)]
     pub totals: Option<Totals>,
+    /// The kind of its last irregular count, such as `revote`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count_kind: Option<String>,
+}
+
+impl ResultStationLine {
+    /// Its name, with the kind of its last irregular count.
+    #[must_use]
+    pub fn label(&self) -> String {
+        let marked = |kind| format!("{} ({})", self.name, crate::words::count_kind_words(Some(kind)));
+        self.count_kind.as_deref().map_or_else(|| self.name.clone(), marked)
+    }
+}
+
+impl ResultChild {
+    /// The kind of a station's last irregular count.
+    #[must_use]
+    pub fn count_kind(&self) -> Option<&str> {
+        match self {
+            Self::Region(_) => None,
+            Self::Station(line) => line.count_kind.as_deref(),
+        }
+    }
 }
 
 impl ResultsPage {
@@ -168,20 +195,22 @@ impl Totals {
             total: totals.total,
             registered: totals.registered,
             turnout: totals.turnout,
+            counted_votes: contest
+                .has_disqualified()
+                .then(|| Votes::named(contest, contest.counted_votes(totals.votes.iter().copied()))),
         }
     }
 
     /// The totals of one counted form.
     #[must_use]
     pub fn of_form(form: &Form, contest: &Contest) -> Self {
-        Self {
-            votes: Votes::named(contest, form.votes.iter().copied().map(u64::from)),
-            valid: u64::from(form.valid.unwrap_or(0)),
-            invalid: u64::from(form.invalid.unwrap_or(0)),
-            total: u64::from(form.total.unwrap_or(0)),
-            registered: form.registered.map_or(0, |people| u64::from(people.total)),
-            turnout: form.turnout.map_or(0, |turnout| u64::from(turnout.total.total)),
-        }
+        Self::of(&aggregate::Totals::of(form), contest)
+    }
+
+    /// The votes that count for shares and seats.
+    #[must_use]
+    pub fn counted(&self) -> &Votes {
+        self.counted_votes.as_ref().unwrap_or(&self.votes)
     }
 }
 

@@ -53,6 +53,21 @@ pub struct SeatsPage {
     pub parties: Vec<PartySeats>,
     /// By identifier.
     pub constituencies: Vec<SeatAllocation>,
+    /// Constituencies whose seats are not in the estimate; none when missing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<MissingSeats>,
+}
+
+/// A constituency that the estimate lacks.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct MissingSeats {
+    /// Its contest.
+    pub contest: String,
+    /// Its name.
+    pub name: String,
+    /// Its seats, if it was closed. Null for a new one whose seats are not loaded.
+    #[schema(required)]
+    pub seats: Option<u32>,
 }
 
 /// A party in a council.
@@ -64,8 +79,11 @@ pub struct PartySeats {
     pub order: u32,
     /// Name.
     pub name: String,
-    /// Votes for the party and its candidates.
+    /// Votes for the party and its candidates that count.
     pub votes: u64,
+    /// Its votes on the forms. Present only if a disqualification took some away.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub votes_on_forms: Option<u64>,
     /// Estimated seats.
     pub seats: usize,
 }

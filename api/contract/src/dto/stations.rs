@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use super::amendments::Closure;
 use super::flags::Flag;
-use super::form::Form;
+use super::form::{Form, Votes};
 use super::regions::PathStep;
 
 /// Response of `/stations/{station}`.
@@ -70,6 +70,13 @@ pub struct TallyPage {
     /// Whether a rehearsal runs; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
+    /// The kind of its last irregular count, such as `revote`. Corrections keep it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count_kind: Option<String>,
+    /// The form's votes that count. Present only where an option is disqualified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<BTreeMap<String, u64>>)]
+    pub counted_votes: Option<Votes>,
 }
 
 /// One event of a form's history.

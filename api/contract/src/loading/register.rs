@@ -2,7 +2,7 @@
 //!
 //! Invariant: an empty cell or a missing column leaves the stored value unchanged.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use table::{Column, Fault, Row, Shape, cause, cell};
 use tally::command::NAME_BYTES_MAX;
@@ -121,7 +121,7 @@ impl Register {
                 && (code.level() != Level::Village || known.map(|(code, _)| code).eq(&stations));
             return if same { Ok(()) } else { Err(super::repeated(row, first.line)) };
         }
-        self.check_size(row)?;
+        check_size(self.stations.len(), row)?;
         let line = row.line();
         self.regions.insert(code, RegionRow { line, name, renames: true });
         self.stations
@@ -146,7 +146,7 @@ impl Register {
             let same = *first == StationRow { line: first.line, ..station };
             return if same { Ok(()) } else { Err(super::repeated(row, first.line)) };
         }
-        self.check_size(row)?;
+        check_size(self.stations.len(), row)?;
         let mut regions = Vec::new();
         for (level, [column, _]) in LEVEL_COLUMNS {
             let region = code
@@ -174,19 +174,32 @@ impl Register {
     pub fn name_station(&mut self, code: StationCode, kind: Option<StationKind>) {
         self.stations.insert(code, StationRow { kind, ..StationRow::default() });
     }
+}
 
-    fn check_size(&self, row: &Row) -> Result<(), Fault> {
-        if self.stations.len() < STATIONS_MAX {
-            return Ok(());
-        }
-        Err(Fault::of_line(
-            row.line(),
-            cause!(
-                "lebih dari 10 juta TPS; bagi menjadi beberapa berkas",
-                "more than 10 million stations; split the file"
-            ),
-        ))
+fn check_size(stations: usize, row: &Row) -> Result<(), Fault> {
+    if stations < STATIONS_MAX {
+        return Ok(());
     }
+    Err(Fault::of_line(
+        row.line(),
+        cause!(
+            "lebih dari 10 juta TPS; bagi menjadi beberapa berkas",
+            "more than 10 million stations; split the file"
+        ),
+    ))
+}
+
+/// Refuses a table of regions with too many stations, before they take memory. One short row may stand for 999.
+pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault> {
+    let (mut villages, mut stations) = (BTreeSet::new(), 0_usize);
+    for row in rows {
+        let code = row.code("kode").ok().and_then(|code| RegionCode::parse(&code));
+        if let Some(village) = code.filter(|code| code.level() == Level::Village && villages.insert(*code)) {
+            check_size(stations, &row)?;
+            stations = stations.saturating_add(stations_of(&row, village).map_or(0, |codes| codes.len()));
+        }
+    }
+    Ok(())
 }
 
 fn optional_name(row: &Row, column: &str) -> Result<Option<String>, Fault> {

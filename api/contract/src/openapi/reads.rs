@@ -28,6 +28,11 @@ pub(super) fn open() -> Vec<Call> {
         },
         read("/api/v1/seats/{contest}/{region}", "Perkiraan kursi satu dewan", &[("200", Some("SeatsPage"))]),
         read(
+            "/api/v1/earlier-results/{contest}/{region}",
+            "Hasil pemilu terdahulu di satu wilayah dan di bawahnya",
+            &[("200", Some("EarlierPage"))],
+        ),
+        read(
             "/api/v1/amendments/contests/{contest}",
             "Riwayat perubahan satu pemilihan",
             &[("200", Some("AmendmentHistory"))],

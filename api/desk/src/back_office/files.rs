@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::address;
-use super::blocks::{Block, Link, Table};
+use super::blocks::{Block, Link, Table, columns};
 use super::frame::Failure;
 use super::session::Visitor;
 
@@ -41,6 +41,7 @@ impl ExportSlots {
 /// A requested export and its slot.
 pub(super) struct File {
     shape: Shape,
+    is_rehearsal: bool,
     _place: OwnedSemaphorePermit,
 }
 
@@ -53,13 +54,15 @@ pub(super) fn links(visitor: &Visitor) -> Block {
 }
 
 /// The export that the query requests, if any.
-pub(super) fn requested_format(visitor: &Visitor) -> Result<Option<File>, Failure> {
+pub(super) async fn requested_format(visitor: &Visitor) -> Result<Option<File>, Failure> {
     let text = visitor.query_value("berkas");
     if text.is_empty() {
         return Ok(None);
     }
     let shape = Shape::parse(text).ok_or_else(|| Failure::wrong("Bentuk berkas: csv, xlsx, atau pdf."))?;
-    Ok(Some(File { shape, _place: visitor.files.take()? }))
+    let place = visitor.files.take()?;
+    let is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
+    Ok(Some(File { shape, is_rehearsal, _place: place }))
 }
 
 /// One page of an API list.
@@ -134,7 +137,13 @@ impl File {
         (index, cut): (u64, bool),
     ) -> Result<Response, Failure> {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
-        let sheet: Sheet = table.sheet(name, source, cut);
+        let mut sheet: Sheet = table.sheet(name, source, cut);
+        if self.is_rehearsal {
+            // A CSV file has no title, so each row gets the mark too.
+            sheet.title.insert_str(0, "LATIHAN: ");
+            sheet.columns.extend(columns(&["Jenis penghitungan"]));
+            sheet.rows.iter_mut().for_each(|row| row.push("Latihan".into()));
+        }
         let shape = self.shape;
         // Thousands of rows take a while, so use a blocking thread.
         let written = tokio::task::spawn_blocking(move || sheet.answer(shape)).await;

@@ -9,7 +9,7 @@ use api_contract::dto::stations::{HistoryEntry, StationPage, TallyPage};
 use api_contract::dto::steps::StepBody;
 use api_contract::error::ProblemBody;
 use api_contract::limits::JSON_BYTES_MAX;
-use api_contract::words::role_words;
+use api_contract::words::{count_kind_words, role_words};
 use api_site::export::Value;
 use api_site::web::{event_words, level_words, state_words, when};
 use axum::body::Body;
@@ -123,6 +123,9 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         ("Kode TPS".to_owned(), station.code.clone()),
         ("Letak".to_owned(), place.join(" \u{203a} ")),
     ];
+    if let Some(kind) = &tally.count_kind {
+        pairs.push(("Jenis".to_owned(), count_kind_words(Some(kind)).to_owned()));
+    }
     if let Some(level) = &tally.certified_level {
         pairs.push(("Disahkan di tingkat".to_owned(), level_words(level).to_owned()));
     }
@@ -161,10 +164,18 @@ pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
 }
 
 fn steps(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Vec<Block> {
-    if tally.state == "absent" {
-        return Vec::new();
-    }
     let address = format!("/meja/formulir/{}/{}", contest.id, tally.station);
+    let mut blocks = Vec::new();
+    if visitor.is(&["officer", "super_admin"]) && tally.state != "withdrawn" {
+        let mut links =
+            vec![Link::new(format!("{address}/ulang"), "Isi hasil pemungutan ulang atau susulan")];
+        let unmark = Link::new(format!("{address}/ulang?jenis=unmarked"), "Cabut tanda yang keliru");
+        links.extend(tally.count_kind.as_ref().map(|_| unmark));
+        blocks.push(Block::Links(links));
+    }
+    if tally.state == "absent" {
+        return blocks;
+    }
     let step = |step: &str, button: &str, extra: Vec<Field>| {
         let mut fields = vec![
             Field::hidden("langkah", step),
@@ -175,7 +186,6 @@ fn steps(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Vec<Block> 
         let form = Form::posting(format!("{address}/langkah"), button, fields);
         Block::Form(Form { inline: true, grave: true, ..form })
     };
-    let mut blocks = Vec::new();
     let certifies = visitor.is(&["certifier", "super_admin"]);
     let reviews = visitor.is(&["reviewer", "super_admin"]);
     if reviews && tally.state != "certified" {

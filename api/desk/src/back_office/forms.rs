@@ -69,7 +69,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         let frame = Frame::inside(title, &visitor);
         return Ok(frame::page(frame, title, vec![Section::new("", vec![Block::Form(filter)])]));
     }
-    if let Some(file) = files::requested_format(&visitor)? {
+    if let Some(file) = files::requested_format(&visitor).await? {
         let export = files::read_all::<Forms>(&visitor, |limit, next| criteria.path(limit, next)).await?;
         let name = format!("formulir-{}-{}", criteria.contest, criteria.region);
         return file.of(&table(&criteria, export.rows, false), &name, (export.index, export.cut)).await;

@@ -75,7 +75,8 @@ pub(super) struct Frame {
 }
 
 /// The messages that a URL may name. Other values are ignored, so a URL cannot inject text.
-const MESSAGES: [(&str, &str); 14] = [
+const MESSAGES: [(&str, &str); 15] = [
+    ("disimpan", "Formulir disimpan. Angka sebelumnya tetap ada dalam riwayat."),
     ("ditahan", "Formulir ditahan dan tidak ikut dijumlahkan."),
     ("dilepas", "Penahanan dicabut; formulir ikut dijumlahkan."),
     ("disahkan", "Formulir disahkan."),

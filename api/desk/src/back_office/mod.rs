@@ -17,6 +17,7 @@ mod frame;
 mod gateways;
 mod home;
 mod master;
+mod new_count;
 mod paper;
 mod people;
 mod profile;
@@ -61,6 +62,7 @@ pub fn router(routes: Router) -> Router {
         .route("/meja/formulir/{contest}/{station}/langkah", post(form::step))
         .route("/meja/formulir/{contest}/{station}/baca", get(reading::blank).post(reading::send))
         .route("/meja/formulir/{contest}/{station}/berikut", get(reading::next))
+        .route("/meja/formulir/{contest}/{station}/ulang", get(new_count::blank).post(new_count::send))
         .route("/meja/lampiran/{sha256}", get(form::attachment))
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))

@@ -10,6 +10,7 @@ use api_site::web::paper::{BALLOTS, DISABLED, PEOPLE, SUMS, USE_OF_BALLOTS, VALI
 use serde_json::{Map, Value as Json};
 
 use super::blocks::{Field, Group, Kind, Row, Table, columns};
+use super::frame::Failure;
 
 const PARTS: [(&str, &str); 3] = [("male", "L"), ("female", "P"), ("total", "Jumlah")];
 
@@ -163,4 +164,29 @@ pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
             .map_or_else(|| pointer.clone(), |(_, name)| name.clone())
     });
     named.collect()
+}
+
+/// Gives each box the message of its pointer, or of the section around it.
+pub(super) fn mark(groups: &mut [Group], faults: &[(String, String)]) {
+    for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
+        let own = |pointer: &str| {
+            field.name.strip_prefix(pointer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        field.error =
+            faults.iter().find(|(pointer, _)| own(pointer)).map(|(_, text)| text.clone()).unwrap_or_default();
+    }
+}
+
+/// Converts the API's validation errors into messages for the boxes.
+pub(super) fn box_faults(failure: &Failure, typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
+    let fault = |pointer: &String| {
+        let pointer = pointer.strip_prefix("/form").filter(|rest| !rest.is_empty())?;
+        let text = if typed(pointer).is_empty() {
+            "Kotak ini belum diisi. Tulis 0 kalau di formulir kosong."
+        } else {
+            "Tulis angka saja, paling banyak enam digit."
+        };
+        Some((pointer.to_owned(), text.to_owned()))
+    };
+    failure.pointers().iter().filter_map(fault).collect()
 }

@@ -44,7 +44,7 @@ fn path(visitor: &Visitor, limit: usize, next: Option<&str>) -> String {
 
 /// `GET /meja/akun`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
-    if let Some(file) = files::requested_format(&visitor)? {
+    if let Some(file) = files::requested_format(&visitor).await? {
         let entries =
             files::read_all::<Accounts>(&visitor, |limit, next| path(&visitor, limit, next)).await?;
         return file.of(&table(&entries.rows), "akun", (entries.index, entries.cut)).await;
@@ -258,7 +258,7 @@ pub(super) async fn sessions(visitor: Visitor) -> Result<Response, Failure> {
     let path = |limit: usize, next: Option<&str>| {
         format!("/api/v1/accounts/sessions?limit={limit}{}", parameter("next", next.unwrap_or_default()))
     };
-    if let Some(file) = files::requested_format(&visitor)? {
+    if let Some(file) = files::requested_format(&visitor).await? {
         let entries = files::read_all::<Sessions>(&visitor, path).await?;
         return file.of(&session_table(&entries.rows), "pengguna-aktif", (entries.index, entries.cut)).await;
     }

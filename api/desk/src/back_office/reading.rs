@@ -67,13 +67,7 @@ fn drawn(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String)
     let mut form = Form::under(key, format!("{address}/baca"), "Kirim bacaan", hidden);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
     form.groups.extend(paper::groups(&contest, typed));
-    for field in form.groups.iter_mut().flat_map(|group| &mut group.fields) {
-        let own = |pointer: &str| {
-            field.name.strip_prefix(pointer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-        };
-        field.error =
-            faults.iter().find(|(pointer, _)| own(pointer)).map(|(_, text)| text.clone()).unwrap_or_default();
-    }
+    paper::mark(&mut form.groups, &faults);
     form.groups.extend(confirmation.map(|field| Group { heading: String::new(), fields: vec![field] }));
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
     let text = format!(
@@ -112,20 +106,6 @@ fn confirmation(form: &serde_json::Value) -> Field {
     Field::new(CONFIRMATION, label, Kind::Check).optional().holding(hex(&Sha256::digest(form.to_string())))
 }
 
-/// Converts the API's validation errors into messages for the boxes.
-fn box_faults(failure: &Failure, typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
-    let fault = |pointer: &String| {
-        let pointer = pointer.strip_prefix("/form").filter(|rest| !rest.is_empty())?;
-        let text = if typed(pointer).is_empty() {
-            "Kotak ini belum diisi. Tulis 0 kalau di formulir kosong."
-        } else {
-            "Tulis angka saja, paling banyak enam digit."
-        };
-        Some((pointer.to_owned(), text.to_owned()))
-    };
-    failure.pointers().iter().filter_map(fault).collect()
-}
-
 /// `POST /meja/formulir/{contest}/{station}/baca`.
 pub(super) async fn send(
     Path((contest, station)): Path<(String, String)>,
@@ -160,7 +140,7 @@ pub(super) async fn send(
     if !failure.is_open() {
         (attempt.key, attempt.revision) = (uuid::Uuid::new_v4(), details.tally.revision);
     }
-    let mut faults = box_faults(&failure, typed);
+    let mut faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() {
         failure.text()
     } else {

@@ -54,7 +54,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let (node, index) = (answer.node, answer.index);
     let table = table(contest, &answer.value);
-    if let Some(file) = files::requested_format(&visitor)? {
+    if let Some(file) = files::requested_format(&visitor).await? {
         let name = format!("rekap-{}-{region}", contest.id);
         return file.of(&table, &name, (index.unwrap_or_default(), false)).await;
     }
@@ -82,7 +82,12 @@ fn table(contest: &Contest, results: &ResultsPage) -> Table {
         columns(&["Wilayah", "#TPS", "#Masuk", "#Bertanda", "#Ditahan", "#Disahkan"])
     };
     let choices = ballot(&contest.options).into_iter();
-    heads.extend(choices.map(|choice| Column { name: choice.line(), numeric: true }));
+    let totals = &results.totals;
+    heads.extend(choices.map(|choice| {
+        let is_void = totals.counted().at(choice.position) < totals.votes.at(choice.position);
+        let note = if is_void { " (di formulir, sebelum pembatalan)" } else { "" };
+        Column { name: choice.line() + note, numeric: true }
+    }));
     heads.extend(columns(&["#Suara sah", "#Tidak sah", "#Pengguna hak pilih"]));
     let mut rows: Vec<Row> = results.children.iter().map(|child| row(contest, child)).collect();
     rows.push(total(contest, results, stations));
@@ -108,7 +113,7 @@ fn row(contest: &Contest, child: &ResultChild) -> Row {
         }
         ResultChild::Station(line) => {
             let mut cells =
-                vec![Value::Text(format!("{} {}", line.code, line.name)), state_words(&line.state).into()];
+                vec![Value::Text(format!("{} {}", line.code, line.label())), state_words(&line.state).into()];
             cells.extend([u64::from(line.revision), line.flags].map(Value::Count));
             cells.extend(sums(contest, line.totals.as_ref()));
             let address = Some(format!("/meja/formulir/{}/{}", contest.id, line.code));

@@ -66,7 +66,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let (mut records, cut) = lines(&visitor, (after, upto)).await?;
     records.reverse();
-    if let Some(file) = files::requested_format(&visitor)? {
+    if let Some(file) = files::requested_format(&visitor).await? {
         return file
             .of(&table(records.iter().map(file_row), (after, upto)), "log-audit", (newest, cut))
             .await;

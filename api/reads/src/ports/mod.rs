@@ -6,6 +6,7 @@
 mod attachments;
 mod backups;
 mod diagnostics;
+mod share_cache;
 mod summary;
 mod view;
 
@@ -27,6 +28,7 @@ pub use attachments::{
 };
 pub use backups::{Backups, OfferedBackup};
 pub use diagnostics::Diagnostics;
+pub use share_cache::ShareCache;
 pub use summary::{HealthCheck, Leadership, NodeSummary};
 pub use tally::query::{AuditPosition, ChangeEntry, ChangePage, ComplaintPosition, OpenComplaints};
 pub use view::StateView;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tally::query::StateQueries;
 use transparency::totals::SignedTotals;
 
-use super::{ConfirmationTime, ReadError};
+use super::{ConfirmationTime, ReadError, ShareCache};
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
@@ -13,6 +13,8 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;
+    /// The cache that all views of this node share.
+    fn share_cache(&self) -> &ShareCache;
     /// The newest signed totals that this node has recomputed and can prove.
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         None

@@ -16,20 +16,22 @@ use super::fields::{percent, row, sums_file};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// Digits without a leading zero.
-pub(super) fn parse_code(text: &str) -> Option<u64> {
-    text.parse().ok().filter(|code: &u64| code.to_string() == text)
+/// The number of a code such as `3201`, or `3201-psu` for a contest that replaced that one. It has no leading zero.
+pub(super) fn code_number(code: &str) -> Option<u64> {
+    let digits = code.split('-').next()?;
+    digits.parse().ok().filter(|number: &u64| number.to_string() == digits)
 }
 
-/// The code of a constituency: 3201 for `pdpr-3201`. A contest with another kind of identifier has none.
-pub(super) fn code_of(contest: &Contest) -> Option<u64> {
-    parse_code(contest.id.as_str().strip_prefix(&contest.kind)?.strip_prefix('-')?)
+/// The code of a constituency and its number: 3201 for `pdpr-3201`. A contest with another kind of identifier has none.
+pub(super) fn code_of(contest: &Contest) -> Option<(&str, u64)> {
+    let code = contest.id.as_str().strip_prefix(&contest.kind)?.strip_prefix('-')?;
+    Some((code, code_number(code)?))
 }
 
-/// The code of the constituency and the position on its ballot. Without a code, the option's identifier.
+/// The number of the constituency and the position on its ballot. Without a code, the option's identifier.
 pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     match code_of(contest) {
-        Some(code) => format!("{code}{position:04}"),
+        Some((_, number)) => format!("{number}{position:04}"),
         None => contest.options.get(position).map(|option| option.id.clone()).unwrap_or_default(),
     }
 }
@@ -129,9 +131,9 @@ pub(super) fn council(
     let mut table = Map::new();
     for part in election.constituencies_in(region) {
         let Some(line) = crate::results::read_sums(view, &part.contest, region)? else { continue };
-        let key = code_of(&part.contest).map_or(line.contest, |code| code.to_string());
+        let key = code_of(&part.contest).map_or(line.contest, |(code, _)| code.to_owned());
         let votes = chart(&by_party(election, part, &line.totals));
-        table.insert(key, row(votes, (line.progress.reported, line.progress.stations)));
+        table.insert(key, row(votes, (line.progress.reported, line.progress.stations), None));
     }
     let chart = party_votes(election, region, &page.totals);
     Ok(Some(Value::Object(sums_file(&page, election.summary(), chart, table))))

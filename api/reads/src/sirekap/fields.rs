@@ -2,11 +2,11 @@
 
 use api_contract::dto::results::{ResultsPage, Totals};
 use api_contract::dto::text::{day, local_seconds, parse_time};
+use api_contract::words::count_kind_words;
 use serde_json::{Map, Value};
 use tally::calendar::{Day, Zone};
 use tally::contest::Contest;
 use tally::ids::LogTime;
-use tally::station::CountKind;
 
 /// Formats a time as Sirekap does: Jakarta time, to the second. Before the first form it is the start of the poll day,
 /// so all nodes agree. For a contest without a poll day it is the start of the Unix epoch.
@@ -29,9 +29,13 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
     Value::from(f64::from(u16::try_from(hundredths).unwrap_or(10_000)) / 100.0)
 }
 
-/// A line of a `table`.
-pub(super) fn row(mut row: Map<String, Value>, (reported, stations): (u64, u64)) -> Value {
-    row.insert("psu".to_owned(), Value::from(kind_words(CountKind::Regular)));
+/// A line of a `table`. Only a station has a `kind` of count.
+pub(super) fn row(
+    mut row: Map<String, Value>,
+    (reported, stations): (u64, u64),
+    kind: Option<&str>,
+) -> Value {
+    row.insert("psu".to_owned(), Value::from(count_kind_words(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));
     row.insert("status_progress".to_owned(), Value::from(reported > 0));
     Value::Object(row)
@@ -53,17 +57,4 @@ pub(super) fn sums_file(
         ("progres", progress),
     ];
     fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
-}
-
-/// KPU's term for a kind of count.
-pub(super) const fn kind_words(kind: CountKind) -> &'static str {
-    match kind {
-        CountKind::Regular => "Reguler",
-        CountKind::Recount => "Penghitungan Suara Ulang",
-        CountKind::DelayedCount => "Penghitungan Suara Susulan",
-        CountKind::Revote => "Pemungutan Suara Ulang",
-        CountKind::DelayedVote => "Pemungutan Suara Susulan",
-        CountKind::ContinuedVote => "Pemungutan Suara Lanjutan",
-        CountKind::Rehearsal => "Latihan",
-    }
 }

@@ -4,14 +4,14 @@
 
 use api_contract::dto::results::ResultChild;
 use api_contract::dto::text::parse_time;
+use api_contract::words::count_kind_words;
 use serde_json::{Map, Value, json};
 use tally::contest::Contest;
 use tally::election::Election;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
-use tally::station::CountKind;
 
-use super::fields::{kind_words, percent, votes, written};
+use super::fields::{percent, votes, written};
 use super::{lists, station};
 use crate::ports::{ReadError, StateView};
 use crate::results;
@@ -40,7 +40,6 @@ pub(super) fn sums(
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
     let contest = contest_around(election, region).unwrap_or(election.summary());
     let Some(page) = results::read(view, contest, region)? else { return Ok(None) };
-    let regular = kind_words(CountKind::Regular);
     let mut table = Map::new();
     for child in &page.children {
         let (code, counts, reported, stations) = match child {
@@ -62,7 +61,7 @@ pub(super) fn sums(
         };
         let mut line = with_progress(counts.unwrap_or_default(), reported, stations);
         line.extend([
-            ("psu".to_owned(), json!(regular)),
+            ("psu".to_owned(), json!(count_kind_words(child.count_kind()))),
             ("status_progress".to_owned(), json!(reported > 0)),
         ]);
         table.insert(code.clone(), Value::Object(line));
@@ -71,7 +70,7 @@ pub(super) fn sums(
     Ok(Some(json!({
         "mode": "hhcw",
         "tungsura": { "chart": with_progress(votes(&page.totals), reported, stations), "table": table },
-        "psu": regular,
+        "psu": count_kind_words(None),
         "progres": { "total": stations, "progres": reported },
         "ts": written(page.as_of.at.as_deref().and_then(parse_time), contest),
     })))

@@ -53,7 +53,8 @@ pub(super) fn parties(view: &dyn StateView) -> Value {
 }
 
 /// The candidates of a constituency. Rakit stores neither sex nor residence, so both are null.
-pub(super) fn candidates(catalog: &Catalog, code: u64, by_party: bool) -> Option<Value> {
+pub(super) fn candidates(catalog: &Catalog, code: ContestId, by_party: bool) -> Option<Value> {
+    let (_, code) = code.as_str().split_once('-')?;
     let (election, constituency) = catalog.elections().find_map(|election| {
         let kind = election.kind();
         let listed = if by_party { kind.council.is_some() } else { kind.id == "pdpd" };
@@ -83,12 +84,12 @@ pub(super) fn candidates(catalog: &Catalog, code: u64, by_party: bool) -> Option
 /// The constituencies of a council. The list of the DPR and those of a DPRD name their fields differently.
 pub(super) fn constituencies(election: &Election, council: RegionCode) -> Value {
     let lines = election.constituencies_in(council).iter().filter_map(|part| {
-        let (code, name) = (code_of(&part.contest)?, &part.contest.name);
+        let ((code, number), name) = (code_of(&part.contest)?, &part.contest.name);
         let name = name.strip_prefix(election.kind().name).map_or(name.as_str(), str::trim_start);
         Some(if council == RegionCode::NATION {
-            json!({ "id": code, "kode": code.to_string(), "nama": name })
+            json!({ "id": number, "kode": code, "nama": name })
         } else {
-            json!({ "id_dapil": code, "kode_dapil": code.to_string(), "nama_dapil": name })
+            json!({ "id_dapil": number, "kode_dapil": code, "nama_dapil": name })
         })
     });
     lines.collect()

@@ -30,8 +30,8 @@ pub enum SirekapFile {
     NationalConstituencies(ContestId),
     /// `/pemilu/caleg/partai/{dapil}.json` and `/pemilu/caleg/dpd/{dapil}.json`.
     Candidates {
-        /// The code of the constituency.
-        code: u64,
+        /// The identifier of its contest, with `dapil` in place of the election.
+        code: ContestId,
         /// Whether its candidates are on party lists.
         by_party: bool,
     },
@@ -70,7 +70,7 @@ impl SirekapFile {
             Some(("caleg", rest)) => {
                 let (list, code) =
                     rest.split_once('/').filter(|(list, _)| ["partai", "dpd"].contains(list))?;
-                Some(Self::Candidates { code: constituencies::parse_code(code)?, by_party: list == "partai" })
+                Some(Self::Candidates { code: constituency("dapil", code)?, by_party: list == "partai" })
             }
             Some(_) => None,
         }
@@ -116,7 +116,7 @@ impl SirekapFile {
             Some((above, code)) => (named(above)?, code),
             None => (RegionCode::NATION, codes),
         };
-        let contest = ContestId::parse(&format!("{election}-{}", constituencies::parse_code(code)?))?;
+        let contest = constituency(election, code)?;
         (council.level() == level).then_some(Self::Constituency(contest, council))
     }
 
@@ -142,6 +142,11 @@ impl SirekapFile {
             Self::HeadStation(id, station) => heads::form(view, id, station),
         }
     }
+}
+
+/// The identifier of the constituency with this code.
+fn constituency(election: &str, code: &str) -> Option<ContestId> {
+    constituencies::code_number(code).and_then(|_| ContestId::parse(&format!("{election}-{code}")))
 }
 
 /// The region for a path like `31/3101/310101`. Each segment must be a child of the previous one.
@@ -213,7 +218,7 @@ mod tests {
                 "/pemilu/hhcd/pdprdk/32/3273/327301.json",
                 SirekapFile::Constituency(id("pdprdk-327301"), region("3273")),
             ),
-            ("/pemilu/caleg/dpd/32.json", SirekapFile::Candidates { code: 32, by_party: false }),
+            ("/pemilu/caleg/dpd/32.json", SirekapFile::Candidates { code: id("dapil-32"), by_party: false }),
             ("/pemilu/hhcw/ppwp.json", SirekapFile::Results(contest, RegionCode::NATION)),
             ("/pemilu/hhcw/ppwp/31.json", SirekapFile::Results(contest, region("31"))),
             ("/pemilu/hhcw/ppwp/31/3101/310101/3101011001.json", village),

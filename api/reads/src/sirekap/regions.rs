@@ -1,13 +1,13 @@
 //! `hhcw`: the sums of a region and of the regions or stations below it.
 
 use api_contract::dto::results::{ResultChild, Totals};
+use api_contract::words::count_kind_words;
 use serde_json::Value;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
-use tally::station::CountKind;
 
 use super::constituencies::{party_votes, with_candidates};
-use super::fields::{kind_words, percent, row, sums_file, votes};
+use super::fields::{percent, row, sums_file, votes};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
@@ -38,9 +38,9 @@ pub(super) fn sums(
                 (&line.code, line.totals.as_ref(), (u64::from(line.revision > 0), 1))
             }
         };
-        (code.clone(), row(totals.map(votes).unwrap_or_default(), progress))
+        (code.clone(), row(totals.map(votes).unwrap_or_default(), progress, child.count_kind()))
     });
     let mut file = sums_file(&page, &contest, chart, table.collect());
-    file.insert("psu".to_owned(), Value::from(kind_words(CountKind::Regular)));
+    file.insert("psu".to_owned(), Value::from(count_kind_words(None)));
     Ok(Some(Value::Object(file)))
 }

@@ -9,10 +9,10 @@ use tally::region::StationCode;
 use tally::station::CountKind;
 
 use super::constituencies::{by_party, code_of, with_candidates};
-use super::fields::{kind_words, votes, written};
+use super::fields::{votes, written};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
-use crate::stations::photos;
+use crate::stations::{count_kind, photos};
 
 pub(super) fn form(
     view: &dyn StateView,
@@ -37,13 +37,14 @@ pub(super) fn form(
     }
     let form = tally.as_ref().map(|tally| &tally.form);
     let administration = form.and_then(administration);
-    let kind = reported.map(|event| event.count_kind).filter(|kind| *kind != CountKind::Regular);
+    let rehearsal = reported.map(|event| event.count_kind).filter(|kind| *kind == CountKind::Rehearsal);
+    let kind = rehearsal.or_else(|| count_kind(&events));
     let common = json!({
         "status_suara": form.is_some(),
         "status_adm": administration.is_some(),
         "images": images,
         "administrasi": administration,
-        "psu": kind.map(kind_words),
+        "psu": kind.map(api_contract::words::count_kind),
         "ts": written(tally.as_ref().map(|tally| tally.at), contest),
     });
     let election = view.catalog().election(&id).filter(|election| election.kind().council.is_some());
@@ -76,7 +77,7 @@ fn party_lists(election: &Election, constituency: &Constituency, form: Option<&F
         lists.unzip::<_, _, Map<_, _>, Map<_, _>>()
     });
     let (chart, candidates) = lists.unzip();
-    json!({ "chart": chart, "caleg": candidates, "kode_dapil": code_of(contest).map(|code| code.to_string()) })
+    json!({ "chart": chart, "caleg": candidates, "kode_dapil": code_of(contest).map(|(code, _)| code) })
 }
 
 /// Parts I, I.B and V; `None` unless all of them are known.

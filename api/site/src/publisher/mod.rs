@@ -154,10 +154,10 @@ impl Publisher {
         loop {
             let began = Instant::now();
             let publisher = Arc::clone(&self);
+            // The first round has no time budget: the node is not ready until it ends.
+            let whole = !self.ready();
             // Rendering reads the disk and compresses, so it runs on a blocking thread.
             let round = tokio::task::spawn_blocking(move || {
-                // The first round has no time budget: the node is not ready until it ends.
-                let whole = !publisher.ready();
                 publisher.round_while(&mut || whole || began.elapsed() < ROUND_MAX)
             });
             let failed = match round.await {
@@ -169,7 +169,9 @@ impl Publisher {
             if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
-            let rest = began.elapsed().saturating_mul(REST_FACTOR).max(ROUND_INTERVAL);
+            // A long first round must not freeze the pages of a node that has just become ready.
+            let worked = if whole { Duration::ZERO } else { began.elapsed() };
+            let rest = worked.saturating_mul(REST_FACTOR).max(ROUND_INTERVAL);
             tokio::select! {
                 biased;
                 () = stop.as_mut() => {

@@ -1,15 +1,22 @@
 //! Shows amendments to master data on pages: notices at the top, the history below.
 
+use std::collections::BTreeMap;
+
+use api_contract::ballot::ballot;
 use api_contract::dto::amendments::{AmendmentLine, ChangedValue, withdrawal_message};
+use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::regions::closed_children;
 use tally::amendment::{Subject, Withdrawal};
 use tally::contest::Contest;
+use tally::disqualification::Recipient;
 use tally::region::{Level, RegionCode};
 use tally::station::Station;
 
 /// Maximum history entries on a page, and values per entry. The JSON has all of them.
 const SHOWN_MAX: usize = 10;
+
+const VOID: &str = "Suaranya tidak dihitung untuk persentase, ambang batas, dan kursi.";
 
 /// A prominent notice.
 #[derive(Clone, Debug)]
@@ -42,11 +49,51 @@ pub(super) fn notices(
         let address = successor.map(|contest| format!("/{}/{}", contest.id, contest.region()));
         notices.push(notice("Pemilihan ini sudah ditutup. Formulirnya tetap dapat dibaca.", address));
     }
+    notices.extend(disqualifications(view, contest, region).iter().map(|text| notice(text, None)));
     if let Some(successor) = view.region(region)?.and_then(|region| region.successor) {
         let address = contest.held_in(successor).then(|| format!("/{}/{successor}", contest.id));
         notices.push(notice(&format!("Wilayah ini sudah dialihkan ke wilayah {successor}."), address));
     }
     Ok(notices)
+}
+
+/// A notice for each disqualified option, with the reason and the effect on its votes. An election names only parties.
+pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
+    let mut texts = Vec::new();
+    for (option, reason, to_party) in disqualified_options(contest) {
+        let effect = if to_party { "Suaranya dihitung untuk partainya." } else { VOID };
+        texts.push(format!("Nomor {option} dibatalkan. {effect} Alasan: {reason}"));
+    }
+    let mut parties: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for part in elections::with_disqualified(view, contest, region) {
+        for line in part.contest.options.iter().filter(|option| option.is_party()) {
+            if let Some(mark) = part.contest.disqualification(&line.id) {
+                parties.entry((line.order, &line.name, &mark.reason)).or_default().push(&part.contest.name);
+            }
+        }
+    }
+    for ((number, name, reason), parts) in parties {
+        let place = if let [only] = parts[..] { only.to_owned() } else { format!("{} dapil", parts.len()) };
+        texts.push(format!("Nomor {number}. {name} dibatalkan di {place}. {VOID} Alasan: {reason}"));
+    }
+    let more = texts.len().saturating_sub(SHOWN_MAX);
+    texts.truncate(SHOWN_MAX);
+    texts
+        .extend((more > 0).then(|| format!("Ada {more} pembatalan lain; semuanya ada di /api/v1/contests.")));
+    texts
+}
+
+/// The number and name of each, its reason, and whether its party gets its votes.
+fn disqualified_options(contest: &Contest) -> Vec<(String, &str, bool)> {
+    if !contest.has_disqualified() {
+        return Vec::new();
+    }
+    let recipients = contest.recipients();
+    let marked = ballot(&contest.options).into_iter().filter_map(|choice| {
+        let to_party = matches!(recipients.get(choice.position), Some(Recipient::Party(_)));
+        Some((choice.line(), contest.disqualification(&choice.option.id)?.reason.as_str(), to_party))
+    });
+    marked.collect()
 }
 
 /// The notice of a withdrawn station.
@@ -131,6 +178,7 @@ fn word(name: &str) -> &str {
         "true" => "ya",
         "false" => "tidak",
         "active" => "aktif",
+        "disqualified" => "dibatalkan",
         "retired" => "ditutup",
         "dissolved" => "dialihkan",
         "not_held" => "tidak diadakan",

@@ -12,7 +12,7 @@ use tally::contest::Contest;
 use tally::form::{Form, People};
 use tally::ids::hex;
 use tally::region::StationCode;
-use tally::station::{Event, Station, Tally};
+use tally::station::{CountKind, Event, Station, Tally};
 
 use super::amendments::{self, Entry};
 use super::complaints::{self, ComplaintLine};
@@ -45,6 +45,8 @@ pub(super) struct FormPage {
     state_class: &'static str,
     state_meaning: &'static str,
     partial: bool,
+    /// The kind of its last irregular count.
+    count_kind: Option<&'static str>,
     flags: Vec<FlagLine>,
     form: Option<Paper>,
     photos: Vec<String>,
@@ -94,6 +96,7 @@ pub(super) struct VotesRow {
 
 struct EventLine {
     kind: &'static str,
+    count_kind: Option<&'static str>,
     revision: u32,
     state: &'static str,
     time: String,
@@ -159,6 +162,7 @@ pub(super) fn render(
         state_class: kept.map_or("absent", |state| state.name()),
         state_meaning,
         partial: tally.as_ref().is_some_and(|tally| tally.form.partial()),
+        count_kind: api_reads::stations::count_kind(&events).map(api_contract::words::count_kind),
         flags: flag_lines(tally.as_ref(), contest, &station),
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),
         photos: photos(&events),
@@ -255,6 +259,8 @@ fn history(events: &[Event], contest: &Contest, zone: Zone) -> Vec<EventLine> {
         let digest = hex(&event.digest.0);
         EventLine {
             kind: words::event(event.kind),
+            count_kind: (event.count_kind.is_irregular() || event.count_kind == CountKind::Unmarked)
+                .then(|| api_contract::words::count_kind(event.count_kind)),
             revision: event.revision,
             state: words::state(Some(event.state)),
             time: moment::written(event.at, zone),

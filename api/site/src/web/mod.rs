@@ -56,6 +56,7 @@ use tally::ids::ContestId;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::{EventKind, TallyState};
 
+pub(crate) use amendments::disqualifications;
 pub(crate) use assets::PublicFile;
 pub use frame::Conditions;
 pub use notice::{NOT_FOUND, UNAVAILABLE};

@@ -25,7 +25,8 @@ impl Share {
     #[must_use]
     pub(super) fn of_progress(part: u64, whole: u64) -> Option<Self> {
         let rounded = Self::of(part, whole)?;
-        let basis_points = if part < whole { rounded.basis_points.min(9_999) } else { rounded.basis_points };
+        // A trend may have counted stations that were withdrawn later.
+        let basis_points = rounded.basis_points.min(if part < whole { 9_999 } else { WHOLE });
         let basis_points = if part > 0 { basis_points.max(1) } else { basis_points };
         Some(Self { basis_points })
     }

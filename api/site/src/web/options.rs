@@ -18,6 +18,8 @@ pub(super) struct OptionLine {
     pub(super) number: String,
     pub(super) name: String,
     pub(super) party: Option<String>,
+    /// Says that votes on the forms do not count.
+    pub(super) disqualified: Option<String>,
     pub(super) count: u64,
     pub(super) votes: String,
     pub(super) percent: String,
@@ -33,6 +35,7 @@ pub(super) struct CandidateLine {
     pub(super) number: String,
     pub(super) name: String,
     pub(super) votes: String,
+    pub(super) disqualified: Option<String>,
 }
 
 /// A party with its candidates, or an option that stands alone.
@@ -81,6 +84,7 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
         number: choice.number(),
         name: choice.option.name.clone(),
         votes: grouped(votes_at(totals, choice.position)),
+        disqualified: disqualified(totals.votes.at(choice.position), votes_at(totals, choice.position)),
     };
     let line = |(place, list): (usize, &List<'_>)| {
         let (option, votes) = (list.head.option, list.votes(totals));
@@ -88,6 +92,10 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
             number: list.head.number(),
             name: option.name.clone(),
             party: option.party.clone().filter(|_| !option.is_party()),
+            disqualified: disqualified(
+                list.positions().map(|position| totals.votes.at(position)).sum(),
+                votes,
+            ),
             count: votes,
             votes: grouped(votes),
             percent: percent(votes, whole),
@@ -99,6 +107,12 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
         }
     };
     lists.iter().enumerate().map(line).collect()
+}
+
+/// The note on a line that has fewer votes than the forms give it.
+pub(super) fn disqualified(on_forms: u64, counted: u64) -> Option<String> {
+    let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
+    (counted < on_forms).then(|| format!("{word}; di formulir {} suara", grouped(on_forms)))
 }
 
 fn color(option: &ContestOption, place: usize) -> String {

@@ -87,7 +87,8 @@ impl Canvas {
     }
 
     fn option(&mut self, top: u32, option: &OptionLine, all_votes: u64) {
-        let name = format!("{}. {}", option.number, option.name);
+        let mark = if option.count == 0 && option.disqualified.is_some() { "(dibatalkan) " } else { "" };
+        let name = format!("{}. {mark}{}", option.number, option.name);
         self.write((MARGIN, top.saturating_add(6), SHARE_LEFT), SMALL_BOLD, INK, &name);
         self.write((SHARE_LEFT, top, WIDTH), LARGE, INK, &format!("{:>8}", option.percent));
         let length = option.count.saturating_mul(BAR_WIDTH.into()).checked_div(all_votes).unwrap_or(0);

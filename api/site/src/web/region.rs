@@ -15,6 +15,7 @@ use tally::contest::Contest;
 use tally::election::Constituency;
 use tally::ids::{ContestId, LogTime};
 use tally::region::{Level, RegionCode};
+use tally::shares::{Ratio, Shares};
 
 use super::amendments::{self, Entry};
 use super::children::{self, Child};
@@ -98,6 +99,8 @@ struct SumLine {
     name: &'static str,
     count: String,
     share: Option<String>,
+    /// The forms that the share is taken over, unless these are all counted ones.
+    forms: Option<String>,
 }
 
 /// One option's column in the table.
@@ -154,7 +157,7 @@ pub(super) fn render(
         options,
         constituencies: constituencies(parts.unwrap_or_default()),
         seats: seats::address(view, contest, code)?,
-        sums: sum_lines(&page.totals),
+        sums: sum_lines(&page, api_reads::shares::read(view, &contest.id, code)?),
         columns: columns(contest),
         long_ballot: contest.options.len() > COLUMNS_MAX,
         children_word: words::children(code.level()),
@@ -245,29 +248,33 @@ fn progress(progress: &results::Progress) -> Progress {
     }
 }
 
-/// The votes of an option; none reported yet is zero.
+/// The votes of an option that count; none reported yet is zero.
 pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
-    totals.votes.0.get(position).map_or(0, |(_, votes)| *votes)
+    totals.counted().at(position)
 }
 
-/// The sum of all options' votes, the denominator of shares. `valid` is not used because older feeds lack it.
+/// The sum of all votes that count, the denominator of shares. `valid` is not used because older feeds lack it.
 pub(super) fn votes_sum(totals: &Totals) -> u64 {
-    totals.votes.0.iter().fold(0, |sum, (_, votes)| sum.saturating_add(*votes))
+    totals.counted().sum()
 }
 
-fn sum_lines(totals: &Totals) -> Vec<SumLine> {
-    let line = |name, count, whole: Option<u64>| SumLine {
-        name,
-        count: grouped(count),
-        share: whole.and_then(|whole| Share::of(count, whole)).map(Share::text),
+fn sum_lines(ResultsPage { totals, progress, .. }: &ResultsPage, shares: Shares) -> Vec<SumLine> {
+    let counted = progress.reported.saturating_sub(progress.held);
+    let line = |name, count, Ratio { forms, part, whole }| {
+        let share = Share::of(part, whole).map(Share::text);
+        let forms = share.as_ref().filter(|_| forms < counted).map(|_| grouped(forms));
+        SumLine { name, count: grouped(count), share, forms }
     };
-    vec![
-        line("Suara sah", totals.valid, None),
-        line("Suara tidak sah", totals.invalid, Some(totals.total)),
-        line("Jumlah suara", totals.total, None),
-        line("Pengguna hak pilih", totals.turnout, Some(totals.registered)),
-        line("Pemilih dalam DPT", totals.registered, None),
-    ]
+    let (plain, void) = (Ratio::default(), totals.votes.sum().saturating_sub(votes_sum(totals)));
+    let mut lines = vec![line("Suara sah", totals.valid, plain)];
+    lines.extend((void > 0).then(|| line("Suara yang kemudian dibatalkan", void, plain)));
+    lines.extend([
+        line("Suara tidak sah", totals.invalid, shares.invalid),
+        line("Jumlah suara", totals.total, plain),
+        line("Pengguna hak pilih", totals.turnout, shares.turnout),
+        line("Pemilih dalam DPT", totals.registered, plain),
+    ]);
+    lines
 }
 
 fn columns(contest: &Contest) -> Vec<Column> {

@@ -1,6 +1,6 @@
 //! The page of a council's estimated seats, with the calculation for each constituency.
 
-use api_contract::dto::seats::{SeatAllocation, SeatQuotient, SeatsPage};
+use api_contract::dto::seats::{PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
 use api_contract::dto::text::grouped;
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
@@ -53,6 +53,10 @@ impl EstimatePage {
         format!("{},{:02}", grouped(hundredths / 100), hundredths % 100)
     }
 
+    fn disqualified(&self, party: &PartySeats) -> Option<String> {
+        super::options::disqualified(party.votes_on_forms?, party.votes)
+    }
+
     fn is_tied(&self, part: &SeatAllocation) -> bool {
         undecided(part) > 0
     }
@@ -71,8 +75,8 @@ pub(super) fn address(
     let Some(election) = elections::related(view, &contest.id) else { return Ok(None) };
     let council = region.ancestry().find(|above| Some(above.level()) == election.kind().council);
     let Some(council) = council else { return Ok(None) };
-    Ok(api_reads::seats::plan_for(view, election, council)?
-        .map(|plan| format!("/kursi/{}/{council}", plan.election)))
+    Ok(api_reads::seats::council(view, election, council)?
+        .map(|seats| format!("/kursi/{}/{council}", seats.plan.election)))
 }
 
 pub(super) fn render(

@@ -37,7 +37,10 @@ pub(super) fn preview(page: &RegionPage, site: &str, code: RegionCode) -> Previe
     });
     let description = format!("{} TPS masuk.{}", page.progress.percent, shares.collect::<String>());
     // Messaging apps cache pictures by URL, so each version gets its own.
-    let picture = format!("{site}/gambar/{}/{code}.png?v={}", page.contest, page.frame.index);
+    let marked = page.options.iter().filter(|option| option.disqualified.is_some());
+    let marks: Vec<String> = marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
+    let picture =
+        format!("{site}/gambar/{}/{code}.png?v={}{}", page.contest, page.frame.index, marks.concat());
     Preview { description, picture: Some(picture) }
 }
 

@@ -55,6 +55,31 @@ async fn state(world: &World, station: &str) -> Value {
 }
 
 #[tokio::test]
+async fn a_repeated_vote_is_typed_into_empty_boxes_and_its_broken_rules_are_confirmed() {
+    let world = reported().await;
+    let path = format!("/meja/formulir/ppwp/{STATION}/ulang");
+    assert_eq!(signed_in(&world, "pembaca").await.get(&path).await.status, 403);
+    let mut officer = signed_in(&world, "petugas").await;
+    assert!(!officer.get(&path).await.text.contains("value=\"99\""));
+    let mut repeated = form();
+    repeated["votes"]["100025"] = 47.into();
+    let boxes = boxes(&repeated);
+    let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    fields.extend([("jenis", "revote"), ("alasan", "Rekomendasi Bawaslu")]);
+    let asked = officer.fill(&path, (&path, "revisi"), &fields).await;
+    assert!(
+        asked.status == 422 && asked.text.contains("R07") && asked.text.contains("value=\"47\""),
+        "{asked:?}"
+    );
+    let tick = asked.text.split_once("name=\"yakin\" value=\"").unwrap().1.split_once('"').unwrap().0;
+    fields.push(("yakin", tick));
+    assert_eq!(officer.answer(&asked, (&path, "revisi"), &fields).await.status, 303);
+    let stored = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body;
+    assert_eq!([&stored["count_kind"], &stored["revision"]], [&json!("revote"), &json!(2)]);
+    assert!(officer.get(&format!("{path}?jenis=unmarked")).await.text.contains("value=\"47\""));
+}
+
+#[tokio::test]
 async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;

@@ -167,6 +167,12 @@ fn suggestion<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Stri
 
 /// Validates ranges and relations between settings.
 fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
+    if settings.node.name.trim().is_empty() {
+        return Err(Failure::usage(text!(
+            "{name}: node.name kosong; isi nama simpul ini",
+            "{name}: node.name is empty; fill in this node's name"
+        )));
+    }
     let profile = settings.timers.profile.as_str();
     if !matches!(profile, "fast" | "lan" | "wan") {
         return Err(Failure::usage(text!(

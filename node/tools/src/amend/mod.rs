@@ -26,11 +26,16 @@ pub struct Amender<'a> {
 impl<'a> Amender<'a> {
     /// Fails if the cluster's feature level has no amendments.
     pub async fn new(client: &'a Client, reason: &'a str) -> Result<Self, Failure> {
+        Self::from_level(client, reason, AMENDMENTS_LEVEL).await
+    }
+
+    /// Fails if the cluster is below a feature level.
+    pub async fn from_level(client: &'a Client, reason: &'a str, needed: u32) -> Result<Self, Failure> {
         let level = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.level;
-        if level < AMENDMENTS_LEVEL {
+        if level < needed {
             return Err(Failure::precondition(text!(
-                "perubahan data induk perlu tingkat fitur {AMENDMENTS_LEVEL}, klaster masih di {level}; naikkan dengan `rakit level raise`",
-                "amendments need feature level {AMENDMENTS_LEVEL}, and the cluster is at {level}; raise it with `rakit level raise`"
+                "perubahan data induk ini perlu tingkat fitur {needed}, klaster masih di {level}; naikkan dengan `rakit level raise`",
+                "this amendment needs feature level {needed}, and the cluster is at {level}; raise it with `rakit level raise`"
             )));
         }
         Ok(Self { client, reason })

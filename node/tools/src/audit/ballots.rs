@@ -1,19 +1,20 @@
 //! The contests and elections that a site publishes totals for.
 //!
-//! Invariant: the list is not signed. It gives the names, and the party of each option. The log says which contests
-//! must be in it.
+//! Invariant: the list is not signed. It gives the names, the party of each option, and disqualifications. The log
+//! says which contests must be in it.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use api_contract::dto::catalog::{ContestPage, default_rank};
-use api_contract::dto::contests::parse_one;
+use api_contract::dto::contests::{DisqualifiedOption, parse_one};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use tally::contest::Contest;
+use tally::disqualification::DISQUALIFIED_MAX;
 use tally::election::{Catalog, Election, Kind};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -30,6 +31,8 @@ pub(crate) const CONTESTS: &str = "/api/v1/contests";
 struct ContestList<'j> {
     #[serde(borrow)]
     contests: Vec<&'j RawValue>,
+    #[serde(default)]
+    disqualified: Vec<DisqualifiedOption>,
 }
 
 /// A site's contests.
@@ -61,13 +64,22 @@ fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contes
         Finding::new(FindingKind::Ambiguous, name, text)
     };
     let mut listed = BTreeMap::new();
-    for raw in serde_json::from_slice::<ContestList<'_>>(bytes).map_err(|_| malformed())?.contests {
+    let list: ContestList<'_> = serde_json::from_slice(bytes).map_err(|_| malformed())?;
+    for raw in list.contests {
         let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
         let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
         // Of two contests that overlap, the earlier one is the constituency. The list does not say which that is.
         contest.index = election_in(contest.id).is_none().into();
         if listed.insert(contest.id, Arc::new(contest)).is_some() {
             return Err(ambiguous().into());
+        }
+    }
+    for mark in list.disqualified {
+        let contest = ContestId::parse(&mark.contest).and_then(|id| listed.get_mut(&id));
+        let marks = &mut Arc::make_mut(contest.ok_or_else(malformed)?).status.disqualified;
+        marks.push(mark.into_mark());
+        if marks.len() > DISQUALIFIED_MAX {
+            return Err(malformed().into());
         }
     }
     Ok(listed)
@@ -77,6 +89,8 @@ fn parse_description(bytes: &[u8]) -> Option<Contest> {
     let page: ContestPage = serde_json::from_value(json::parse(bytes)?).ok()?;
     let mut contest = parse_one(&serde_json::to_value(page.contest).ok()?, "").ok()?;
     contest.status.retired = page.retired;
+    let marks = page.disqualified.into_iter().take(DISQUALIFIED_MAX);
+    contest.status.disqualified = marks.map(DisqualifiedOption::into_mark).collect();
     Some(contest)
 }
 

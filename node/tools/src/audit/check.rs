@@ -26,8 +26,18 @@ use super::walk::{Collection, Reason, Selection, SirekapMismatch, Visits, Walk};
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub(crate) const RECHECK_PAUSE: Duration = Duration::from_secs(3);
 /// What no check compares. Scripts read these words, and `docs/verify.md` explains them.
-pub(crate) const NOT_COMPARED: [&str; 8] =
-    ["names", "parties", "register", "flags", "times", "other-pages", "exports", "scripts"];
+pub(crate) const NOT_COMPARED: [&str; 10] = [
+    "names",
+    "parties",
+    "register",
+    "flags",
+    "times",
+    "other-pages",
+    "exports",
+    "scripts",
+    "disqualifications",
+    "count-kinds",
+];
 
 /// The check of one site.
 pub(crate) struct SiteCheck<'c> {

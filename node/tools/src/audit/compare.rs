@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use node_setup::text;
+use tally::contest::Contest;
 use tally::election::{Catalog, Kind};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -14,6 +15,8 @@ use super::finding::{Difference, FindingKind, Findings};
 use super::html;
 use super::pages::{Content, Numbers, Page, RowPlace, Rows};
 use super::replay::{RegionLog, Replay};
+
+const COUNTED: &str = "counted_votes.";
 
 /// What the log says about a region, for each contest whose forms a page adds up there.
 pub(crate) fn region_logs(
@@ -31,37 +34,46 @@ pub(crate) fn is_outdated(page: &Page, catalog: &Catalog, replay: &Replay) -> bo
 }
 
 /// The numbers of a row. An election has the votes of its parties.
-fn recounted(replay: &mut Replay, catalog: &Catalog, contest: ContestId, place: RowPlace) -> Numbers {
-    let Some(election) = catalog.election(&contest) else { return replay.numbers(contest, place) };
+fn recounted(replay: &mut Replay, ballots: &Ballots, contest: ContestId, place: RowPlace) -> Numbers {
+    let counted = |contest: &Contest, votes: &[u64]| contest.counted_votes(votes.iter().copied());
+    let Some(election) = ballots.catalog.election(&contest) else {
+        let numbers = replay.numbers(contest, place);
+        let marked = ballots.contest(contest).filter(|contest| contest.has_disqualified());
+        return Numbers { counted: marked.map(|contest| counted(contest, &numbers.votes)), ..numbers };
+    };
     let region = match place {
         RowPlace::Region(region) => region,
         RowPlace::Station(station) => station.village(),
     };
-    let mut sums = Numbers { votes: vec![0; election.summary().options.len()], ..Numbers::default() };
-    for part in election.constituencies_in(region) {
-        let Numbers { fields, votes } = replay.numbers(part.contest.id, place);
+    let (parts, zeros) = (election.constituencies_in(region), vec![0; election.summary().options.len()]);
+    let is_marked = parts.iter().any(|part| part.contest.has_disqualified());
+    let mut sums = Numbers { counted: is_marked.then(|| zeros.clone()), votes: zeros, ..Numbers::default() };
+    for part in parts {
+        let Numbers { fields, votes, shares, .. } = replay.numbers(part.contest.id, place);
+        let counted = sums.counted.iter_mut().flatten().zip(part.by_party(counted(&part.contest, &votes)));
         let parties = sums.votes.iter_mut().zip(part.by_party(votes));
-        for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties) {
+        for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties).chain(counted) {
             *sum += number;
         }
+        sums.shares.add(shares);
     }
     sums
 }
 
-/// Votes by ballot number, in order. The suffix of a party's identifier depends on the order in which contests were
-/// defined, which is not public.
-fn by_ballot_number<'p>(parties: &[&'p str], numbers: &Numbers) -> Vec<(&'p str, u64)> {
-    let number = |party: &'p str| party.split_once('_').map_or(party, |(number, _)| number);
-    let mut votes: Vec<_> = parties
-        .iter()
-        .enumerate()
-        .map(|(position, party)| (number(party), numbers.votes_at(position)))
-        .collect();
-    votes.sort_unstable();
-    votes
+/// Each option with its votes. Parties are named and ordered by ballot number, because the suffix of a party's identifier
+/// depends on the order in which contests were defined, which is not public.
+fn named<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
+    let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
+    let votes = votes.iter().copied().chain(std::iter::repeat(0));
+    let mut named: Vec<_> = options.iter().copied().map(name).zip(votes).collect();
+    if by_party {
+        named.sort_unstable();
+    }
+    named
 }
 
-fn compare_json(page: &Page, rows: &Rows, catalog: &Catalog, replay: &mut Replay, findings: &mut Findings) {
+fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay, findings: &mut Findings) {
+    let catalog = &ballots.catalog;
     let is_election_id = Kind::of(page.contest.as_str()).is_some();
     let shown: Vec<&str> = rows.options.iter().map(String::as_str).collect();
     let summary = catalog.election(&page.contest).map(|election| &election.summary().options);
@@ -82,7 +94,7 @@ fn compare_json(page: &Page, rows: &Rows, catalog: &Catalog, replay: &mut Replay
         findings.fault(&page.path(), (FindingKind::Ambiguous, text));
     }
     for (place, published) in rows.decode(page.region) {
-        let recounted = recounted(replay, catalog, page.contest, place);
+        let recounted = recounted(replay, ballots, page.contest, place);
         let mut record = |prefix: &str, name: &str, (published, recounted): (u64, u64)| {
             if published == recounted {
                 return;
@@ -94,28 +106,24 @@ fn compare_json(page: &Page, rows: &Rows, catalog: &Catalog, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // The sums of an election depend on the list of contests.
-            findings.is_certain |= !is_election_id;
+            // The sums of an election, and the votes that count, depend on the list of contests.
+            findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in
             place.fields().into_iter().zip(published.fields.into_iter().zip(recounted.fields))
         {
             record("", field, numbers);
         }
-        match &parties {
-            _ if !has_same_options => {}
-            Some(parties) => {
-                let pairs = by_ballot_number(&shown, &published)
-                    .into_iter()
-                    .zip(by_ballot_number(parties, &recounted));
-                for ((party, published), (_, recounted)) in pairs {
-                    record("votes.", party, (published, recounted));
-                }
-            }
-            None => {
-                for (position, option) in shown.iter().enumerate() {
-                    record("votes.", option, (published.votes_at(position), recounted.votes_at(position)));
-                }
+        let is_marked = published.counted.is_some() || recounted.counted.is_some();
+        let counted = is_marked.then(|| (COUNTED, published.counted(), recounted.counted()));
+        let lists =
+            [("votes.", published.votes.as_slice(), recounted.votes.as_slice())].into_iter().chain(counted);
+        for (prefix, published, recounted) in lists.filter(|_| has_same_options) {
+            let recounted = named(parties.as_ref().unwrap_or(&shown), recounted, parties.is_some());
+            for ((name, published), (_, recounted)) in
+                named(&shown, published, parties.is_some()).into_iter().zip(recounted)
+            {
+                record(prefix, name, (published, recounted));
             }
         }
     }
@@ -142,9 +150,9 @@ pub(crate) fn compare(
     }
     let catalog = &ballots.catalog;
     match &page.content {
-        Content::Json(rows) => compare_json(page, rows, catalog, replay, findings),
+        Content::Json(rows) => compare_json(page, rows, ballots, replay, findings),
         Content::Html { path, text } => {
-            let numbers = |region| recounted(replay, catalog, page.contest, RowPlace::Region(region));
+            let numbers = |region| recounted(replay, ballots, page.contest, RowPlace::Region(region));
             let result = match ballots.contest(page.contest) {
                 Some(contest) => {
                     html::compare(text, (contest, catalog.election(&page.contest)), page.region, numbers)

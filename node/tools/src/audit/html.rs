@@ -6,9 +6,10 @@
 use api_contract::ballot::{Choice, ballot};
 use api_contract::dto::text::grouped;
 use node_setup::text;
-use tally::contest::{Contest, ContestOption};
+use tally::contest::{Contest, ContestOption, same_name};
 use tally::election::Election;
 use tally::region::RegionCode;
+use tally::shares::Ratio;
 
 use super::finding::{FindingKind, excerpt};
 use super::markup::{CELL, PageText, ROW};
@@ -66,17 +67,20 @@ fn text_at(texts: &[String], position: usize) -> &str {
     texts.get(position).map_or("", String::as_str)
 }
 
-/// Ignores case, because constituencies may differ in how they write a party's name.
+/// Constituencies may differ in how they write a party's name. In a number, punctuation matters.
+fn same_text(shown: &str, expected: &str) -> bool {
+    shown.eq_ignore_ascii_case(expected)
+        || (!expected.contains(|letter: char| letter.is_numeric() || letter == '\n')
+            && same_name(shown, expected))
+}
+
 fn same(block: &str, shown: &[String], expected: &[String]) -> Result<(), Mismatch> {
     let trimmed = expected
         .iter()
         .map(|text| if text == ROW || text == CELL { text.as_str() } else { text.trim_ascii() });
     let expected: Vec<&str> = trimmed.filter(|text| !text.is_empty()).collect();
-    let equal = shown
-        .iter()
-        .zip(&expected)
-        .take_while(|(shown, expected)| shown.eq_ignore_ascii_case(expected))
-        .count();
+    let equal =
+        shown.iter().zip(&expected).take_while(|(shown, expected)| same_text(shown, expected)).count();
     if equal == shown.len() && equal == expected.len() {
         return Ok(());
     }
@@ -98,7 +102,21 @@ struct List<'l> {
 impl List<'_> {
     fn votes(self, numbers: &Numbers) -> u64 {
         let lines = self.candidates.iter().chain([self.head]);
-        lines.map(|line| numbers.votes_at(line.position)).fold(0, u64::saturating_add)
+        lines.map(|line| numbers.counted_at(line.position)).fold(0, u64::saturating_add)
+    }
+
+    fn votes_on_forms(self, numbers: &Numbers) -> u64 {
+        self.candidates.iter().chain([self.head]).map(|line| numbers.votes_at(line.position)).sum()
+    }
+}
+
+/// The note on a line that has fewer votes than the forms give it; empty without one.
+fn disqualified(on_forms: u64, counted: u64) -> String {
+    let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
+    if counted < on_forms {
+        format!("{word}; di formulir {} suara", grouped(on_forms))
+    } else {
+        String::new()
     }
 }
 
@@ -137,7 +155,7 @@ pub(crate) fn compare(
         // Parties with one number are in the order of their definition, which is not public.
         lines.sort_by_cached_key(|line| {
             let mut shown = page.block("thead").iter().chain(page.block("suara"));
-            (line.option.order, shown.position(|text| text.eq_ignore_ascii_case(&line.option.name)))
+            (line.option.order, shown.position(|text| same_text(text, &line.option.name)))
         });
     }
     let mut lists = lists(&lines);
@@ -160,10 +178,11 @@ impl Layout<'_> {
         let (mut bars, mut candidates) = (Vec::new(), Vec::new());
         for list in &self.lists {
             let (option, number, votes) = (list.head.option, list.head.number(), list.votes(numbers));
-            let share = share(votes, numbers.votes_sum());
+            let share = share(votes, numbers.counted_sum());
             bars.extend(texts![ROW, &number, &option.name]);
             bars.extend(option.party.clone().filter(|_| !option.is_party()));
             bars.extend(texts![
+                disqualified(list.votes_on_forms(numbers), votes),
                 percent(share),
                 grouped(votes) + " suara",
                 "100%",
@@ -173,9 +192,21 @@ impl Layout<'_> {
             if !list.candidates.is_empty() {
                 let row = |label: String, votes| texts![ROW, CELL, label, CELL, grouped(votes)];
                 candidates.extend(texts![&number, &option.name]);
-                candidates.extend(row("Suara partai saja".to_owned(), numbers.votes_at(list.head.position)));
+                candidates
+                    .extend(row("Suara partai saja".to_owned(), numbers.counted_at(list.head.position)));
                 candidates.extend(list.candidates.iter().flat_map(|line| {
-                    row(format!("{} {}", line.number(), line.option.name), numbers.votes_at(line.position))
+                    let (label, votes) = (
+                        format!("{} {}", line.number(), line.option.name),
+                        numbers.counted_at(line.position),
+                    );
+                    texts![
+                        ROW,
+                        CELL,
+                        label,
+                        disqualified(numbers.votes_at(line.position), votes),
+                        CELL,
+                        grouped(votes)
+                    ]
                 }));
                 candidates.extend(row("Jumlah".to_owned(), votes));
             }
@@ -185,7 +216,7 @@ impl Layout<'_> {
         for cell in self.page.block("banding").split(|text| text == CELL) {
             let Some(number) = text_at(cell, 1).strip_prefix("nomor ") else { continue };
             let lists = self.lists.iter().filter(|list| list.head.number() == number);
-            let shares = lists.map(|list| percent(share(list.votes(numbers), numbers.votes_sum())));
+            let shares = lists.map(|list| percent(share(list.votes(numbers), numbers.counted_sum())));
             let expected = shares.max_by_key(|share| share == text_at(cell, 0));
             same("banding", cell, &texts![expected.unwrap_or_default(), text_at(cell, 1)])?;
         }
@@ -194,7 +225,7 @@ impl Layout<'_> {
 
     /// The progress, the sums, the log index and the link preview.
     fn summary(&self, numbers: &Numbers) -> Result<(), Mismatch> {
-        let [reported, held, certified, partial, valid, invalid, total, registered, turnout] = numbers.fields;
+        let [reported, held, certified, partial, ..] = numbers.fields;
         let (stations, flagged) = unlogged_counts(self.page.block("progres"));
         let done = progress(reported, stations);
         let counts = format!("{} dari {} TPS masuk", grouped(reported), grouped(stations));
@@ -212,25 +243,41 @@ impl Layout<'_> {
         self.block("per", &expected)?;
         self.block("asal", &texts!["Data wilayah ini:", version, ",", format!("indeks {index}"), "."])?;
 
-        let sums = [
-            ("Suara sah", valid, 0),
-            ("Suara tidak sah", invalid, total),
-            ("Jumlah suara", total, 0),
-            ("Pengguna hak pilih", turnout, registered),
-            ("Pemilih dalam DPT", registered, 0),
-        ];
-        let line = |(name, count, whole): (&str, u64, u64)| {
-            texts![name, grouped(count), if whole > 0 { percent(share(count, whole)) } else { String::new() }]
-        };
-        self.block("jumlah", &sums.map(line).concat())?;
+        self.sums(numbers)?;
 
         let mut strongest: Vec<_> = self.lists.iter().map(|list| list.votes(numbers)).enumerate().collect();
         strongest.sort_by_key(|(_, votes)| std::cmp::Reverse(*votes));
         strongest.truncate(PREVIEW_OPTIONS_MAX);
         strongest.sort_unstable();
         let counts = strongest.into_iter().map(|(_, votes)| votes).filter(|votes| *votes > 0);
-        let shares = counts.filter_map(|votes| share(votes, numbers.votes_sum()));
+        let shares = counts.filter_map(|votes| share(votes, numbers.counted_sum()));
         self.block("meta", &done.into_iter().chain(shares).map(Some).map(percent).collect::<Vec<_>>())
+    }
+
+    fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
+        let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
+        // Release 0.3.0 does not say how many forms a share has. Its share must be right all the same.
+        let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
+        let line = |name: &str, count, Ratio { forms, part, whole }| {
+            let mut texts = texts![name, grouped(count)];
+            if whole > 0 {
+                texts.push(percent(share(part, whole)));
+                let basis = format!("dari {} formulir yang memuat kedua angkanya", grouped(forms));
+                texts.extend((names_forms && forms + held < reported).then_some(basis));
+            }
+            texts
+        };
+        let (plain, void) =
+            (Ratio::default(), numbers.votes.iter().sum::<u64>().saturating_sub(numbers.counted_sum()));
+        let lines = [
+            line("Suara sah", valid, plain),
+            if void > 0 { line("Suara yang kemudian dibatalkan", void, plain) } else { Vec::new() },
+            line("Suara tidak sah", invalid, numbers.shares.invalid),
+            line("Jumlah suara", total, plain),
+            line("Pengguna hak pilih", turnout, numbers.shares.turnout),
+            line("Pemilih dalam DPT", registered, plain),
+        ];
+        self.block("jumlah", &lines.concat())
     }
 
     /// The rows of the regions below, and their tiles on the map.
@@ -289,9 +336,9 @@ impl Layout<'_> {
 
     /// The cells of a row between its name and its progress.
     fn cells(&self, numbers: &Numbers) -> Vec<String> {
-        let ([.., valid, _, _, _, _], whole) = (numbers.fields, numbers.votes_sum());
+        let ([.., valid, _, _, _, _], whole) = (numbers.fields, numbers.counted_sum());
         let mut cells = if self.lines.len() <= COLUMNS_MAX {
-            let votes = self.lines.iter().map(|line| numbers.votes_at(line.position));
+            let votes = self.lines.iter().map(|line| numbers.counted_at(line.position));
             votes.flat_map(|votes| texts![CELL, percent(share(votes, whole)), grouped(votes)]).collect()
         } else if whole == 0 {
             texts![CELL, percent(None)]

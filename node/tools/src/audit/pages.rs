@@ -11,6 +11,7 @@ use node_setup::text;
 use tally::contest::OPTIONS_MAX;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode, StationCode};
+use tally::shares::Shares;
 use tally::station::TallyState;
 
 /// A code adds at most four digits to its parent's.
@@ -44,6 +45,9 @@ pub(crate) struct Numbers {
     pub(crate) fields: [u64; FIELD_COUNT],
     /// By the position of the option. Missing ones are 0.
     pub(crate) votes: Vec<u64>,
+    /// The votes that count, where an option is disqualified.
+    pub(crate) counted: Option<Vec<u64>>,
+    pub(crate) shares: Shares,
 }
 
 impl Numbers {
@@ -51,8 +55,16 @@ impl Numbers {
         self.votes.get(position).copied().unwrap_or(0)
     }
 
-    pub(crate) fn votes_sum(&self) -> u64 {
-        self.votes.iter().copied().fold(0, u64::saturating_add)
+    pub(crate) fn counted(&self) -> &[u64] {
+        self.counted.as_ref().unwrap_or(&self.votes)
+    }
+
+    pub(crate) fn counted_at(&self, position: usize) -> u64 {
+        self.counted().get(position).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn counted_sum(&self) -> u64 {
+        self.counted().iter().copied().fold(0, u64::saturating_add)
     }
 }
 
@@ -154,6 +166,8 @@ pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
     /// For the region and then each child: its code, its fields, and the votes of each option.
     varints: Box<[u8]>,
+    /// Whether the votes that count follow those of each row.
+    has_counted: bool,
 }
 
 fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
@@ -166,13 +180,18 @@ fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
     bytes.push(low);
 }
 
-fn push_row(rows: &mut Vec<u8>, start: [u64; 5], totals: Option<&Totals>, options: &[String]) -> Option<()> {
+fn push_row(
+    rows: &mut Vec<u8>,
+    start: [u64; 5],
+    totals: Option<&Totals>,
+    (options, has_counted): (&[String], bool),
+) -> Option<()> {
     let numbers = totals.map_or([0; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout]);
-    let votes = totals.map(|totals| totals.votes.0.as_slice());
-    votes.is_none_or(|votes| votes.iter().map(|(option, _)| option).eq(options)).then_some(())?;
-    let votes = (0..options.len()).map(|place| votes.and_then(|votes| votes.get(place)).map_or(0, |of| of.1));
-    for number in start.into_iter().chain(numbers).chain(votes) {
-        push_varint(rows, number);
+    start.into_iter().chain(numbers).for_each(|number| push_varint(rows, number));
+    let counted = has_counted.then(|| totals.map(Totals::counted));
+    for votes in [totals.map(|totals| &totals.votes)].into_iter().chain(counted) {
+        votes.is_none_or(|votes| votes.0.iter().map(|(option, _)| option).eq(options)).then_some(())?;
+        (0..options.len()).for_each(|place| push_varint(rows, votes.map_or(0, |votes| votes.at(place))));
     }
     Some(())
 }
@@ -187,14 +206,24 @@ impl Rows {
         // A row without totals takes a byte for each option here, and none on the page.
         (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
         let (mut rows, mut children) = (Vec::new(), Vec::new());
+        let below = page.children.iter().filter_map(|child| match child {
+            ResultChild::Region(line) => Some(&line.totals),
+            ResultChild::Station(line) => line.totals.as_ref(),
+        });
+        let has_counted = below.chain([&page.totals]).any(|totals| totals.counted_votes.is_some());
         let start =
             |code: RegionCode, of: &Progress| [code.number(), of.reported, of.held, of.certified, of.partial];
-        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), &options)?;
+        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), (&options, has_counted))?;
         for child in &page.children {
             match child {
                 ResultChild::Region(line) => {
                     let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region))?;
-                    push_row(&mut rows, start(code, &line.progress), Some(&line.totals), &options)?;
+                    push_row(
+                        &mut rows,
+                        start(code, &line.progress),
+                        Some(&line.totals),
+                        (&options, has_counted),
+                    )?;
                     children.push(code);
                 }
                 ResultChild::Station(line) => {
@@ -204,18 +233,18 @@ impl Rows {
                     let (reported, held) = (state.is_some().into(), (state == Some(TallyState::Held)).into());
                     let state = state.map_or(0, TallyState::number).into();
                     let start = [code.number(), reported, held, state, line.revision.into()];
-                    push_row(&mut rows, start, line.totals.as_ref(), &options)?;
+                    push_row(&mut rows, start, line.totals.as_ref(), (&options, has_counted))?;
                 }
             }
         }
-        Some((Self { options, varints: rows.into() }, children))
+        Some((Self { options, varints: rows.into(), has_counted }, children))
     }
 
     /// Each row of the page of `region`, the region's own first.
     pub(crate) fn decode(&self, region: RegionCode) -> Vec<(RowPlace, Numbers)> {
         let varint = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
         let numbers: Vec<u64> = self.varints.split_inclusive(|byte| *byte < 0x80).map(varint).collect();
-        let width = self.options.len().saturating_add(FIELD_COUNT).saturating_add(1);
+        let width = self.options.len() * (1 + usize::from(self.has_counted)) + FIELD_COUNT + 1;
         let row = |(position, row): (usize, &[u64])| {
             let (code, numbers) = row.split_first()?;
             let (fields, votes) = numbers.split_first_chunk()?;
@@ -224,7 +253,9 @@ impl Rows {
                 Some(level) => RowPlace::Region(RegionCode::new(level, *code)?),
                 None => RowPlace::Station(StationCode::new(*code)?),
             };
-            Some((place, Numbers { fields: *fields, votes: votes.to_vec() }))
+            let (votes, counted) = votes.split_at_checked(self.options.len())?;
+            let counted = self.has_counted.then(|| counted.to_vec());
+            Some((place, Numbers { fields: *fields, votes: votes.to_vec(), counted, ..Numbers::default() }))
         };
         numbers.chunks(width).enumerate().filter_map(row).collect()
     }

@@ -13,6 +13,7 @@ use tally::aggregate::Totals;
 use tally::ids::{ContestId, LogTime};
 use tally::log::Entry;
 use tally::region::{RegionCode, StationCode};
+use tally::shares::Shares;
 use tally::station::{EventKind, TallyState};
 use tlog::tile::{self, FULL_WIDTH, Tile, TileKind};
 use tlog::tree::{Frontier, Hash, leaf_hash};
@@ -42,6 +43,7 @@ pub(crate) struct RegionLog {
     pub(crate) forms: u64,
     certified: u64,
     partial: u64,
+    shares: Shares,
 }
 
 /// A station's form after its last entry.
@@ -171,21 +173,26 @@ impl Replay {
 
     /// The numbers of a row. All are 0 for a place without a form.
     pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Numbers {
-        let (sums, [third, fourth]) = match place {
+        let (sums, [third, fourth], shares) = match place {
             RowPlace::Region(region) => {
                 let log = self.region(contest, region);
-                (self.recount.sums(contest, region), [log.certified, log.partial])
+                (self.recount.sums(contest, region), [log.certified, log.partial], log.shares)
             }
             RowPlace::Station(station) => {
                 let log = self.contests.get(&contest).and_then(|logged| logged.stations.get(&station));
                 let StationLog { state, revision, .. } = log.copied().unwrap_or_default();
                 let sums = self.recount.station(contest, station).map(|row| row.sums);
-                (sums, [state.map_or(0, TallyState::number).into(), revision.into()])
+                (sums, [state.map_or(0, TallyState::number).into(), revision.into()], Shares::default())
             }
         };
         let Some(Sums { reported, held, totals }) = sums else { return Numbers::default() };
         let Totals { votes, valid, invalid, total, registered, turnout } = totals;
-        Numbers { fields: [reported, held, third, fourth, valid, invalid, total, registered, turnout], votes }
+        Numbers {
+            fields: [reported, held, third, fourth, valid, invalid, total, registered, turnout],
+            votes,
+            counted: None,
+            shares,
+        }
     }
 
     /// Counts up to a checkpoint that `tiles` contain, and checks its root and totals. `reached` is called with a log
@@ -266,7 +273,12 @@ impl Replay {
 
     fn push(&mut self, entry: Entry, form: &[u8]) -> Result<(), RecountError> {
         let logged = self.contests.get_mut(&entry.contest).ok_or(RecountError::MalformedForm)?;
+        let shares = |recount: &Recount| {
+            recount.counted_form(entry.contest, entry.station).as_ref().map(Shares::of).unwrap_or_default()
+        };
+        let shares_before = shares(&self.recount);
         self.recount.push(CheckedEntry::new(entry, form, &logged.options)?)?;
+        let shares_after = shares(&self.recount);
         let station = logged.stations.entry(entry.station).or_default();
         let before = station.counts();
         *station = StationLog {
@@ -277,6 +289,8 @@ impl Replay {
         for region in entry.station.village().ancestry() {
             let log = logged.regions.entry(region).or_default();
             (log.index, log.at) = (entry.index, entry.at);
+            log.shares.add(shares_after);
+            log.shares.remove(shares_before);
             if entry.at <= self.deadline {
                 log.due_index = entry.index;
             }

@@ -120,7 +120,11 @@ pub(super) async fn legislature(remote: &Remote, screen: &Screen) -> Result<(), 
     screen.line(&text!("memuat {count} daerah pemilihan", "loading {count} constituencies"));
     for (turn, part) in all.chunks(CONTESTS_CHUNK).enumerate() {
         remote
-            .define(turn, "contests", &Contests { contests: part.iter().map(Contest::of).collect() })
+            .define(
+                turn,
+                "contests",
+                &Contests { contests: part.iter().map(Contest::of).collect(), disqualified: Vec::new() },
+            )
             .await?;
     }
     Ok(())

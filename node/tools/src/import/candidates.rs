@@ -10,7 +10,7 @@ use node_setup::failure::Failure;
 use table::{Fault, cause, normalised};
 use tally::command::NAME_BYTES_MAX;
 
-use super::constituencies::{BALLOT_NUMBER_MAX, ConstituencyEntry, Party, name, number};
+use super::constituencies::{BALLOT_NUMBER_MAX, ConstituencyEntry, Party, number};
 use crate::table_file::TableFile;
 
 /// Bounds memory. A general election has 260,000.
@@ -41,7 +41,7 @@ pub fn read(
                 ),
             )
         })?;
-        let code = row.code("kode_dapil")?;
+        let code = row.code("kode_dapil")?.to_ascii_lowercase();
         let constituency = constituencies.get(&code).ok_or_else(|| {
             row.fault(
                 "kode_dapil",
@@ -60,7 +60,7 @@ pub fn read(
                 ),
             ));
         }
-        let name = name(row, "nama", NAME_BYTES_MAX)?;
+        let name = row.name("nama", NAME_BYTES_MAX)?;
         if party.is_some_and(|party| party.name == name) {
             return Err(row.fault(
                 "nama",

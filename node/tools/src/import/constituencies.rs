@@ -9,6 +9,7 @@ use node_setup::failure::Failure;
 use table::{Fault, Row, cause, normalised};
 use tally::command::NAME_BYTES_MAX;
 use tally::election::{KINDS, Kind};
+use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::seats::SEATS_MAX;
 
@@ -71,9 +72,20 @@ pub(super) fn number(row: &Row, column: &str, most: u32) -> Result<u32, Fault> {
     })
 }
 
-/// A name with single spaces.
-pub(super) fn name(row: &Row, column: &str, bytes_max: usize) -> Result<String, Fault> {
-    Ok(row.name(column, bytes_max)?.split_whitespace().collect::<Vec<_>>().join(" "))
+/// Digits, and for a contest that replaced another one a suffix such as `-psu`.
+fn code(row: &Row, kind: &Kind) -> Result<String, Fault> {
+    let code = row.code("kode_dapil")?.to_ascii_lowercase();
+    let digits = code.split('-').next().unwrap_or_default();
+    let is_number =
+        (1..=CODE_DIGITS_MAX).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
+    if is_number && ContestId::parse(&format!("{}-{code}", kind.id)).is_some() {
+        return Ok(code);
+    }
+    let cause = cause!(
+        "harus 1 sampai 10 angka, boleh dengan akhiran seperti -psu",
+        "must be 1 to 10 digits, and may have a suffix such as -psu"
+    );
+    Err(row.fault("kode_dapil", cause))
 }
 
 fn regions(row: &Row) -> Result<Vec<RegionCode>, Fault> {
@@ -116,11 +128,12 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
         )
     };
     file.rows(&constituencies_shape(), |row| {
-        let (kind, code) = (kind(row)?, row.code("kode_dapil")?);
-        if !(1..=CODE_DIGITS_MAX).contains(&code.len()) || !code.bytes().all(|byte| byte.is_ascii_digit()) {
-            return Err(row.fault("kode_dapil", cause!("harus 1 sampai 10 angka", "must be 1 to 10 digits")));
+        if table::cell::begins_like_sum(row.cell("jenis_dapil")) {
+            return Ok(());
         }
-        let name = name(row, "nama_dapil", NAME_PART_BYTES_MAX)?;
+        let kind = kind(row)?;
+        let code = code(row, kind)?;
+        let name = row.name("nama_dapil", NAME_PART_BYTES_MAX)?;
         let seats = (!table::cell::is_unknown(row.cell("kursi")))
             .then(|| number(row, "kursi", SEATS_MAX))
             .transpose()?;
@@ -177,7 +190,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
 pub fn parties(file: &TableFile) -> Result<Vec<Party>, Failure> {
     let mut parties: Vec<Party> = Vec::new();
     file.rows(&parties_shape(), |row| {
-        let (number, name) = (number(row, "nomor_urut", BALLOT_NUMBER_MAX)?, name(row, "nama", NAME_BYTES_MAX)?);
+        let (number, name) = (number(row, "nomor_urut", BALLOT_NUMBER_MAX)?, row.name("nama", NAME_BYTES_MAX)?);
         if let Some(other) = parties.iter().find(|other| other.number == number || normalised(&other.name) == normalised(&name)) {
             let column = if other.number == number { "nomor_urut" } else { "nama" };
             return Err(row.fault(column, cause!("muncul dua kali; hapus salah satunya", "appears twice; remove one of them")));

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::contest_changes::contest_changes;
 
-use super::contests::checked;
+use super::contests::{as_stored, checked};
 use crate::amend::Amender;
 
 /// How a contest in the file relates to the stored one.
@@ -51,7 +51,7 @@ pub(super) async fn compare(
             complete(option, &json!(stored));
         }
     }
-    let (before, after) = (checked(&stored, 0)?, checked(&value, 0)?);
+    let (before, after) = (as_stored(&page.contest)?, checked(&value, 0)?);
     let differences = contest_changes(&before, &after);
     if differences.is_empty() {
         return Ok(Difference::Same);

@@ -11,7 +11,7 @@ use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::{CatalogEntry, CatalogPage};
 use api_contract::dto::contests;
 use api_contract::dto::master::Defined;
-use api_contract::dto::regions::{RegionChild, RegionPage};
+use api_contract::error::Problem;
 use api_contract::loading::Change;
 use indicatif::ProgressBar;
 use node_setup::failure::Failure;
@@ -27,6 +27,7 @@ use tally::region::RegionCode;
 use tally::units;
 
 use super::contest_corrections::{Difference, compare};
+use super::register::first_unknown;
 use crate::amend::Amender;
 use crate::client::Client;
 use crate::translations;
@@ -53,11 +54,19 @@ fn io_failure(error: impl std::fmt::Display) -> Failure {
     ))
 }
 
+fn malformed(problem: &Problem) -> Failure {
+    Failure::failed(translations::fields(problem.extra.errors.as_deref()))
+}
+
+/// A contest as a node describes it. Its names stay as an earlier release may have stored them.
+pub fn as_stored(contest: &contests::Contest) -> Result<Contest, Failure> {
+    contests::parse_one(&json!(contest), "").map_err(|problem| malformed(&problem))
+}
+
 /// Applies the checks of a node to one contest.
 pub(super) fn checked(value: &Value, position: usize) -> Result<Contest, Failure> {
     let pointer = format!("/contests/{position}");
-    let contest = contests::parse_one(value, &pointer)
-        .map_err(|problem| Failure::failed(translations::fields(problem.extra.errors.as_deref())))?;
+    let contest = contests::parse_definition(value, &pointer).map_err(|problem| malformed(&problem))?;
     let id = contest.id;
     match contest_problem(&contest) {
         None => Ok(contest),
@@ -198,7 +207,9 @@ impl Spool {
             let contest = checked(&value?, 0)?;
             let (id, known) = (contest.id, stored_ids.contains(contest.id.as_str()));
             if known
-                && let Some(change) = contest_changes(&stored(client, id.as_str()).await?, &contest).first()
+                && let stored = stored(client, id.as_str()).await?
+                && !contests::is_cleaned(&contest, &stored)
+                && let Some(change) = contest_changes(&stored, &contest).first()
             {
                 let field = &change.field;
                 return Err(Failure::failed(text!(
@@ -211,36 +222,16 @@ impl Spool {
         Ok(defined)
     }
 
-    /// One request for each parent: regions are ordered so that siblings follow each other.
     async fn check_regions(&self, client: &Client) -> Result<(), Failure> {
         if self.ids.is_empty() {
             return Err(Failure::failed(text!("berkas tidak berisi kontes", "the file has no contest")));
         }
-        let (mut listed, mut children) = (None, Vec::new());
-        for (region, id) in &self.regions {
-            let Some(parent) = region.parent() else { continue };
-            if listed.replace(parent) != Some(parent) {
-                let page = client.find::<RegionPage>(&format!("/api/v1/regions/{parent}")).await?;
-                children = page.map(|page| child_codes(page.value)).unwrap_or_default();
-            }
-            if !children.contains(&region.to_string()) {
-                return Err(Failure::failed(text!(
-                    "{id}: wilayah {region} belum ada; perbaiki kodenya, atau muat dengan `rakit import regions`",
-                    "{id}: there is no region {region}; correct the code, or load it with `rakit import regions`"
-                )));
-            }
-        }
-        Ok(())
+        let Some((region, id)) = first_unknown(client, &self.regions).await? else { return Ok(()) };
+        Err(Failure::failed(text!(
+            "{id}: wilayah {region} belum ada; perbaiki kodenya, atau muat dengan `rakit import regions`",
+            "{id}: there is no region {region}; correct the code, or load it with `rakit import regions`"
+        )))
     }
-}
-
-/// Dissolved regions too: a contest keeps those in which it had forms.
-fn child_codes(page: RegionPage) -> Vec<String> {
-    let open = page
-        .children
-        .into_iter()
-        .filter_map(|child| if let RegionChild::Region(line) = child { Some(line.code) } else { None });
-    open.chain(page.closed_children.into_iter().map(|child| child.code)).collect()
 }
 
 async fn send_part(client: &Client, part: &[Value]) -> Result<Defined, Failure> {
@@ -284,5 +275,5 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
         let all = client.get::<contests::Contests>("/api/v1/contests").await?;
         all.value.contests.into_iter().find(|contest| contest.id == id)
     };
-    checked(&json!(contest.ok_or_else(missing)?), 0)
+    as_stored(&contest.ok_or_else(missing)?)
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use node_setup::failure::Failure;
+use node_setup::text;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 use table::EntryLimit;
@@ -64,6 +65,12 @@ impl<'de> Visitor<'de> for &mut ListReader<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         while let Some(key) = map.next_key::<String>()? {
+            if key == "disqualified" {
+                self.failure = Some(Failure::failed(text!(
+                    "pembatalan tidak dimuat bersama pemilihan; hapus kunci disqualified, lalu pakai `rakit contests disqualify`",
+                    "disqualifications are not loaded with contests; remove the key disqualified, then use `rakit contests disqualify`"
+                )));
+            }
             if key != "contests" {
                 return Err(A::Error::unknown_field(&key, &["contests"]));
             }

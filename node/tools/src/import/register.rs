@@ -1,13 +1,16 @@
 //! Loads regions and stations: reads the file, compares it with the cluster, and sends the differences.
 
+use std::collections::BTreeMap;
+
 use api_contract::dto::master::Defined;
-use api_contract::dto::regions::RegionPage;
+use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::status::Status;
 use api_contract::loading::Comparison;
-use api_contract::loading::register::Register;
+use api_contract::loading::register::{Register, check_station_count};
 use indicatif::ProgressBar;
 use node_setup::failure::Failure;
 use table::{Fault, Row, Shape};
+use tally::region::RegionCode;
 
 use super::rejects::Rejects;
 use crate::client::Client;
@@ -23,6 +26,9 @@ pub fn read(
     add: RowReader,
     rejects: &mut Rejects,
 ) -> Result<Register, Failure> {
+    if shape.columns.iter().any(|column| column.names.iter().any(|name| name == "tps_maks")) {
+        check_station_count(file.table(shape)?.flatten()).map_err(|fault| file.failure(&fault))?;
+    }
     let mut register = Register::default();
     for row in file.table(shape)? {
         let row = row.map_err(|fault| file.failure(&fault))?;
@@ -79,4 +85,32 @@ pub async fn send(
         progress.inc(u64::try_from(body.regions.len().saturating_add(body.stations.len())).unwrap_or(0));
     }
     Ok(())
+}
+
+/// The first of some regions that the cluster does not know. Siblings follow each other, so each parent is read once.
+pub async fn first_unknown<'r, T>(
+    client: &Client,
+    regions: &'r BTreeMap<RegionCode, T>,
+) -> Result<Option<(&'r RegionCode, &'r T)>, Failure> {
+    let (mut listed, mut children) = (None, Vec::new());
+    for entry @ (region, _) in regions {
+        let Some(parent) = region.parent() else { continue };
+        if listed.replace(parent) != Some(parent) {
+            let page = client.find::<RegionPage>(&format!("/api/v1/regions/{parent}")).await?;
+            children = page.map(|page| child_codes(page.value)).unwrap_or_default();
+        }
+        if !children.contains(&region.to_string()) {
+            return Ok(Some(entry));
+        }
+    }
+    Ok(None)
+}
+
+/// Dissolved regions too: a contest keeps those in which it had forms.
+fn child_codes(page: RegionPage) -> Vec<String> {
+    let open = page
+        .children
+        .into_iter()
+        .filter_map(|child| if let RegionChild::Region(line) = child { Some(line.code) } else { None });
+    open.chain(page.closed_children.into_iter().map(|child| child.code)).collect()
 }

@@ -12,10 +12,11 @@ use indicatif::ProgressBar;
 use node_setup::failure::Failure;
 use tally::contest::Contest;
 use tally::region::StationCode;
+use tally::station::CountKind;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::feed::{Content, Entry, Feed, Layout};
+use super::feed::{Content, Entry, Feed, Layout, marks};
 use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
 use super::summary::{Ending, Summary};
@@ -55,11 +56,14 @@ pub struct Survey {
     pub abroad: BTreeSet<StationCode>,
     /// Whether a row was exported during a rehearsal.
     pub rehearsal: bool,
+    /// The first contest other than the target that a row was exported from.
+    pub other_contest: Option<String>,
 }
 
 /// Reads the whole file. Malformed rows go to `rejects`.
 pub fn survey(
     feed: Feed<'_>,
+    contest: &str,
     mut rejects: Option<&mut Rejects>,
     progress: &ProgressBar,
 ) -> Result<Survey, Failure> {
@@ -67,7 +71,11 @@ pub fn survey(
     for entry in feed {
         let Entry { rows, content } = entry?;
         survey.forms = survey.forms.saturating_add(1);
-        survey.rehearsal |= rows.iter().any(Layout::is_of_rehearsal);
+        survey.rehearsal |=
+            rows.iter().any(|row| marks::count_kind(row).is_ok_and(|kind| kind == CountKind::Rehearsal));
+        let other =
+            rows.iter().filter_map(marks::exported_contest).find(|own| !own.eq_ignore_ascii_case(contest));
+        survey.other_contest = survey.other_contest.or_else(|| other.map(str::to_owned));
         progress.inc(1);
         if let Content::Form(station, _) = content {
             survey.abroad.extend(station.abroad().then_some(station));
@@ -86,13 +94,22 @@ pub struct Import<'i> {
     pub summary: Summary,
     /// The first corrected boxes.
     pub changes: Vec<Change>,
-    /// The refused rows.
-    pub rejects: &'i mut Rejects,
+    rejects: &'i mut Rejects,
     /// Counts the forms that have ended.
-    pub progress: &'i ProgressBar,
+    progress: &'i ProgressBar,
+    /// Stations whose form is stored as the file has it.
+    stored: BTreeSet<StationCode>,
+    /// Rows that repeat an earlier one. They are unchanged only if that one is stored.
+    repeated: Vec<StationCode>,
 }
 
-impl Import<'_> {
+impl<'i> Import<'i> {
+    /// Begins with no outcome.
+    pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
+        let (summary, changes, stored, repeated) = Default::default();
+        Self { summary, changes, rejects, progress, stored, repeated }
+    }
+
     /// Sends all forms of a file.
     pub async fn run(
         &mut self,
@@ -120,7 +137,10 @@ impl Import<'_> {
                 batches.push(sender.settle(batch));
             }
             // After a failure the batches in flight still finish, so that the summary includes them.
-            let Some(outcomes) = batches.next().await else { return failure.map_or(Ok(()), Err) };
+            let Some(outcomes) = batches.next().await else {
+                self.count_repeated();
+                return failure.map_or(Ok(()), Err);
+            };
             let gap = std::mem::replace(&mut acknowledged, Instant::now()).elapsed().as_millis();
             self.summary.longest_gap_ms =
                 self.summary.longest_gap_ms.max(u64::try_from(gap).unwrap_or(u64::MAX));
@@ -146,14 +166,24 @@ impl Import<'_> {
                     continue;
                 }
                 Content::WithoutVotes => (Ending::Skipped, None),
-                Content::Repeated => (Ending::Unchanged, None),
+                Content::Repeated(station) => {
+                    self.repeated.push(station);
+                    self.progress.inc(1);
+                    continue;
+                }
                 Content::WrongStation(fault) => (Ending::Refused, Some(("not-found", Some("R01"), fault))),
                 Content::WrongCount(fault) => (Ending::Refused, Some(("invalid-form", Some("R03"), fault))),
                 Content::Held(fault) => (Ending::Refused, Some(("held-at-source", None, fault))),
                 Content::Malformed(fault) => (Ending::Refused, Some(("bad-request", None, fault))),
             };
-            let mut outcome =
-                Outcome { ending, code: None, rules: Vec::new(), reject: None, changes: Vec::new() };
+            let mut outcome = Outcome {
+                ending,
+                stored: None,
+                code: None,
+                rules: Vec::new(),
+                reject: None,
+                changes: Vec::new(),
+            };
             if let Some((code, rule, fault)) = refusal {
                 let reject = rows.first().map(|row| Reject::of(row, &fault));
                 (outcome.code, outcome.reject) = (Some(code.to_owned()), reject.map(|reject| (rows, reject)));
@@ -164,7 +194,18 @@ impl Import<'_> {
         Ok(true)
     }
 
-    fn count(&mut self, Outcome { ending, code, rules, reject, changes }: Outcome) -> Result<(), Failure> {
+    fn count_repeated(&mut self) {
+        for station in &self.repeated {
+            let ending = if self.stored.contains(station) { Ending::Unchanged } else { Ending::Skipped };
+            self.summary.count(ending, None, Vec::<String>::new());
+        }
+    }
+
+    fn count(
+        &mut self,
+        Outcome { ending, stored, code, rules, reject, changes }: Outcome,
+    ) -> Result<(), Failure> {
+        self.stored.extend(stored);
         self.summary.count(ending, code.as_deref(), rules);
         self.progress.inc(1);
         for Change { key, column, stored, new } in changes {

@@ -61,10 +61,11 @@ pub(super) struct SiteContest {
 }
 
 impl SiteContest {
-    /// The code of a constituency: `3201` for `pdpr-3201`. Sirekap's files know no other identifiers.
+    /// The code of a constituency: `3201` for `pdpr-3201`, or `3201-psu`. Sirekap's files know no other identifiers.
     fn code(&self) -> Option<&str> {
         let code = self.contest.as_str().strip_prefix(self.kind?.id)?.strip_prefix('-')?;
-        code.parse::<u64>().is_ok_and(|number| number.to_string() == code).then_some(code)
+        let digits = code.split('-').next()?;
+        digits.parse::<u64>().is_ok_and(|number| number.to_string() == digits).then_some(code)
     }
 
     fn sirekap_candidates(&self, region: RegionCode) -> Option<SitePath> {

@@ -4,6 +4,7 @@ use tally::amendment::{
     Amendment, AmendmentRecord, ContestStatus, MasterData, Obstacle, Rehearsal, Subject, ValueChange,
     Withdrawal,
 };
+use tally::disqualification::Disqualification;
 
 use super::rows::ContestV1;
 use super::{RegionCodeV1, choice, record};
@@ -22,6 +23,7 @@ choice! {
         8 => RestoreRegion(region: RegionCodeV1),
         9 => BeginRehearsal,
         10 => EndRehearsal,
+        11 => SetDisqualified { contest: String, option: String, disqualified: bool },
     }
 }
 
@@ -49,6 +51,7 @@ choice! {
         10 => FormsExist,
         11 => RehearsalEnding,
         12 => RehearsalOver,
+        13 => OptionUnknown,
     }
 }
 
@@ -73,7 +76,12 @@ record! {
 
 record! {
     /// See [`ContestStatus`].
-    ContestStatusV1 for ContestStatus { index: u64, retired: bool, successor: Option<String> }
+    ContestStatusV1 for ContestStatus { index: u64, retired: bool, successor: Option<String> } without disqualified
+}
+
+record! {
+    /// See [`Disqualification`]; from level 9 on.
+    DisqualificationV1 for Disqualification { option: String, reason: String }
 }
 
 record! {

@@ -12,7 +12,9 @@ mod log;
 mod outcomes;
 mod rows;
 
-pub(super) use amendments::{AmendmentRecordV1, ContestStatusV1, MasterDataV1, WithdrawalV1};
+pub(super) use amendments::{
+    AmendmentRecordV1, ContestStatusV1, DisqualificationV1, MasterDataV1, WithdrawalV1,
+};
 pub(super) use audit::AuditRecordV1;
 pub(super) use commands::ProposalV1;
 pub(super) use complaints::{ComplaintV1, ComplaintsV1};

@@ -2,7 +2,7 @@
 
 use crate::amendment::{AMENDMENTS_LEVEL, Obstacle};
 use crate::command::FormStep;
-use crate::station::CountKind;
+use crate::station::{CountKind, UNMARKED_LEVEL};
 
 use super::certifier_steps::{self, approve, hold, release};
 use super::draft::{Case, Draft};
@@ -14,6 +14,11 @@ use super::{CommandResult, answer_complaint, attach, certify, complain, correct,
 pub(super) const fn level_required(step: &FormStep) -> u32 {
     match step {
         FormStep::Report { .. } | FormStep::Correct { .. } if is_rehearsal(step) => AMENDMENTS_LEVEL,
+        FormStep::Report { submission } | FormStep::Correct { submission, .. }
+            if matches!(submission.count_kind, CountKind::Unmarked) =>
+        {
+            UNMARKED_LEVEL
+        }
         FormStep::Attach { .. } => attach::PHOTOS_FOLLOW_LEVEL,
         FormStep::Report { .. }
         | FormStep::Correct { .. }

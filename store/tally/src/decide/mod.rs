@@ -231,7 +231,7 @@ const fn level_required(command: &Command) -> u32 {
         | Command::Observe(_) => 1,
         Command::NoteStart { .. } => 2,
         Command::DefineSeats(_) => crate::seats::SEATS_LEVEL,
-        Command::Amend { .. } => AMENDMENTS_LEVEL,
+        Command::Amend { amendment, .. } => amendment.level_required(),
         Command::DefineEarlier { .. } => crate::earlier::EARLIER_LEVEL,
         Command::Log(_) => LOG_LEVEL,
         Command::SetSmsKey(_) => SMS_KEY_LEVEL,

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use alloc::{format, vec};
 
 use super::Kind;
-use crate::contest::{Contest, ContestOption, OPTIONS_MAX};
+use crate::contest::{Contest, ContestOption, ContestStatus, OPTIONS_MAX, same_name};
 use crate::ids::ContestId;
 use crate::region::RegionCode;
 
@@ -67,6 +67,7 @@ impl Layout {
             regions: vec![RegionCode::NATION],
             options: Vec::new(),
             exemptions: Vec::new(),
+            status: ContestStatus { index: first.status.index, ..ContestStatus::default() },
             ..first.clone()
         };
         Self {
@@ -129,8 +130,7 @@ impl Layout {
     /// but two parties merged into one are not.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
-        let same =
-            |party: &ContestOption| party.order == line.order && party.name.eq_ignore_ascii_case(&line.name);
+        let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);
         parties.iter().position(same).unwrap_or_else(|| {
             let id: String = match parties.iter().filter(|party| party.order == line.order).count() {
                 0 => line.order.to_string(),

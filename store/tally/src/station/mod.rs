@@ -3,6 +3,7 @@
 //! Invariant: history only grows. The current row matches its last event, and only a report or a correction raises the
 //! revision.
 
+mod count_kind;
 mod history;
 
 use alloc::string::String;
@@ -14,6 +15,7 @@ use crate::form::Form;
 use crate::ids::{AccountId, AttachmentId, FormDigest, LogTime, NodeId};
 use crate::region::{Level, StationCode};
 
+pub use count_kind::{CountKind, UNMARKED_LEVEL};
 pub use history::{Event, EventKind, Receipt};
 
 /// Stations numbered from here on are special locations, at home.
@@ -160,73 +162,6 @@ impl TallyState {
     #[must_use]
     pub const fn counted(self) -> bool {
         !matches!(self, Self::Held)
-    }
-}
-
-/// The kind of a count (KPU's list). The stored numbers are frozen.
-#[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
-pub enum CountKind {
-    /// Reguler.
-    #[default]
-    Regular,
-    /// Penghitungan suara ulang.
-    Recount,
-    /// Penghitungan suara susulan.
-    DelayedCount,
-    /// Pemungutan suara ulang.
-    Revote,
-    /// Pemungutan suara susulan.
-    DelayedVote,
-    /// Pemungutan suara lanjutan.
-    ContinuedVote,
-    /// Latihan: accepted only while a rehearsal runs. From level 4 on.
-    Rehearsal,
-}
-
-impl CountKind {
-    /// All kinds, in the order of their stored numbers.
-    pub const ALL: [Self; 7] = [
-        Self::Regular,
-        Self::Recount,
-        Self::DelayedCount,
-        Self::Revote,
-        Self::DelayedVote,
-        Self::ContinuedVote,
-        Self::Rehearsal,
-    ];
-
-    /// The stored number.
-    #[must_use]
-    pub const fn number(self) -> u8 {
-        match self {
-            Self::Regular => 0,
-            Self::Recount => 1,
-            Self::DelayedCount => 2,
-            Self::Revote => 3,
-            Self::DelayedVote => 4,
-            Self::ContinuedVote => 5,
-            Self::Rehearsal => 6,
-        }
-    }
-
-    /// The kind with that stored number.
-    #[must_use]
-    pub fn from_number(number: u8) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.number() == number)
-    }
-
-    /// The name on the wire.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Regular => "regular",
-            Self::Recount => "recount",
-            Self::DelayedCount => "delayed_count",
-            Self::Revote => "revote",
-            Self::DelayedVote => "delayed_vote",
-            Self::ContinuedVote => "continued_vote",
-            Self::Rehearsal => "rehearsal",
-        }
     }
 }
 

@@ -1,13 +1,18 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Counts equal those of `/results` for the same view. Facts that the format has no field for, such as held forms, go
-//! into its notes.
+//! Votes equal those of `/results` for the same view. Counts that readers divide by each other are of the same forms, or
+//! left out. Facts that the format has no field for, such as held forms, go into its notes.
+
+use std::collections::BTreeMap;
 
 use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use api_contract::dto::text::day;
+use api_reads::elections;
+use api_reads::ports::{ReadError, StateView};
 use serde_json::{Value, json};
 use tally::contest::{Contest, ContestOption};
-use tally::region::Level;
+use tally::region::{Level, RegionCode, StationCode};
+use tally::shares::Shares;
 
 /// The timestamp of a report without any results.
 const NEVER: &str = "1970-01-01T00:00:00Z";
@@ -20,15 +25,67 @@ struct Unit<'a> {
     kind: (&'static str, Option<&'static str>),
     progress: Option<&'a Progress>,
     totals: Option<&'a Totals>,
+    shares: Option<Shares>,
+}
+
+/// The shares of a region and of each of its children, by code. A station without a counted form has none.
+pub(super) fn shares(
+    view: &dyn StateView,
+    page: &ResultsPage,
+    (contest, region): (&Contest, RegionCode),
+) -> Result<BTreeMap<String, Shares>, ReadError> {
+    let mut shares =
+        BTreeMap::from([(page.region.code.clone(), api_reads::shares::read(view, &contest.id, region)?)]);
+    let own = elections::narrowed(view, contest, region).id;
+    for child in &page.children {
+        let (code, of_child) = match child {
+            ResultChild::Region(line) => {
+                let code = RegionCode::parse(&line.code);
+                (&line.code, code.map(|code| api_reads::shares::read(view, &contest.id, code)).transpose()?)
+            }
+            ResultChild::Station(line) => {
+                let code = StationCode::parse(&line.code).filter(|_| line.totals.is_some());
+                let tally = code.map(|code| view.tally(&own, code)).transpose()?.flatten();
+                (&line.code, tally.map(|tally| Shares::of(&tally.form)))
+            }
+        };
+        shares.extend(of_child.map(|of_child| (code.clone(), of_child)));
+    }
+    Ok(shares)
 }
 
 /// Builds the report for a region and its direct children.
-pub(super) fn report(page: &ResultsPage, contest: &Contest) -> Value {
+pub(super) fn report(
+    page: &ResultsPage,
+    contest: &Contest,
+    shares: &BTreeMap<String, Shares>,
+    notes: &[String],
+) -> Value {
     // The format allows only whole seconds.
     let second = page.as_of.at.as_deref().and_then(|at| at.get(..19)).map(|at| format!("{at}Z"));
     let at = second.as_deref().unwrap_or(NEVER);
-    let units = units(page);
+    let units = units(page, shares);
     let progress = &page.progress;
+    let mut notes = [
+        &[format!(
+            "Hasil sementara, bukan hasil resmi. {} dari {} TPS masuk; {} ditahan dan tidak dijumlahkan.",
+            progress.reported, progress.stations, progress.held
+        )],
+        notes,
+    ]
+    .concat();
+    let turnout = shares.get(&page.region.code).copied().unwrap_or_default().turnout;
+    if turnout.forms < progress.reported.saturating_sub(progress.held) {
+        notes.push(format!(
+            "VotersParticipated dan VotersRegistered dijumlahkan dari {} formulir yang memuat keduanya.",
+            turnout.forms
+        ));
+    }
+    for child in &page.children {
+        if let ResultChild::Station(line) = child {
+            notes.extend(line.count_kind.as_ref().map(|_| format!("{}.", line.label())));
+        }
+    }
     // Held forms are excluded from the sums.
     let complete = progress.stations > 0 && progress.reported == progress.stations && progress.held == 0;
     let village = page.region.level == Level::Village.name();
@@ -38,10 +95,7 @@ pub(super) fn report(page: &ResultsPage, contest: &Contest) -> Value {
         "GeneratedDate": at,
         "Issuer": "Rakit",
         "IssuerAbbreviation": "Rakit",
-        "Notes": format!(
-            "Hasil sementara, bukan hasil resmi. {} dari {} TPS masuk; {} ditahan dan tidak dijumlahkan.",
-            progress.reported, progress.stations, progress.held
-        ),
+        "Notes": notes.join(" "),
         "SequenceStart": 1,
         "SequenceEnd": 1,
         "Status": if complete { "unofficial-complete" } else { "unofficial-partial" },
@@ -55,8 +109,9 @@ pub(super) fn report(page: &ResultsPage, contest: &Contest) -> Value {
         "GpUnit": gp_units(&units),
         "Election": [election(page, contest, &units, at)],
     });
-    if let Some(fields) = report.as_object_mut().filter(|_| is_by_party(contest)) {
-        fields.insert("Party".to_owned(), contest.options.iter().map(party).collect());
+    let parties: Vec<Value> = contest.options.iter().filter(|option| option.is_party()).map(party).collect();
+    if let Some(fields) = report.as_object_mut().filter(|_| !parties.is_empty()) {
+        fields.insert("Party".to_owned(), parties.into());
     }
     if let Some(fields) = report.as_object_mut().filter(|_| page.as_of.rehearsal) {
         fields.extend([("IsTest".to_owned(), true.into()), ("TestType".to_owned(), "rehearsal".into())]);
@@ -71,6 +126,13 @@ fn is_by_party(contest: &Contest) -> bool {
         && contest.options.iter().all(ContestOption::is_party)
 }
 
+/// Rakit stores no round, so only the name tells a second one.
+fn is_second_round(contest: &Contest) -> bool {
+    let name = table::normalised(&contest.name);
+    let words: Vec<&str> = name.split('_').collect();
+    words.windows(2).any(|pair| matches!(pair, ["putaran", "2" | "ii" | "kedua"]))
+}
+
 fn party(option: &ContestOption) -> Value {
     json!({ "@type": "ElectionResults.Party", "@id": format!("party-{}", option.id), "Name": text(&option.name) })
 }
@@ -79,13 +141,15 @@ fn election(page: &ResultsPage, contest: &Contest, units: &[Unit<'_>], at: &str)
     let polled = contest.poll_day.map_or_else(|| at.get(..10).unwrap_or_default().to_owned(), day);
     let scope = unit_id(&page.region.code);
     let by_party = is_by_party(contest);
-    let selections = contest.options.iter().map(|option| selection(&option.id, by_party, units));
+    let selections = contest.options.iter().map(|option| selection(&option.id, option.is_party(), units));
+    let has_lists = contest.options.iter().any(ContestOption::is_party);
+    let candidates = contest.options.iter().filter(|option| !option.is_party());
     let mut counted = json!({
         "@type": if by_party { "ElectionResults.PartyContest" } else { "ElectionResults.CandidateContest" },
         "@id": format!("contest-{}", contest.id),
         "Name": contest.name,
         "ElectionDistrictId": scope,
-        "VoteVariation": if by_party { "proportional" } else { "plurality" },
+        "VoteVariation": if has_lists { "proportional" } else { "plurality" },
         "TotalSubUnits": page.progress.stations,
         "SubUnitsReported": page.progress.reported,
         "ContestSelection": selections.collect::<Value>(),
@@ -96,12 +160,12 @@ fn election(page: &ResultsPage, contest: &Contest, units: &[Unit<'_>], at: &str)
     json!({
         "@type": "ElectionResults.Election",
         "Name": text(&contest.name),
-        "Type": "general",
+        "Type": if is_second_round(contest) { "runoff" } else { "general" },
         "StartDate": polled,
         "EndDate": polled,
         "ElectionScopeId": scope,
         "BallotCounts": units.iter().filter_map(ballots).collect::<Value>(),
-        "Candidate": contest.options.iter().filter(|_| !by_party).map(candidate).collect::<Value>(),
+        "Candidate": candidates.map(|option| candidate(contest, option)).collect::<Value>(),
         "Contest": [counted],
     })
 }
@@ -117,12 +181,19 @@ fn text(words: &str) -> Value {
     })
 }
 
-fn candidate(option: &ContestOption) -> Value {
-    json!({
+fn candidate(contest: &Contest, option: &ContestOption) -> Value {
+    let mut written = json!({
         "@type": "ElectionResults.Candidate",
         "@id": format!("candidate-{}", option.id),
         "BallotName": text(&option.name),
-    })
+    });
+    let list = contest.options.iter().find(|line| line.is_party() && line.party == option.party);
+    let is_out = [option].into_iter().chain(list).any(|line| contest.disqualification(&line.id).is_some());
+    if let Some(fields) = written.as_object_mut() {
+        fields.extend(list.map(|line| ("PartyId".to_owned(), format!("party-{}", line.id).into())));
+        fields.extend(is_out.then(|| ("PostElectionStatus".to_owned(), "withdrawn".into())));
+    }
+    written
 }
 
 fn selection(option: &str, by_party: bool, units: &[Unit<'_>]) -> Value {
@@ -149,18 +220,21 @@ fn selection(option: &str, by_party: bool, units: &[Unit<'_>]) -> Value {
 }
 
 fn ballots(unit: &Unit<'_>) -> Option<Value> {
-    let totals = unit.totals?;
-    Some(json!({
+    let (totals, both) = (unit.totals?, unit.shares?.invalid);
+    let mut counts = json!({
         "@type": "ElectionResults.BallotCounts",
         "GpUnitId": unit_id(unit.code),
         "Type": "total",
         "BallotsCast": totals.total,
-        "BallotsRejected": totals.invalid,
-    }))
+    });
+    if (both.part, both.whole) == (totals.invalid, totals.total) {
+        counts.as_object_mut()?.insert("BallotsRejected".to_owned(), totals.invalid.into());
+    }
+    Some(counts)
 }
 
 /// The region itself, then its direct children.
-fn units(page: &ResultsPage) -> Vec<Unit<'_>> {
+fn units<'a>(page: &'a ResultsPage, shares: &BTreeMap<String, Shares>) -> Vec<Unit<'a>> {
     let level = Level::ALL.into_iter().find(|level| level.name() == page.region.level);
     let below = level.and_then(|level| Level::from_number(level.number().saturating_add(1)));
     let own = Unit {
@@ -169,6 +243,7 @@ fn units(page: &ResultsPage) -> Vec<Unit<'_>> {
         kind: kind(level),
         progress: Some(&page.progress),
         totals: Some(&page.totals),
+        shares: shares.get(&page.region.code).copied(),
     };
     let children = page.children.iter().map(|child| match child {
         ResultChild::Region(line) => Unit {
@@ -177,6 +252,7 @@ fn units(page: &ResultsPage) -> Vec<Unit<'_>> {
             kind: kind(below),
             progress: Some(&line.progress),
             totals: Some(&line.totals),
+            shares: shares.get(&line.code).copied(),
         },
         ResultChild::Station(line) => Unit {
             code: &line.code,
@@ -184,6 +260,7 @@ fn units(page: &ResultsPage) -> Vec<Unit<'_>> {
             kind: ("polling-place", None),
             progress: None,
             totals: line.totals.as_ref(),
+            shares: shares.get(&line.code).copied(),
         },
     });
     std::iter::once(own).chain(children).collect()
@@ -227,9 +304,11 @@ fn gp_unit(unit: &Unit<'_>) -> Value {
     if let Some(other) = other {
         put("OtherType", other.into());
     }
-    if let Some(totals) = unit.totals {
-        put("VotersParticipated", totals.turnout.into());
-        put("VotersRegistered", totals.registered.into());
+    let has_voters = unit.totals.is_some_and(|totals| totals.turnout > 0 || totals.registered > 0);
+    if let Some(Shares { turnout, .. }) = unit.shares.filter(|shares| shares.turnout.forms > 0 || !has_voters)
+    {
+        put("VotersParticipated", turnout.part.into());
+        put("VotersRegistered", turnout.whole.into());
     }
     if let Some(progress) = unit.progress {
         put("TotalSubUnits", progress.stations.into());

@@ -1,13 +1,14 @@
 //! The columns of a station's row: location, form state and every box of the form.
 //!
-//! The columns depend only on the contest, but for a last one that marks a rehearsal. An unknown value is empty, never zero.
+//! The columns depend only on the contest. The last two let an import check where a row comes from.
+//! An unknown value is empty, never zero.
 
 use api_contract::dto::text::station_name;
 use api_contract::loading::boxes;
 use tally::contest::Contest;
 use tally::form::{Ballots, Form, People};
 use tally::region::Level;
-use tally::station::{Station, Tally};
+use tally::station::{CountKind, Station, Tally};
 
 use super::super::Value;
 use crate::web::state_words;
@@ -23,6 +24,7 @@ const PLACE_HEADINGS: [(&str, u16); 8] = [
     ("Status", 18),
     ("Revisi", 8),
 ];
+const LAST_HEADINGS: [(&str, u16); 2] = [("Kode pemilihan", 18), ("Jenis penghitungan", 28)];
 const BOX_WIDTH_MAX: usize = 80;
 
 /// The columns of a file.
@@ -37,18 +39,18 @@ pub(super) enum Columns {
 }
 
 impl Columns {
-    pub(super) fn headings(self, contest: &Contest, rehearsal: bool) -> Vec<Value> {
+    pub(super) fn headings(self, contest: &Contest) -> Vec<Value> {
         let boxes = boxes::boxes(&contest.options).into_iter();
         let place = ["station"].into_iter().chain(Level::ALL.map(Level::name));
         match self {
             Self::Programs => {
                 let place = place.chain(["state", "revision"]).map(Value::from);
-                let mark = rehearsal.then(|| Value::from("count_kind"));
+                let mark = ["contest", "count_kind"].map(Value::from);
                 place.chain(boxes.map(|column| Value::Text(column.name))).chain(mark).collect()
             }
             Self::People => {
                 let place = PLACE_HEADINGS.into_iter().map(|(heading, _)| Value::from(heading));
-                let mark = rehearsal.then(|| Value::from("Jenis penghitungan"));
+                let mark = LAST_HEADINGS.map(|(heading, _)| Value::from(heading));
                 place.chain(boxes.map(|column| Value::Text(column.heading))).chain(mark).collect()
             }
             Self::Register => place.chain(["kind", "name", "registered"]).map(Value::from).collect(),
@@ -61,7 +63,7 @@ impl Columns {
         contest: &Contest,
         names: &[String],
         (station, tally): (&Station, Option<&Tally>),
-        rehearsal: bool,
+        kind: Option<CountKind>,
     ) -> Vec<Value> {
         let (code, for_people) = (station.code.to_string(), self == Self::People);
         let mut row =
@@ -86,7 +88,8 @@ impl Columns {
         }
         row.push(Value::Count(tally.map_or(0, |tally| u64::from(tally.revision))));
         counts(contest, tally.map(|tally| &tally.form), &mut row);
-        row.extend(rehearsal.then(|| Value::from(if for_people { "Latihan" } else { "rehearsal" })));
+        let kind = kind.map(if for_people { api_contract::words::count_kind } else { CountKind::name });
+        row.extend([Value::from(contest.id.as_str()), kind.map_or(Value::Unknown, Value::from)]);
         row
     }
 }
@@ -96,7 +99,12 @@ pub(super) fn widths(contest: &Contest) -> Vec<u16> {
     let width =
         |heading: &str| heading.chars().count().saturating_add(3).min(BOX_WIDTH_MAX).try_into().unwrap_or(0);
     let boxes = boxes::boxes(&contest.options).into_iter().map(|column| width(&column.heading));
-    PLACE_HEADINGS.into_iter().map(|(_, width)| width).chain(boxes).collect()
+    PLACE_HEADINGS
+        .into_iter()
+        .map(|(_, width)| width)
+        .chain(boxes)
+        .chain(LAST_HEADINGS.map(|(_, width)| width))
+        .collect()
 }
 
 fn counts(contest: &Contest, form: Option<&Form>, row: &mut Vec<Value>) {

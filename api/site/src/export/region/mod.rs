@@ -12,6 +12,8 @@ mod stations;
 mod writer;
 
 #[cfg(test)]
+mod share_tests;
+#[cfg(test)]
 mod tests;
 
 use std::sync::Arc;
@@ -116,6 +118,15 @@ struct Source {
     region: RegionCode,
 }
 
+/// The notes about disqualifications. The first one matters most, because a sheet has room for only a few.
+fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
+    let mut notes = crate::web::disqualifications(view, contest, region);
+    if !notes.is_empty() {
+        notes.insert(0, "Angka dalam berkas ini seperti di formulir, sebelum pembatalan.".to_owned());
+    }
+    notes
+}
+
 /// Yields a file in chunks.
 enum Pieces {
     Whole(Vec<u8>),
@@ -125,6 +136,7 @@ enum Pieces {
 impl Pieces {
     fn of(source: Source, order: Order) -> Result<Self, ExportError> {
         let Source { view, contest, page, region } = source;
+        let notes = || notes(&*view, &contest, region);
         let kind = match order.format {
             Format::Csv => writer::Kind::Csv(Columns::Programs),
             Format::PeopleCsv => writer::Kind::Csv(Columns::People),
@@ -132,9 +144,10 @@ impl Pieces {
             Format::Json => writer::Kind::Json,
             Format::Xlsx => writer::Kind::Xlsx(Columns::Programs),
             Format::PeopleXlsx => writer::Kind::Xlsx(Columns::People),
-            Format::Pdf => return document::bytes(&sheet::parts(&page, &contest)).map(Self::Whole),
+            Format::Pdf => return document::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
             Format::Cdf => {
-                let report = serde_json::to_vec(&cdf::report(&page, &contest));
+                let shares = cdf::shares(&*view, &page, (&contest, region))?;
+                let report = serde_json::to_vec(&cdf::report(&page, &contest, &shares, &notes()));
                 let report = report.map_err(|error| ExportError(error.to_string()))?;
                 return if order.packed { writer::packed(&report) } else { Ok(report) }.map(Self::Whole);
             }

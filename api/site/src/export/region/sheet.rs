@@ -17,7 +17,7 @@ const OPTIONS_MAX: usize = 6;
 type OptionOf<'a> = Choice<'a, ContestOption>;
 
 /// The sheets of a page: each has a row for every child and one for all of them.
-pub(super) fn parts(page: &ResultsPage, contest: &Contest) -> Vec<Sheet> {
+pub(super) fn parts(page: &ResultsPage, contest: &Contest, notes: &[String]) -> Vec<Sheet> {
     let choices = ballot(&contest.options);
     // Sheets of about the same width, and one for a contest without options.
     let sheets = choices.len().div_ceil(OPTIONS_MAX).max(1);
@@ -29,7 +29,9 @@ pub(super) fn parts(page: &ResultsPage, contest: &Contest) -> Vec<Sheet> {
     let title = title(page, contest);
     let titled = |(number, part): (usize, &[OptionOf<'_>])| {
         let title = if all > 1 { format!("{title}, bagian {number} dari {all}") } else { title.clone() };
-        Sheet { title, ..sheet(page, contest, part) }
+        let mut sheet = Sheet { title, ..sheet(page, contest, part) };
+        sheet.notes.extend_from_slice(notes);
+        sheet
     };
     (1_usize..).zip(parts).map(titled).collect()
 }
@@ -65,7 +67,7 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[OptionOf<'_>]) -> She
             row(choices, &page.label(line), Some(&line.totals), progress)
         }
         ResultChild::Station(line) => {
-            row(choices, &line.name, line.totals.as_ref(), (u64::from(line.revision > 0), 1))
+            row(choices, &line.label(), line.totals.as_ref(), (u64::from(line.revision > 0), 1))
         }
     });
     let all = (page.progress.reported, page.progress.stations);

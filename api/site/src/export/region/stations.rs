@@ -3,15 +3,17 @@
 //! It uses one view throughout, so a file reflects one log index. Only one village and the traversal stack are in
 //! memory.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::regions::path_to;
+use api_reads::stations::count_kinds;
 use api_reads::walk::with_forms;
 use tally::contest::Contest;
-use tally::region::{Level, RegionCode};
-use tally::station::{Station, Tally};
+use tally::region::{Level, RegionCode, StationCode};
+use tally::station::{CountKind, Station, Tally};
 
 /// A walk over all villages of a region in which a contest is held.
 pub(super) struct Villages {
@@ -27,6 +29,8 @@ pub(super) struct Village {
     pub(super) names: Vec<String>,
     /// Its stations with their forms, by code.
     pub(super) stations: Vec<(Station, Option<Tally>)>,
+    /// The kind of each irregular count.
+    pub(super) kinds: BTreeMap<StationCode, CountKind>,
 }
 
 impl Villages {
@@ -50,7 +54,8 @@ impl Villages {
         while let Some((code, names)) = self.waiting.pop() {
             if code.level() == Level::Village {
                 let stations = with_forms(&*self.view, &self.contest, code)?;
-                return Ok(Some(Village { names, stations }));
+                let kinds = count_kinds(&*self.view, &self.contest, code)?;
+                return Ok(Some(Village { names, stations, kinds }));
             }
             for region in self.view.regions_below(code)?.into_iter().rev() {
                 if elections::held_in(&*self.view, &self.contest, region.code) {

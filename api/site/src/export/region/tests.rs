@@ -21,7 +21,7 @@ fn country() -> Arc<Country> {
     country
 }
 
-fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
+pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
     let (contest, region) = (ppwp(), RegionCode::parse(region).unwrap());
     let view = country.local().unwrap();
     let known = view.contest(&contest).unwrap().unwrap();
@@ -196,7 +196,7 @@ fn a_document_has_every_option_of_a_long_ballot() {
             line.totals.votes = votes(12_345_000);
         }
     }
-    let document = document::bytes(&sheet::parts(&page, &contest)).unwrap();
+    let document = document::bytes(&sheet::parts(&page, &contest, &[])).unwrap();
     let document = lopdf::Document::load_mem(&document).unwrap();
     let pages: Vec<u32> = document.get_pages().keys().copied().collect();
     assert_eq!(pages.len(), 6, "36 options, 6 on a sheet");

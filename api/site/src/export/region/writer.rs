@@ -14,7 +14,7 @@ use flate2::write::GzEncoder;
 use serde_json::{Map, json};
 use tally::contest::Contest;
 use tally::region::Level;
-use tally::station::{Station, Tally};
+use tally::station::{CountKind, Station, Tally};
 
 use super::super::workbook::{Style, Workbook};
 use super::super::{ExportError, Value, comma};
@@ -124,9 +124,7 @@ impl StationsWriter {
                     out.extend_from_slice(comma::BYTE_ORDER_MARK);
                 }
                 let mut records = records(*columns, out);
-                records
-                    .write_record(columns.headings(contest, self.rehearsal).iter().map(comma::cell))
-                    .map_err(failed)?;
+                records.write_record(columns.headings(contest).iter().map(comma::cell)).map_err(failed)?;
                 records.flush().map_err(failed)
             }
             Body::Json { head, .. } => {
@@ -135,20 +133,20 @@ impl StationsWriter {
                 out.extend_from_slice(b",\"stations\":[");
                 Ok(())
             }
-            Body::Xlsx(columns, workbook) => {
-                workbook.row(&columns.headings(contest, self.rehearsal), Style::Bold)
-            }
+            Body::Xlsx(columns, workbook) => workbook.row(&columns.headings(contest), Style::Bold),
         }
     }
 
     fn village(&mut self, village: &Village, out: &mut Vec<u8>) -> Result<(), ExportError> {
         let contest = self.villages.contest();
+        let rehearsal = self.rehearsal.then_some(CountKind::Rehearsal);
+        let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
         let rows = village.stations.iter().map(|(station, tally)| (station, tally.as_ref()));
         match &mut self.body {
             Body::Csv(columns) => {
                 let mut records = records(*columns, out);
                 for (station, tally) in rows {
-                    let row = columns.row(contest, &village.names, (station, tally), self.rehearsal);
+                    let row = columns.row(contest, &village.names, (station, tally), kind(station));
                     records.write_record(row.iter().map(comma::cell)).map_err(failed)?;
                 }
                 records.flush().map_err(failed)
@@ -160,7 +158,7 @@ impl StationsWriter {
                     }
                     out.push(b'\n');
                     let mut entry = entry(contest, &village.names, station, tally).map_err(failed)?;
-                    entry.extend(self.rehearsal.then(|| ("count_kind".to_owned(), "rehearsal".into())));
+                    entry.extend(kind(station).map(|kind| ("count_kind".to_owned(), kind.name().into())));
                     serde_json::to_writer(&mut *out, &entry).map_err(failed)?;
                 }
                 Ok(())
@@ -168,7 +166,7 @@ impl StationsWriter {
             Body::Xlsx(columns, workbook) => {
                 for (station, tally) in rows {
                     workbook.row(
-                        &columns.row(contest, &village.names, (station, tally), self.rehearsal),
+                        &columns.row(contest, &village.names, (station, tally), kind(station)),
                         Style::Plain,
                     )?;
                 }

@@ -44,6 +44,12 @@ export class Parties {
     return { list, node, first, paper, accept, message, finding, next, words, jump };
   }
 
+  forgetSubtotals() {
+    Object.assign(this.draft, { subtotals: {}, differences: {} });
+    for (const { paper } of this.pages) paper.value = "";
+    this.refresh();
+  }
+
   note(field, list, value) {
     this.draft[field][list.id] = value;
     this.changed();

@@ -44,6 +44,7 @@ const SOURCES: &[Source] = &sources! {
     "drain.js": SCRIPT,
     "form-boxes.js": SCRIPT,
     "form-findings.js": SCRIPT,
+    "form-kind.js": SCRIPT,
     "form-parties.js": SCRIPT,
     "form-photos.js": SCRIPT,
     "knowledge.js": SCRIPT,

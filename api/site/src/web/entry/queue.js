@@ -39,7 +39,8 @@ async function itemOf(draft, form) {
   const { account, contest, station, kind, attempt } = draft;
   const { method, path } = PATHS[kind];
   const reason = reasonAsked(draft) ? draft.reason.trim() || null : null;
-  const mark = (await rehearsal()).since ? { count_kind: "rehearsal" } : {};
+  const countKind = (await rehearsal()).since ? "rehearsal" : draft.count_kind;
+  const mark = countKind ? { count_kind: countKind } : {};
   const follow = draft.photos.length > 0 && (await level()) >= PHOTOS_FOLLOW_LEVEL;
   const item = {
     id: workId(draft), account, contest, station, kind, method, path: path(draft), attempt,

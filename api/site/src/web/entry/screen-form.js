@@ -7,10 +7,12 @@ import { button, h, NO_ROOM, notice, point, show } from "./dom.js";
 import { blank, corrects, draft as draftOf, partial, reasonAsked, reasonMissing, save } from "./drafts.js";
 import { Boxes } from "./form-boxes.js";
 import { Findings } from "./form-findings.js";
+import { kindSection } from "./form-kind.js";
 import { Parties } from "./form-parties.js";
 import { photoSection } from "./form-photos.js";
 import { contest as contestOf, numbersKept, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
 import { queued, receiptsOf } from "./queue.js";
+import { rehearsal } from "./rehearsal.js";
 import { repairs } from "./repairs.js";
 import { kindOf } from "./screen-stations.js";
 import { countMax, formOf, partyCheck, partyLists, valuesOf } from "./shape.js";
@@ -76,7 +78,7 @@ function toFirstMark() {
 function headNotes(work, draft, item) {
   const notes = [];
   if (work.kind === "review") notes.push(notice("info", "Bacaan kedua", h("p", {}, "Isi dari kertas formulir, tanpa melihat angka orang lain. Hasilnya dibandingkan setelah dikirim.")));
-  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, partial(draft.base.form) ? "Formulir baru terisi sebagian. Isi kotak yang kosong, dan cocokkan semua angka dengan kertas." : "Ubah hanya angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
+  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, partial(draft.base.form) ? "Formulir baru terisi sebagian. Isi kotak yang kosong, dan cocokkan semua angka dengan kertas." : "Ubah angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
   if (item?.state === "refused") {
     const { title, action, detail } = problemWords(item.problem, work.kind);
     const places = (item.problem.errors ?? []).map((error) => h("li", {}, error.detail));
@@ -197,6 +199,11 @@ export async function formScreen(context) {
   }
 
   const photos = work.kind === "review" ? null : await photoSection(draft, contest);
+  // A form has one kind, and that of a rehearsal keeps it out of the real count.
+  const kind = work.kind === "review" || (await rehearsal()).since ? null : kindSection(draft, contest, { boxes, parties, reason }, () => {
+    touched();
+    judge();
+  });
   const next = button("Baca ulang", async () => {
     await photos?.done();
     judge();
@@ -209,7 +216,7 @@ export async function formScreen(context) {
   }, { class: "main" });
   if (!context.alive()) return;
   const title = work.kind === "review" ? "Bacaan kedua" : "Isi formulir";
-  show(title, placeOf(station, contest), headNotes(work, draft, item), boxes.nodes, photos?.node, reason,
+  show(title, placeOf(station, contest), headNotes(work, draft, item), kind, boxes.nodes, photos?.node, reason,
     h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), h("p", {}, h("a", { class: "link", href: "#/" }, "Kembali ke daftar TPS")));
   count();
   judge();

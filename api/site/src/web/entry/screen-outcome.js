@@ -11,6 +11,7 @@ import { receiptCard } from "./receipt.js";
 import { FORM_ANSWERS, nameOf, placeOf } from "./screen-form.js";
 import { kindOf } from "./screen-stations.js";
 import { session, smsModule } from "./session.js";
+import { COUNT_KINDS } from "./form-kind.js";
 import { boxesOf, numberAt, valuesOf } from "./shape.js";
 import { KEEP_DATA, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped } from "./words.js";
@@ -21,7 +22,9 @@ async function conflict(work, contest, item) {
   if (!latest?.fresh || !latest.value.form) return h("p", {}, "Revisi itu belum bisa dimuat; perlu sinyal.");
   const [theirs, ours] = [valuesOf(latest.value.form, contest), valuesOf(item.content.form, contest)];
   const different = boxesOf(contest).filter((box) => box.pointer in theirs && numberAt(theirs, box.pointer) !== numberAt(ours, box.pointer));
-  const completes = partial(latest.value.form);
+  // This phone may still have the numbers of the annulled vote.
+  const repeated = !item.content.count_kind && COUNT_KINDS[latest.value.count_kind];
+  const completes = !repeated && partial(latest.value.form);
   const rows = different.map((box) => h("tr", {}, h("th", { scope: "row" }, box.name), h("td", {}, grouped(numberAt(theirs, box.pointer) ?? 0)), h("td", {}, grouped(numberAt(ours, box.pointer) ?? 0))));
   const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.value.revision)}`, async () => {
     const draft = await draftOf(work);
@@ -29,14 +32,14 @@ async function conflict(work, contest, item) {
     await save({ ...draft, reason: draft.reason || reasonFor(latest.value.form), base: { revision: latest.value.revision, form: latest.value.form } });
     // By way of the form: a correction has to say why.
     location.hash = `#/isi/${work.contest}/${work.station}`;
-  }, { class: (completes || different.length > 0) && "main" });
+  }, { class: !repeated && (completes || different.length > 0) && "main" });
   const drop = !completes && button("Pakai revisi yang sudah ada", async () => {
     const draft = await draftOf(work);
     if (!(await takeBack(item.id))) return;
     if (draft) await discard(draft);
     location.hash = "#/";
-  }, { class: different.length === 0 && "main" });
-  return h("div", {}, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
+  }, { class: (repeated || different.length === 0) && "main" });
+  return h("div", {}, repeated ? notice("warn", repeated, h("p", {}, "Revisi itu berasal dari formulir yang baru. Jangan kirim angka dari formulir lama sebagai koreksi.")) : null, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
     h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Revisi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
     completes ? h("p", {}, "Revisi itu baru terisi sebagian. Kirim isian Anda sebagai koreksi untuk melengkapinya.") : different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di revisi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
 }

@@ -4,6 +4,7 @@ import { check } from "./checks.js";
 import { button, h, notice, show } from "./dom.js";
 import { draft as draftOf, reasonAsked, reasonMissing } from "./drafts.js";
 import { drain } from "./drain.js";
+import { COUNT_KINDS } from "./form-kind.js";
 import { contest as contestOf, station as stationOf } from "./knowledge.js";
 import { photosOf } from "./photos.js";
 import { enqueue, queued } from "./queue.js";
@@ -71,7 +72,7 @@ export async function readbackScreen(context) {
     location.replace(item && item.state !== "refused" ? there : form);
     return;
   }
-  const before = draft.base.form && work.kind === "report" ? valuesOf(draft.base.form, contest) : null;
+  const before = draft.base.form && work.kind === "report" && !draft.count_kind ? valuesOf(draft.base.form, contest) : null;
   const changes = before === null ? 0 : boxesOf(contest).filter((box) => numberAt(before, box.pointer) !== numberAt(draft.values, box.pointer)).length;
   const flags = check(draft.values, contest, station);
   const missing = draft.photos.length > 0 ? missingPhotos(contest, await photosOf(draft.photos)) : [];
@@ -93,6 +94,7 @@ export async function readbackScreen(context) {
     void drain();
   }, { class: "main" });
   show("Baca ulang", placeOf(station, contest), h("p", { class: "lead" }, "Bacakan keras-keras dan cocokkan setiap angka dengan kertas, juga hurufnya."),
+    draft.count_kind && notice("warn", COUNT_KINDS[draft.count_kind], h("p", {}, "Formulir ini menggantikan semua angka sebelumnya dari TPS ini, dan ditandai di halaman umum.")),
     before !== null && notice("info", changes === 0 ? "Tidak ada yang berubah" : `${changes} angka berubah dari revisi ${grouped(draft.base.revision)}`), ...outlook(flags, draft),
     missing.length > 0 && notice("warn", "Foto belum lengkap", h("p", {}, `Belum ada halaman ${missing.map(({ label }) => label).join(", ")}.`)),
     partsOf(contest).map((part) => partNode(part, draft.values, before)), draft.photos.length > 0 && h("p", {}, `${draft.photos.length} foto ikut dikirim.`),

@@ -48,7 +48,7 @@ function choices({ choices: all, contest, election }) {
 function votes({ rows, sums }) {
   const row = (one) => h("li", {},
     h("span", { class: "number" }, h("span", { class: "unseen" }, "Nomor urut "), one.number),
-    h("span", { class: "who" }, one.name, one.party && h("small", {}, one.party)),
+    h("span", { class: "who" }, one.name, one.party && h("small", {}, one.party), one.note && h("small", {}, one.note)),
     h("span", { class: "got" }, h("strong", {}, one.share.text), h("small", {}, `${one.votes} suara`)), bar(one.share.length, one));
   return [rows.length === 0 && h("p", {}, "Calon berbeda di tiap daerah pemilihan. Pilih wilayah untuk melihat suaranya."), h("ol", { class: "options" }, rows.map(row)), h("dl", { class: "sums" }, sums.map(([name, count]) => h("div", {}, h("dt", {}, name), h("dd", {}, count))))];
 }
@@ -120,6 +120,7 @@ export const station = {
     return [head(place, sheet), asOf(sheet), choices(sheet), notice(),
       h("section", { class: "card", "aria-label": "Keadaan formulir" },
         h("p", { class: `state ${sheet.state}` }, h("strong", {}, stateWords(sheet.state)), stateMeaning(sheet.state)),
+        sheet.marks.map((mark) => h("p", { class: `mark ${mark.kind}` }, mark.text)),
         h("p", { class: "note" }, `Kode TPS ${sheet.code}`, sheet.registered !== null && ` \u00b7 ${sheet.registered} pemilih terdaftar`),
         sheet.flags.length > 0 && [h("h2", {}, "Tanda pemeriksaan"), h("ul", { class: "flags" }, sheet.flags.map(flag))]),
       sheet.rows.length > 0 && h("section", { class: "card", "aria-labelledby": "suara" }, h("h2", { id: "suara" }, "Perolehan suara"), votes(sheet))];

@@ -5,6 +5,10 @@
 import { grouped, level, moment, part, progress } from "./kiosk-text.js";
 
 const COLORS = ["#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483"];
+const COUNT_KINDS = {
+  revote: "Pemungutan Suara Ulang", delayed_vote: "Pemungutan Suara Susulan", continued_vote: "Pemungutan Suara Lanjutan",
+  recount: "Penghitungan Suara Ulang", delayed_count: "Penghitungan Suara Susulan",
+};
 const PATTERNS = 6;
 const POLL_MS = 15_000;
 
@@ -24,11 +28,15 @@ function ballot(options) {
   return numbered.sort(({ key: [party, own] }, { key: [otherParty, other] }) => party - otherParty || own - other);
 }
 
-/** One row for each option of the ballot. */
-export function rows(contest, votes) {
+function disqualified(onForms, counted) {
+  return counted < onForms ? `${counted === 0 ? "Dibatalkan" : "Sebagian dibatalkan"}; di formulir ${grouped(onForms)} suara` : null;
+}
+
+/** One row for each option of the ballot. `votes` differ from those on the forms where an option is disqualified. */
+export function rows(contest, onForms, votes = onForms) {
   const whole = contest.options.reduce((sum, { id }) => sum + (votes[id] ?? 0), 0);
   return ballot(contest.options).map(({ number, option: { id, name, party, color } }, place) => ({
-    number, name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole),
+    number, name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
     color: /^#[0-9a-f]{6}$/i.test(color ?? "") ? color : COLORS[place % COLORS.length], pattern: (place % PATTERNS) + 1,
   }));
 }
@@ -61,7 +69,7 @@ export function regionSheet(body, contest, choices) {
   const { region, as_of: asOf, totals } = body;
   return {
     kind: "region", code: region.code, name: region.name, level: level(region.code), path: region.path.filter(({ code }) => code !== region.code),
-    contest: contest.id, election: contest.election, contestName: titled(contest, asOf.rehearsal), choices, rows: rows(contest, totals.votes),
+    contest: contest.id, election: contest.election, contestName: titled(contest, asOf.rehearsal), choices, rows: rows(contest, totals.votes, totals.counted_votes),
     sums: [...sums(totals), ["Pengguna hak pilih", grouped(totals.turnout)]], counted: counted(body.progress), marks: marks(body.progress),
     at: moment(asOf.at, region.code), changed: asOf.index, version: `versi ${grouped(asOf.version)}`, index: `indeks ${grouped(asOf.index)}`,
     children: body.children.map(child), address: `/${contest.id}/${region.code}`, pollMs: body.next_poll_ms || POLL_MS,
@@ -74,7 +82,8 @@ export function stationSheet(station, tally, contest, choices) {
   return {
     kind: "station", code: station.code, name: station.name, level: "TPS", path: station.path, registered: station.registered,
     contest: contest.id, election: contest.election, contestName: titled(contest, tally.rehearsal), choices, state: tally.state, flags: tally.flags,
-    rows: tally.form ? rows(contest, tally.form.votes) : [], sums: tally.form ? sums(tally.form) : [],
+    marks: tally.count_kind ? [{ kind: "flagged", text: COUNT_KINDS[tally.count_kind] ?? tally.count_kind }] : [],
+    rows: tally.form ? rows(contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? sums(tally.form) : [],
     at: moment(latest?.at, station.code), changed: latest?.index ?? 0, version: `revisi ${grouped(tally.revision)}`, index: latest ? `indeks ${grouped(latest.index)}` : "",
     address: `/tps/${station.code}/${contest.id}`, pollMs: POLL_MS,
   };

@@ -22,7 +22,7 @@ function line(name, count) {
 function slip(sheet) {
   const address = location.origin + sheet.address;
   const path = sheet.path.filter(({ code }) => code !== "0").map(({ name }) => name).reverse().join(", ");
-  const row = ({ number, name, votes, share }) => h("li", {}, h("span", {}, `${number}. ${name}`), h("b", {}, `${votes} suara`), h("b", {}, share.text));
+  const row = ({ number, name, note, votes, share }) => h("li", {}, h("span", {}, `${number}. ${name}`, note && ` (${note})`), h("b", {}, `${votes} suara`), h("b", {}, share.text));
   return h("section", { class: "slip", "data-paper": paper(), "aria-label": "Isi struk" },
     h("p", { class: "slip-brand" }, "RAKIT hitung suara"), h("p", {}, sheet.contestName), h("h2", {}, sheet.name), path && h("p", {}, path),
     sheet.state && h("p", {}, `Keadaan: ${stateWords(sheet.state)}`), sheet.counted && h("p", {}, `TPS masuk ${sheet.counted.text} (${sheet.counted.share.text})`),

@@ -3,12 +3,19 @@
 use std::path::PathBuf;
 
 use api_contract::dto::amendments::AmendmentEntry;
+use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
+use api_contract::dto::seats::{MissingSeats, SeatsPage};
 use clap::{Args, Subcommand};
 use node_setup::failure::Failure;
 use node_setup::text;
+use tally::election::Kind;
+use tally::ids::ContestId;
+use tally::region::RegionCode;
 
-use super::AmendmentArguments;
+use super::super::import::Report;
+use super::{AmendmentArguments, disqualify};
+use crate::amend::Amender;
 use crate::import::contests_file;
 use crate::operator::block_on;
 use crate::output::Output;
@@ -37,6 +44,10 @@ enum Verb {
         #[arg(long, required = true)]
         set_forms_aside: bool,
     },
+    /// Disqualify a party or candidate; forms stay as they are
+    Disqualify(disqualify::Arguments),
+    /// Take a disqualification back
+    Reinstate(disqualify::Arguments),
 }
 
 #[derive(Debug, Args)]
@@ -54,6 +65,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         Verb::Retire(one) => {
             (one, AmendmentEntry::RetireContest { contest: one.contest.clone(), successor: None })
         }
+        Verb::Disqualify(arguments) => return block_on(disqualify::run(arguments, true, output)),
+        Verb::Reinstate(arguments) => return block_on(disqualify::run(arguments, false, output)),
         Verb::Restore(one) => (one, AmendmentEntry::RestoreContest { contest: one.contest.clone() }),
         Verb::Replace { one, file, .. } => {
             let successor =
@@ -69,5 +82,44 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             (one, AmendmentEntry::RetireContest { contest: one.contest.clone(), successor })
         }
     };
-    block_on(one.why.amend(amendment, output))
+    block_on(amend(one, amendment, output))
+}
+
+/// Sends the amendment, and reports its effect on the seat estimate of the contest's council.
+async fn amend(one: &One, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
+    let client = one.why.client()?;
+    let amender = Amender::new(&client, &one.why.reason).await?;
+    let council = council(&amender, &one.contest).await?;
+    let estimate = async || match &council {
+        Some(council) => amender.find::<SeatsPage>(&format!("seats/{council}")).await,
+        None => Ok(None),
+    };
+    let had_estimate = estimate().await?.is_some();
+    let defined = amender.send(vec![amendment]).await?;
+    let (after, council) = (estimate().await, council.as_deref().unwrap_or_default());
+    if had_estimate && matches!(after, Ok(None)) {
+        output.warn(&text!(
+            "/kursi/{council} tidak lagi punya perkiraan; muat kursi semua dapilnya dengan `rakit import seats`",
+            "/kursi/{council} has no estimate now; load the seats of all its constituencies with `rakit import seats`"
+        ));
+    }
+    for MissingSeats { contest, .. } in after.iter().flatten().flat_map(|page| &page.missing) {
+        output.warn(&text!(
+            "perkiraan di /kursi/{council} tanpa kursi {contest}, dan halamannya menyebut itu; pulihkan dapil itu, atau muat kursi lagi dengan `rakit import seats`",
+            "the estimate at /kursi/{council} lacks the seats of {contest}, and says so; restore that constituency, or load the seats again with `rakit import seats`"
+        ));
+    }
+    Report::of(&defined, Vec::new(), false).print(output);
+    after.map(drop)
+}
+
+/// The election and region of a contest's council, as in `pdpr/0`.
+async fn council(amender: &Amender<'_>, contest: &str) -> Result<Option<String>, Failure> {
+    let Some(id) = ContestId::parse(contest) else { return Ok(None) };
+    let page = amender.find::<ContestPage>(&format!("contests/{id}")).await?;
+    Ok(page.and_then(|ContestPage { contest, .. }| {
+        let level = Kind::of(&contest.kind)?.council?;
+        let region = RegionCode::parse(&contest.region)?.ancestry().find(|above| above.level() == level)?;
+        Some(format!("{}/{region}", contest.kind))
+    }))
 }

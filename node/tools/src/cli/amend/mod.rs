@@ -1,6 +1,7 @@
 //! `rakit contests`, `stations`, `regions` and `rehearsal`: changes of stored master data.
 
 pub mod contests;
+mod disqualify;
 pub mod places;
 pub mod rehearsal;
 

@@ -31,6 +31,21 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Formulir tetap pada kontes yang ditutup, dan kontes baru mulai tanpa formulir",
         "The forms stay with the retired contest, and the new one begins without any",
     ),
+    (
+        "Membatalkan partai atau calon; formulir tidak berubah",
+        "Disqualify a party or candidate; forms stay as they are",
+    ),
+    ("Mencabut pembatalan", "Take a disqualification back"),
+    ("Kontes, atau pemilihan seperti pdpr", "A contest, or an election such as pdpr"),
+    (
+        "Nomor urut: 2, atau 2.1 untuk calon pertama partai 2",
+        "The ballot number: 2, or 2.1 for the first candidate of party 2",
+    ),
+    ("Id pilihannya, sebagai ganti nomor urut", "The option's identifier, in place of its number"),
+    (
+        "Untuk pemilihan: wilayah yang dapilnya terkena; 0 berarti seluruh negeri",
+        "For an election: the region in whose constituencies it applies; 0 is the whole country",
+    ),
     ("Id kontes yang tersimpan", "Identifier of the stored contest"),
     (
         "Mengeluarkan TPS dari hitungan; formulirnya disisihkan",

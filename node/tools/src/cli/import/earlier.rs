@@ -1,18 +1,28 @@
 //! `rakit import earlier`.
 
-use api_contract::dto::earlier::{EarlierBody, EarlierRegion};
+use std::collections::BTreeSet;
+
+use api_contract::ballot::ballot;
+use api_contract::dto::catalog::ContestPage;
+use api_contract::dto::earlier::{EarlierBody, EarlierPage, EarlierRegion};
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
 use clap::Args;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
+use table::{Fault, cause};
+use tally::contest::{Contest, same_name};
 use tally::earlier::{EARLIER_LEVEL, REGIONS_MAX};
+use tally::ids::ContestId;
+use tally::region::RegionCode;
 
 use super::Source;
 use super::report::Report;
-use crate::import::contests::catalog;
-use crate::import::earlier;
+use crate::client::Client;
+use crate::import::contests::as_stored;
+use crate::import::earlier::{self, Totals};
+use crate::import::register::first_unknown;
 use crate::output::Output;
 use crate::table_file::TableFile;
 
@@ -31,18 +41,69 @@ pub(super) struct Arguments {
     off: bool,
 }
 
+/// The contest, or the summary of the election.
+async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
+    let unknown = || {
+        Failure::usage(text!(
+            "pemilihan {contest} belum dimuat; periksa --contest",
+            "there is no contest {contest}; check --contest"
+        ))
+    };
+    let id = ContestId::parse(contest).ok_or_else(unknown)?;
+    as_stored(
+        &client
+            .find::<ContestPage>(&format!("/api/v1/contests/{id}"))
+            .await?
+            .ok_or_else(unknown)?
+            .value
+            .contest,
+    )
+}
+
+/// What earlier files stored for the same election, in these regions and right below them.
+async fn stored(
+    client: &Client,
+    Arguments { contest, name, off, .. }: &Arguments,
+    regions: BTreeSet<RegionCode>,
+    output: &Output,
+) -> Result<Totals, Failure> {
+    let (mut stored, mut others) = (Totals::new(), BTreeSet::new());
+    for region in regions {
+        let path = format!("/api/v1/earlier-results/{contest}/{region}?consistency=linearizable");
+        let page = client.find::<EarlierPage>(&path).await?;
+        if page.is_none() && region == RegionCode::NATION {
+            output.warn(&text!(
+                "simpul ini tidak menunjukkan muatan sebelumnya; jumlah di atas wilayah berkas hanya dari berkas ini",
+                "this node does not show earlier loads; the sums above the file's regions are of this file alone"
+            ));
+        }
+        for result in page.map(|page| page.value.results).unwrap_or_default() {
+            if same_name(&result.name, name) {
+                stored.extend(RegionCode::parse(&result.code).map(|code| (code, result.contestants)));
+            } else {
+                others.insert(result.name);
+            }
+        }
+    }
+    if let Some(other) = others.first() {
+        if *off {
+            return Err(Failure::usage(text!(
+                "--name: angka ini tersimpan sebagai {other:?}; pakai nama itu",
+                "--name: these totals are stored as {other:?}; use that name"
+            )));
+        }
+        output.warn(&text!(
+            "angka yang tersimpan sebagai {other:?} tidak ikut dijumlahkan; pakai nama itu di --name untuk menambahkannya",
+            "the totals stored as {other:?} are left out of the sums; give that --name to add to them"
+        ));
+    }
+    Ok(stored)
+}
+
 pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let file = TableFile::open(&arguments.source.file)?;
     for note in file.notes(&earlier::shape()) {
         output.note(&note);
-    }
-    let mut totals = earlier::read(&file)?;
-    let summed = earlier::sum_upwards(&file, &mut totals)?;
-    if summed > 0 && !arguments.off {
-        output.note(&text!(
-            "{summed} wilayah tidak ada di berkas; angkanya dijumlahkan dari wilayah di bawahnya",
-            "{summed} regions are not in the file; they get the sums of the regions below them"
-        ));
     }
     let client = arguments.source.client()?;
     let level = client.get::<Status>("/api/v1/status").await?.value.level;
@@ -52,31 +113,65 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
             "comparisons need feature level {EARLIER_LEVEL}, and the cluster is at {level}; raise it with `rakit level raise`"
         )));
     }
-    let contest = &arguments.contest;
-    if !catalog(&client)
-        .await?
-        .iter()
-        .any(|entry| entry.id == *contest || entry.election.as_ref() == Some(contest))
-    {
-        return Err(Failure::usage(text!(
-            "pemilihan {contest} belum dimuat; periksa --contest",
-            "there is no contest {contest}; check --contest"
-        )));
+    let contest = contest(&client, &arguments.contest).await?;
+    // A removal needs no right numbers, and an election without parties has none.
+    let choices = ballot(&contest.options);
+    let numbers = choices.iter().filter(|_| !arguments.off).filter_map(|choice| choice.number().parse().ok());
+    let (mut totals, lines) = earlier::read(&file, &numbers.collect())?;
+    if arguments.off {
+        totals.values_mut().for_each(Vec::clear);
+    } else {
+        let outside = lines.iter().find(|(region, _)| !contest.held_in(**region));
+        if let Some((region, line)) = first_unknown(&client, &lines).await?.or(outside) {
+            return Err(file.failure(&Fault::of_line(*line, cause!(
+                "kolom kode_wilayah: {region} bukan wilayah pemilihan ini; pakai kodenya yang sekarang, atau hapus barisnya",
+                "column kode_wilayah: {region} is no region of this contest; use its current code, or remove its rows"
+            ))));
+        }
+    }
+    let stored = stored(&client, arguments, earlier::regions_above(&totals), output).await?;
+    let kept = earlier::sum_upwards(&file, &mut totals, &stored)?;
+    if let Some(region) = kept.last() {
+        let count = kept.len();
+        output.warn(&text!(
+            "{count} wilayah, seperti {region}, tetap dengan angka tersimpan yang bukan jumlah wilayah di bawahnya; untuk menjumlahkannya, hapus dahulu dengan --off",
+            "{count} regions, such as {region}, keep stored totals that are not the sums of the regions below them; to sum them, remove them first with --off"
+        ));
+    }
+    let summed = totals.len().saturating_sub(lines.len());
+    if summed > 0 && !arguments.off {
+        output.note(&text!(
+            "{summed} wilayah tidak ada di berkas; angkanya dijumlahkan dari wilayah di bawahnya",
+            "{summed} regions are not in the file; they get the sums of the regions below them"
+        ));
     }
     if arguments.source.dry_run {
         Report::of(&json!({ "read": totals.len() }), Vec::new(), true).print(output);
         return Ok(());
     }
-    let regions = totals.into_iter().map(|(code, contestants)| EarlierRegion {
-        code: code.to_string(),
-        contestants: if arguments.off { Vec::new() } else { contestants },
-    });
-    let mut defined = Defined::default();
-    for regions in regions.collect::<Vec<_>>().chunks(REGIONS_MAX) {
-        let (contest, name) = (arguments.contest.clone(), arguments.name.clone());
-        let body = EarlierBody { contest, name, regions: regions.to_vec() };
-        defined.add(client.post("/api/v1/master/earlier-results", &body, None).await?.value);
-    }
-    Report::of(&json!(defined), Vec::new(), false).print(output);
+    Report::of(&send(&client, arguments, totals).await?, Vec::new(), false).print(output);
     Ok(())
+}
+
+/// Sends the regions from the top down. A second run then finds the new sums stored, and keeps them.
+async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
+    let regions =
+        totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });
+    let (regions, mut defined) = (regions.collect::<Vec<_>>(), Defined::default());
+    for (sent, part) in (0..).step_by(REGIONS_MAX).zip(regions.chunks(REGIONS_MAX)) {
+        let (contest, name, all) = (arguments.contest.clone(), arguments.name.clone(), regions.len());
+        let body = EarlierBody { contest, name, regions: part.to_vec() };
+        let answer = client.post("/api/v1/master/earlier-results", &body, None).await.map_err(|error| {
+            let mut failure = Failure::from(error);
+            failure.text.extend((sent > 0).then(|| {
+                text!(
+                    "; {sent} dari {all} wilayah sudah tersimpan, jalankan lagi impor ini",
+                    "; {sent} of {all} regions are stored, run this import again"
+                )
+            }));
+            failure
+        })?;
+        defined.add(answer.value);
+    }
+    Ok(defined)
 }

@@ -1,8 +1,10 @@
 //! `rakit import contests`, `candidates` and `seats`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use api_contract::dto::catalog::{CatalogEntry, ContestPage};
+use api_contract::dto::contests::ContestOption;
 use api_contract::dto::master::Defined;
 use api_contract::dto::seats::SeatsBody;
 use api_contract::dto::status::Status;
@@ -18,6 +20,7 @@ use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
 use super::report::Report;
 use super::{Source, parse_reason};
 use crate::amend::Amender;
+use crate::client::Client;
 use crate::import::contests::{Spool, catalog};
 use crate::import::{candidates, constituencies, contests_file};
 use crate::output::{Output, progress};
@@ -126,8 +129,43 @@ async fn send(spool: &Spool, arguments: &ContestsArguments, output: &Output) -> 
             "{count} contests, such as {id}, are not in the sums of their election: they overlap another, or candidates lack their party's line"
         ));
     }
+    let checked = check_parties(&client, catalog.as_deref().unwrap_or_default(), output).await;
     Report::of(&defined, changes, source.dry_run).print(output);
-    catalog.map(drop)
+    catalog.and(checked)
+}
+
+/// The constituency with this identifier, or the one that replaced it.
+async fn constituency(client: &Client, stored: &[CatalogEntry], id: &str) -> Result<Option<String>, Failure> {
+    let (mut next, mut seen) = (Some(id.to_owned()), BTreeSet::new());
+    while let Some(id) = next.filter(|id| seen.insert(id.clone())) {
+        if stored.iter().any(|contest| contest.id == id && contest.election.is_some()) {
+            return Ok(Some(id));
+        }
+        next = client
+            .find::<ContestPage>(&format!("/api/v1/contests/{id}"))
+            .await?
+            .and_then(|page| page.value.successor);
+    }
+    Ok(None)
+}
+
+/// Warns of two parties with one ballot number in an election: one of them is likely misspelt.
+async fn check_parties(client: &Client, stored: &[CatalogEntry], output: &Output) -> Result<(), Failure> {
+    for election in stored.iter().filter_map(|entry| entry.election.as_ref()).collect::<BTreeSet<_>>() {
+        let Some(page) = client.find::<ContestPage>(&format!("/api/v1/contests/{election}")).await? else {
+            continue;
+        };
+        let mut names = BTreeMap::new();
+        for ContestOption { order, name, .. } in &page.value.contest.options {
+            if let Some(other) = names.insert(order, name) {
+                output.warn(&text!(
+                    "{election}: nomor {order} dipakai {other:?} dan {name:?}, yang dijumlahkan terpisah; kalau itu satu partai, samakan namanya dengan --corrections",
+                    "{election}: number {order} is both {other:?} and {name:?}, which are summed apart; if they are one party, give them one name with --corrections"
+                ));
+            }
+        }
+    }
+    Ok(())
 }
 
 pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result<(), Failure> {
@@ -144,16 +182,17 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
     let stored = catalog(&client).await?;
     let mut plans = BTreeMap::new();
     for entry in entries.values().filter(|entry| entry.kind.council.is_some()) {
-        let (id, Some(seats)) = (&entry.id, entry.seats) else { continue };
-        if !stored.iter().any(|contest| contest.id == *id && contest.election.is_some()) {
+        let Some(seats) = entry.seats else { continue };
+        let Some(id) = constituency(&client, &stored, &entry.id).await? else {
+            let id = &entry.id;
             return Err(file.failure(&Fault::of_line(
                 entry.line,
                 cause!(
-                    "dapil {id} belum ada; muat dengan `rakit import candidates`",
-                    "there is no constituency {id}; load it with `rakit import candidates`"
+                    "dapil {id} belum ada atau sudah ditutup; muat dengan `rakit import candidates`, atau hapus baris ini",
+                    "there is no constituency {id}, or it is retired; load it with `rakit import candidates`, or remove this row"
                 ),
             )));
-        }
+        };
         let plan = plans.entry(entry.kind.id).or_insert_with(|| SeatsBody {
             election: entry.kind.id.to_owned(),
             threshold_basis_points: if entry.kind.council == Some(Level::Nation) {
@@ -164,7 +203,7 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
             seats: BTreeMap::new(),
         });
         if !arguments.off {
-            plan.seats.insert(id.clone(), seats);
+            plan.seats.insert(id, seats);
         }
     }
     if plans.is_empty() {

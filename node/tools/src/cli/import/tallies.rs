@@ -15,7 +15,6 @@ use super::report::Report;
 use crate::client::Client;
 use crate::import::feed::{Feed, Layout, Numbering};
 use crate::import::mapping::Mapping;
-use crate::import::summary::Summary;
 use crate::import::tallies::{Import, Plan, Survey, survey};
 use crate::import::{abroad, contests, register};
 use crate::output::{Output, progress};
@@ -97,14 +96,18 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     };
     let begun = Instant::now();
     let (file, mut rejects) = table.open(&layout.shape, output)?;
-    check_contest(arguments, &file)?;
+    check_contest(arguments, &file.name, file.fact("contest"))?;
     let feed = Feed::open(&file, &layout)?;
     // Also with --partial: a fault that ends the table must stop the import before anything is stored.
     let bar = progress(None);
-    let survey = survey(feed, (!table.partial).then_some(&mut rejects), &bar)?;
+    let survey = survey(feed, &plan.contest, (!table.partial).then_some(&mut rejects), &bar)?;
     bar.finish_and_clear();
     if rejects.count() > 0 {
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
+    }
+    check_contest(arguments, &file.name, survey.other_contest.as_deref())?;
+    if survey.forms == 0 {
+        output.warn(&text!("berkas ini tidak punya baris data", "this file has no rows of data"));
     }
     let is_of_rehearsal = survey.rehearsal || file.fact("as_of.rehearsal") == Some("true");
     plan.rehearsal = is_of_rehearsal && !arguments.allow.contains(&Origin::Rehearsal);
@@ -116,8 +119,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         None => None,
     };
     let bar = progress(Some(survey.forms));
-    let mut import =
-        Import { summary: Summary::default(), changes: Vec::new(), rejects: &mut rejects, progress: &bar };
+    let mut import = Import::new(&mut rejects, &bar);
     let result = import.run(&client, &plan, &contest, (&file, &layout)).await;
     bar.finish_and_clear();
     import.summary.seconds = begun.elapsed().as_secs_f64();
@@ -129,9 +131,9 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
 }
 
 /// Two contests may have the same ids for their options, so the columns do not show a mix-up.
-fn check_contest(arguments: &Arguments, file: &TableFile) -> Result<(), Failure> {
-    let (name, wanted) = (&file.name, &arguments.contest);
-    match file.fact("contest") {
+fn check_contest(arguments: &Arguments, name: &str, own: Option<&str>) -> Result<(), Failure> {
+    let wanted = &arguments.contest;
+    match own {
         Some(own) if own != wanted && !arguments.allow.contains(&Origin::OtherContest) => {
             Err(Failure::usage(text!(
                 "{name}: ini ekspor pemilihan {own:?}, bukan {wanted}; perbaiki --contest, atau pakai --allow other-contest",

@@ -139,6 +139,12 @@ fn record(check: SiteCheck<'_>, replay: &Replay, report: &mut Report) {
     report.unpublished = unpublished.map(|id| id.to_string()).collect();
     [report.retired, report.excluded] =
         [retired, excluded].map(|ids| ids.iter().map(ToString::to_string).collect());
+    for contest in ballots.listed.values() {
+        let marked = contest.options.iter().filter(|option| contest.disqualification(&option.id).is_some());
+        report
+            .disqualified
+            .extend(marked.map(|option| format!("{}/{}", contest.id, option.id.escape_default())));
+    }
     report.outdated = json().filter(|page| is_outdated(page, catalog, replay)).count();
     (report.forms, report.compared) = (replay.forms(), json().count());
     (report.html_pages, report.sirekap_files) = (compared.len() - report.compared, collection.sirekap_files);

@@ -42,6 +42,8 @@ pub(super) struct Report {
     pub(super) unpublished: Vec<String>,
     pub(super) retired: Vec<String>,
     pub(super) excluded: Vec<String>,
+    /// Options that the site calls disqualified, as `CONTEST/OPTION`.
+    pub(super) disqualified: Vec<String>,
     pub(super) difference_count: u64,
     pub(super) differences: Vec<Difference>,
     pub(super) faults: Vec<Finding>,
@@ -114,8 +116,8 @@ impl Report {
                 "also compared: {html_pages} HTML pages and {sirekap_files} of Sirekap's files, of the nation, the provinces and each contest's top region, down to that level"
             ),
             text!(
-                "tidak dibandingkan, karena tidak ada dalam log: nama dan nomor urut, partai tiap calon, jumlah TPS dan pemilih menurut daftar, tanda janggal",
-                "not compared, because the log lacks them: names and ballot numbers, each candidate's party, the register's counts of stations and voters, flags"
+                "tidak dibandingkan, karena tidak ada dalam log: nama dan nomor urut, partai tiap calon, jumlah TPS dan pemilih menurut daftar, tanda janggal, pembatalan, jenis penghitungan",
+                "not compared, because the log lacks them: names and ballot numbers, each candidate's party, the register's counts of stations and voters, flags, disqualifications, kinds of count"
             ),
             text!(
                 "juga tidak dibandingkan: waktu, semua halaman lain (tingkat lebih rendah, TPS, kursi, tren, gambar), berkas di /pilkada, unduhan, skrip, dan lembar gaya",
@@ -136,6 +138,10 @@ impl Report {
             (
                 &self.retired,
                 text!("ditutup, menurut situs itu sendiri", "retired, according to the site alone"),
+            ),
+            (
+                &self.disqualified,
+                text!("dibatalkan, menurut situs itu sendiri", "disqualified, according to the site alone"),
             ),
             (&self.excluded, text!("tidak dijumlahkan dalam pemilunya", "left out of their election's sums")),
         ];

@@ -12,17 +12,12 @@ use tally::contest::{Contest, ContestOption};
 use tally::region::StationCode;
 
 use super::super::mapping::{JOINT, Mapping};
+use super::marks;
 use super::numbering::{self, Numbering};
 use crate::table_file::{TableFile, localised};
 
 /// The parts of a form with several boxes. A part is known only as a whole.
 const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOXES];
-
-/// The column in which exports mark a form as held.
-const STATE_COLUMN: &str = "state";
-/// The column in which exports mark a rehearsal.
-const KIND_COLUMN: &str = "count_kind";
-const KIND_NAMES: &[&str] = &[KIND_COLUMN, "jenis_penghitungan"];
 
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
 #[derive(Debug)]
@@ -61,8 +56,7 @@ impl Layout {
     pub fn own(contest: &Contest) -> Self {
         let boxes = boxes::boxes(&contest.options);
         let mut shape = boxes::shape(&contest.options);
-        shape.columns.push(Column::optional(&[STATE_COLUMN, "status"]));
-        shape.columns.push(Column::optional(KIND_NAMES));
+        shape.columns.extend(marks::columns());
         Self {
             shape,
             sources: (1..=boxes.len()).map(|column| vec![column]).collect(),
@@ -157,7 +151,7 @@ impl Layout {
         if let Some(name) = own.missing_box(|position| mapped.contains(&position)) {
             return Err(Failure::usage(text!("--columns: petakan juga {name}", "--columns: map {name} too")));
         }
-        columns.push(Column::optional(KIND_NAMES));
+        columns.push(marks::kind_column());
         Ok(Self {
             shape: Shape { columns, skips_sums: true },
             sources,
@@ -222,53 +216,6 @@ impl Layout {
     /// Whether the file is the feed of 2024, which writes zeros where nothing was read.
     pub(super) fn zeros_are_unknown(&self, header: &Header) -> bool {
         self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
-    }
-
-    /// Refuses a form that is not counted at its source, because it could be counted here.
-    pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
-        if !["held", "ditahan"].contains(&normalised(row.cell(STATE_COLUMN)).as_str()) {
-            return Ok(());
-        }
-        Err(row.fault(
-            STATE_COLUMN,
-            cause!(
-                "berarti formulir ini tidak dihitung di sumbernya; kosongkan sel ini untuk tetap memuatnya",
-                "means that its source does not count this form; empty this cell to load it all the same"
-            ),
-        ))
-    }
-
-    /// Whether the row was exported during a rehearsal.
-    pub(in crate::import) fn is_of_rehearsal(row: &Row) -> bool {
-        ["rehearsal", "latihan"].contains(&normalised(row.cell(KIND_COLUMN)).as_str())
-    }
-
-    /// Refuses a kind of count that would be stored as a regular one.
-    pub(super) fn check_kind(row: &Row) -> Result<(), Fault> {
-        let kind = row.cell(KIND_COLUMN);
-        let is_regular =
-            table::cell::is_unknown(kind) || ["regular", "reguler"].contains(&normalised(kind).as_str());
-        if is_regular || Self::is_of_rehearsal(row) {
-            return Ok(());
-        }
-        let cause = cause!("harus reguler, latihan, atau kosong", "must be regular, rehearsal or empty");
-        Err(row.fault(KIND_COLUMN, cause))
-    }
-
-    /// Whether the row is of an export that counts its form.
-    pub(in crate::import) fn counted_at_source(row: &Row) -> bool {
-        let state = normalised(row.cell(STATE_COLUMN));
-        let counted = [
-            "reported",
-            "reviewed",
-            "disputed",
-            "certified",
-            "diterima",
-            "sesuai",
-            "tidak sesuai",
-            "disahkan",
-        ];
-        counted.into_iter().any(|name| normalised(name) == state)
     }
 
     /// Whether each vote of a row is a text, as in a header with unknown names.

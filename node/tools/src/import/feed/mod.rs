@@ -3,6 +3,7 @@
 //! Invariant: a missing value is unknown, never zero. Each station yields one form.
 
 mod layout;
+pub(super) mod marks;
 mod numbering;
 #[cfg(test)]
 mod tests;
@@ -32,7 +33,7 @@ pub enum Content {
     /// No vote is known: the form has not come in yet.
     WithoutVotes,
     /// An earlier row has the same station and numbers.
-    Repeated,
+    Repeated(StationCode),
     /// No station can have this code.
     WrongStation(Fault),
     /// A cell is no count, or a vote is missing.
@@ -118,13 +119,14 @@ impl<'f> Feed<'f> {
             }
             Err(fault) => return Ok(Content::WrongStation(fault)),
         };
-        let mark = self.hasher.hash_one(counts.as_ref().ok());
+        let kind = marks::count_kind(first);
+        let mark = self.hasher.hash_one((counts.as_ref().ok(), kind.as_ref().ok()));
         match *self.seen.entry(station).or_insert((first.line(), mark)) {
             (line, _) if line == first.line() => {}
-            (_, earlier) if earlier == mark && counts.is_ok() => return Ok(Content::Repeated),
+            (_, earlier) if earlier == mark && counts.is_ok() => return Ok(Content::Repeated(station)),
             (line, _) => return Ok(Content::Malformed(api_contract::loading::repeated(first, line))),
         }
-        let counts = match Layout::check_kind(first).and(counts) {
+        let counts = match kind.and(counts) {
             Ok(counts) => counts,
             Err(fault) => return Ok(Content::WrongCount(fault)),
         };
@@ -138,7 +140,7 @@ impl<'f> Feed<'f> {
                 ),
             )));
         }
-        if let Err(fault) = Layout::check_state(first) {
+        if let Err(fault) = marks::check_state(first) {
             return Ok(Content::Held(fault));
         }
         let mut form = form(&counts, votes(&counts).into_iter().flatten().collect());

@@ -125,7 +125,7 @@ fn cells_that_are_no_counts_and_codes_that_are_no_stations_are_told_apart() {
 fn a_station_gives_one_form() {
     let text = "kode_tps,suara_p1,suara_p2,suara_p3\n1101012001001,1,2,3\n11.01.01.2001.001,1,2,3.0\n1101012001001,1,2,4";
     let read = contents(text, None).unwrap();
-    let [Content::Form(..), Content::Repeated, Content::Malformed(fault)] = read.as_slice() else {
+    let [Content::Form(..), Content::Repeated(_), Content::Malformed(fault)] = read.as_slice() else {
         panic!("{read:?}")
     };
     assert!(fault.line == Some(4) && fault.cause.english.contains("line 2"), "{fault:?}");

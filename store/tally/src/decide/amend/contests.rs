@@ -1,17 +1,19 @@
-//! Correcting, retiring and restoring contests.
+//! Correcting, retiring and restoring contests, and disqualifying their options.
 //!
 //! Invariant: once a contest has a form, each option keeps its position.
 
+use alloc::format;
 use alloc::string::ToString as _;
 use alloc::vec::Vec;
 
-use crate::amendment::{Obstacle, Subject};
-use crate::contest::{Contest, ContestOption, ContestStatus};
+use crate::amendment::{Obstacle, Subject, ValueChange};
+use crate::contest::{Contest, ContestOption, ContestStatus, same_name};
 use crate::contest_changes::{contest_changes, options_by_id};
 use crate::decide::draft::Draft;
 use crate::decide::{CommandResult, Stop, define_contest};
+use crate::disqualification::{DISQUALIFIED_MAX, Disqualification};
 use crate::ids::ContestId;
-use crate::outcome::Refusal;
+use crate::outcome::{DefinitionProblem, Refusal};
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
@@ -47,7 +49,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
             return Err(Obstacle::RegionHasForms(area).into());
         }
     }
-    let status = ContestStatus { index: edit.case.place.index, ..before.status };
+    let mut status = ContestStatus { index: edit.case.place.index, ..before.status.clone() };
+    status.disqualified.retain(|mark| contest.options.iter().any(|option| option.id == mark.option));
     let after =
         Contest { options: positioned(before, contest), index: before.index, status, ..contest.clone() };
     draft.put(RowKey::Contest(contest.id), Row::Contest(after.into()));
@@ -86,9 +89,36 @@ pub(super) fn retire(
             return Err(Obstacle::CodeTaken.into());
         }
         define_contest::decide(edit.case, edit.caller, draft, successor)?;
+        keep_disqualified(edit, draft, before, successor);
     }
     set_status(edit, draft, before, true, successor_id);
     Ok(CHANGED)
+}
+
+/// Marks the options of a successor that are disqualified in the contest that it replaces.
+fn keep_disqualified(edit: Edit<'_>, draft: &mut Draft, before: &Contest, successor: &Contest) {
+    let mut disqualified = Vec::new();
+    for old in &before.options {
+        let Some(mark) = before.disqualification(&old.id) else { continue };
+        let is_same = |new: &&ContestOption| new.id == old.id && same_name(&new.name, &old.name);
+        disqualified.extend(successor.options.iter().find(is_same).map(|_| mark.clone()));
+    }
+    if disqualified.is_empty() {
+        return;
+    }
+    let changes = disqualified.iter().filter_map(|mark| option_change(&mark.option, true)).collect();
+    let index = edit.case.place.index;
+    let status = ContestStatus { index, disqualified, ..ContestStatus::default() };
+    draft.put(
+        RowKey::Contest(successor.id),
+        Row::Contest(Contest { index, status, ..successor.clone() }.into()),
+    );
+    edit.record(draft, Subject::Contest(successor.id), changes);
+}
+
+fn option_change(option: &str, disqualified: bool) -> Option<ValueChange> {
+    let word = |disqualified| Some(if disqualified { "disqualified" } else { "active" }.into());
+    ValueChange::of(&format!("options.{option}.status"), word(!disqualified), word(disqualified))
 }
 
 pub(super) fn restore(edit: Edit<'_>, draft: &mut Draft, id: ContestId) -> CommandResult {
@@ -107,10 +137,38 @@ fn set_status(
     retired: bool,
     successor: Option<ContestId>,
 ) {
-    let status = ContestStatus { index: edit.case.place.index, retired, successor };
-    let words = |status: ContestStatus| {
+    let status = ContestStatus { index: edit.case.place.index, retired, successor, ..before.status.clone() };
+    let words = |status: &ContestStatus| {
         (if status.retired { "retired" } else { "active" }, status.successor.map(|id| id.to_string()))
     };
+    edit.record(draft, Subject::Contest(before.id), status_changes(words(&before.status), words(&status)));
     draft.put(RowKey::Contest(before.id), Row::Contest(Contest { status, ..before.clone() }.into()));
-    edit.record(draft, Subject::Contest(before.id), status_changes(words(before.status), words(status)));
+}
+
+pub(super) fn set_disqualified(
+    edit: Edit<'_>,
+    draft: &mut Draft,
+    (id, option): (ContestId, &str),
+    disqualified: bool,
+) -> CommandResult {
+    let before = stored(edit, id)?;
+    if before.status.retired {
+        return Err(Obstacle::Retired.into());
+    }
+    if !before.options.iter().any(|known| known.id == option) {
+        return Err(Obstacle::OptionUnknown.into());
+    }
+    if before.disqualification(option).is_some() == disqualified {
+        return Ok(UNCHANGED);
+    }
+    let mut status = ContestStatus { index: edit.case.place.index, ..before.status.clone() };
+    status.disqualified.retain(|mark| mark.option != option);
+    let reason = edit.reason.unwrap_or_default().into();
+    status.disqualified.extend(disqualified.then(|| Disqualification { option: option.into(), reason }));
+    if status.disqualified.len() > DISQUALIFIED_MAX {
+        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+    }
+    edit.record(draft, Subject::Contest(id), option_change(option, disqualified).into_iter().collect());
+    draft.put(RowKey::Contest(id), Row::Contest(Contest { status, ..before.clone() }.into()));
+    Ok(CHANGED)
 }

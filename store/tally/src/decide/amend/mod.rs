@@ -49,6 +49,9 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
             contests::retire(edit, draft, *contest, successor.as_ref())
         }
         Amendment::RestoreContest(contest) => contests::restore(edit, draft, *contest),
+        Amendment::SetDisqualified { contest, option, disqualified } => {
+            contests::set_disqualified(edit, draft, (*contest, option), *disqualified)
+        }
         Amendment::WithdrawStation { station, merged_into } => {
             stations::withdraw(edit, draft, *station, *merged_into)
         }

@@ -1,7 +1,8 @@
 //! One batch of forms, sent until each has an outcome: confirmed or corrected where the operator asked for it.
 //!
-//! Invariant: a form whose outcome is unknown is sent again with the same key. A correction names the revision that
-//! was compared, and keeps the parts of the stored form that the file lacks.
+//! Invariant: a form whose outcome is unknown is sent again with the same key.
+
+mod stored;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,7 +11,6 @@ use api_contract::client::Call;
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS};
 use api_contract::dto::form::Form;
 use api_contract::dto::outcome::Moved;
-use api_contract::dto::stations::TallyPage;
 use api_contract::dto::steps::StepBody;
 use api_contract::loading::Change;
 use http::{Method, StatusCode};
@@ -21,10 +21,11 @@ use tally::contest::Contest;
 use tally::digest::form_digest;
 use tally::ids::hex;
 use tally::region::StationCode;
+use tally::station::CountKind;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::feed::Layout;
+use super::feed::{Layout, marks};
 use super::rejects::Reject;
 use super::summary::Ending;
 use super::tallies::Plan;
@@ -38,8 +39,6 @@ const CONFIRMATION_REASON: &str = "impor";
 const RELEASE_REASON: &str = "impor: dijumlahkan di sumbernya";
 /// Pause before forms with an unknown outcome are sent again.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(50);
-/// Differences that a message lists.
-const DIFFERENCES_MAX: usize = 12;
 
 /// A form in flight.
 pub(super) struct Submission {
@@ -54,6 +53,8 @@ pub(super) struct Submission {
 /// How a form ended.
 pub(super) struct Outcome {
     pub(super) ending: Ending,
+    /// Its station, unless the form was refused.
+    pub(super) stored: Option<StationCode>,
     pub(super) code: Option<String>,
     pub(super) rules: Vec<String>,
     pub(super) reject: Option<(Vec<Row>, Reject)>,
@@ -90,8 +91,24 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
+    /// The digest that shows this form to be stored. No digest covers the kind of count.
+    fn comparable_digest(&self) -> &str {
+        if self.irregular_kind().is_some() { "" } else { &self.digest }
+    }
+
+    fn irregular_kind(&self) -> Option<CountKind> {
+        self.item.count_kind.as_deref().and_then(CountKind::parse).filter(|kind| kind.is_irregular())
+    }
+
     fn ended(self, ending: Ending, rules: Vec<String>) -> Outcome {
-        Outcome { ending, code: None, rules, reject: None, changes: self.changes }
+        Outcome {
+            ending,
+            stored: StationCode::parse(&self.item.station),
+            code: None,
+            rules,
+            reject: None,
+            changes: self.changes,
+        }
     }
 
     fn refused(self, code: &str, rules: Vec<String>, fault: impl FnOnce(&Row) -> Fault) -> Outcome {
@@ -101,7 +118,14 @@ impl Submission {
             ..Reject::of(row, &fault(row))
         });
         let reject = reject.map(|reject| (self.rows, reject));
-        Outcome { ending: Ending::Refused, code: Some(code.to_owned()), rules, reject, changes: Vec::new() }
+        Outcome {
+            ending: Ending::Refused,
+            stored: None,
+            code: Some(code.to_owned()),
+            rules,
+            reject,
+            changes: Vec::new(),
+        }
     }
 
     fn with_fresh_key(mut self) -> Self {
@@ -129,6 +153,8 @@ impl Sender<'_> {
         station: StationCode,
         form: &tally::form::Form,
     ) -> Submission {
+        let own = rows.first().and_then(|row| marks::count_kind(row).ok()).filter(|kind| kind.is_irregular());
+        let kind = self.plan.rehearsal.then_some(CountKind::Rehearsal).or(own);
         let item = BatchItem {
             key: String::new(),
             contest: self.plan.contest.clone(),
@@ -139,7 +165,7 @@ impl Sender<'_> {
             reason: None,
             attachments: Vec::new(),
             observed_at: None,
-            count_kind: self.plan.rehearsal.then(|| "rehearsal".to_owned()),
+            count_kind: kind.map(|kind| kind.name().to_owned()),
         };
         let digest = hex(&form_digest(form, self.contest).0);
         self.keyed(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
@@ -184,8 +210,9 @@ impl Sender<'_> {
             for submission in std::mem::take(&mut batch) {
                 let confirmed = !submission.item.confirm.is_empty();
                 let result = results.remove(&submission.item.key);
-                let verdict =
-                    result.as_ref().map(|result| judge(result, confirmed, self.before, &submission.digest));
+                let verdict = result
+                    .as_ref()
+                    .map(|result| judge(result, confirmed, self.before, submission.comparable_digest()));
                 let step = match result.zip(verdict) {
                     Some((result, verdict)) if verdict != RowDecision::Unknown => {
                         self.step(submission, verdict, &result).await?
@@ -285,7 +312,7 @@ impl Sender<'_> {
         let wanted = self.plan.confirm
             && result.state.as_deref() == Some("held")
             && submission.item.if_revision == 0
-            && submission.rows.first().is_some_and(Layout::counted_at_source);
+            && submission.rows.first().is_some_and(marks::counted_at_source);
         let Some(receipt) = result.receipt.as_ref().filter(|_| wanted) else { return Ok(false) };
         let BatchItem { contest, station, .. } = &submission.item;
         let key =
@@ -302,57 +329,6 @@ impl Sender<'_> {
             Err(CallError::Problem(_)) => Ok(false),
             Err(error) => Err(error.into()),
         }
-    }
-
-    /// Compares with the stored form. A form that differs becomes a correction, once, if the plan has a reason.
-    async fn compare(&self, mut submission: Submission, freshness: &str) -> Result<Step, Failure> {
-        let BatchItem { station, contest, .. } = &submission.item;
-        let path = format!("/api/v1/stations/{station}/{contest}?consistency={freshness}");
-        let Some(page) = self.client.find::<TallyPage>(&path).await? else {
-            return Ok(Step::Done(submission.without_station()));
-        };
-        let Some(stored) = page.value.form else { return Ok(Step::Again(submission.with_fresh_key())) };
-        let form = &mut submission.item.form;
-        form.registered = form.registered.or(stored.registered);
-        form.turnout = form.turnout.or(stored.turnout);
-        form.ballots = form.ballots.or(stored.ballots);
-        form.disabled = form.disabled.or(stored.disabled);
-        (form.valid, form.invalid, form.total) =
-            (form.valid.or(stored.valid), form.invalid.or(stored.invalid), form.total.or(stored.total));
-        submission.changes = self.differences(&submission, &stored);
-        if submission.changes.is_empty() {
-            return Ok(Step::Done(submission.ended(Ending::Unchanged, Vec::new())));
-        }
-        if let (Some(reason), 0) = (&self.plan.correction_reason, submission.item.if_revision) {
-            let item = &mut submission.item;
-            (item.if_revision, item.reason, item.confirm) =
-                (page.value.revision, Some(reason.clone()), Vec::new());
-            return Ok(Step::Again(submission.with_fresh_key()));
-        }
-        let listed = submission.changes.iter().take(DIFFERENCES_MAX);
-        let listed: Vec<String> =
-            listed.map(|change| format!("{} {} -> {}", change.column, change.stored, change.new)).collect();
-        let (listed, revision) = (listed.join(", "), page.value.revision);
-        Ok(Step::Done(submission.refused("stale-revision", vec!["R04".to_owned()], |row| row.fault(0, cause!(
-            "berbeda dari revisi {revision} yang tersimpan ({listed}); kirim sebagai koreksi dengan --corrections",
-            "differs from the stored revision {revision} ({listed}); send it as a correction with --corrections"
-        )))))
-    }
-
-    fn differences(&self, submission: &Submission, stored: &Form) -> Vec<Change> {
-        let forms = [stored, &submission.item.form].map(|form| serde_json::json!(form));
-        let mut changes = Vec::new();
-        for (position, name) in self.layout.box_names().enumerate() {
-            let pointer = pointer(name);
-            let [stored, new] = forms.each_ref().map(|form| {
-                form.pointer(&pointer)
-                    .and_then(serde_json::Value::as_u64)
-                    .map_or("-".to_owned(), |count| count.to_string())
-            });
-            let column = submission.rows.first().map_or(name, |row| self.layout.column_name(row, position));
-            Change::note(&mut changes, &submission.item.station, column, [&stored, &new]);
-        }
-        changes
     }
 
     /// The cluster's refusal message, attached to the first box that it names.

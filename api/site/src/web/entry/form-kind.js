@@ -1,0 +1,31 @@
+// The choice of the kind of count, for a vote or count that was repeated or delayed.
+
+import { h } from "./dom.js";
+import { reasonFor } from "./drafts.js";
+import { valuesOf } from "./shape.js";
+
+export const COUNT_KINDS = {
+  revote: "Pemungutan suara ulang (PSU)",
+  delayed_vote: "Pemungutan suara susulan",
+  continued_vote: "Pemungutan suara lanjutan",
+  recount: "Penghitungan suara ulang",
+  delayed_count: "Penghitungan suara susulan",
+};
+
+/** Such a count has a new paper, so the numbers that the draft took from the former one are emptied. */
+export function kindSection(draft, contest, { boxes, parties, reason }, changed) {
+  const options = Object.entries({ "": "Biasa", ...COUNT_KINDS }).map(([value, words]) => h("option", { value, selected: value === (draft.count_kind ?? "") }, words));
+  const select = h("select", { id: "jenis", "aria-describedby": "jenis-ket" }, options);
+  select.addEventListener("change", () => {
+    if (select.value && !draft.count_kind && draft.base.form) {
+      for (const [pointer, value] of Object.entries(valuesOf(draft.base.form, contest))) if (draft.values[pointer] === value) boxes.set(pointer, "");
+      parties?.forgetSubtotals();
+      if (draft.reason === reasonFor(draft.base.form)) draft.reason = reason.querySelector("textarea").value = "";
+    }
+    draft.count_kind = select.value || undefined;
+    changed();
+  });
+  return h("details", { class: "part kind", open: Boolean(draft.count_kind) }, h("summary", {}, "Pemungutan ulang atau susulan?"),
+    h("div", { class: "field" }, h("label", { for: "jenis" }, "Jenis formulir ini"),
+      h("p", { id: "jenis-ket", class: "hint" }, "Pilih hanya untuk formulir baru dari pemungutan atau penghitungan itu. Semua angka diisi dari kertas yang baru. Untuk salah ketik, biarkan Biasa."), select));
+}

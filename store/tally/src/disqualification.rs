@@ -1,0 +1,109 @@
+//! What becomes of the votes of a disqualified option. `docs/amendments.md` names the law.
+//!
+//! Invariant: forms and stored sums stay as on paper. The votes that count are derived from them when they are read.
+
+use alloc::vec::Vec;
+
+pub use crate::contest::Disqualification;
+use crate::contest::{Contest, ContestOption};
+
+/// Most disqualified options of one contest. Each keeps its reason in the contest's row.
+pub const DISQUALIFIED_MAX: usize = 100;
+
+/// The recipient of an option's votes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Recipient {
+    /// The option itself.
+    Option,
+    /// The party whose own line has this position.
+    Party(usize),
+    /// None: the votes do not count.
+    Void,
+}
+
+impl Contest {
+    /// Whether any option is disqualified.
+    #[must_use]
+    pub const fn has_disqualified(&self) -> bool {
+        !self.status.disqualified.is_empty()
+    }
+
+    /// The mark of an option, if it is disqualified.
+    #[must_use]
+    pub fn disqualification(&self, option: &str) -> Option<&Disqualification> {
+        self.status.disqualified.iter().find(|mark| mark.option == option)
+    }
+
+    /// The recipient of each option's votes.
+    #[must_use]
+    pub fn recipients(&self) -> Vec<Recipient> {
+        let is_out = |option: &ContestOption| self.disqualification(&option.id).is_some();
+        let parties: Vec<_> = self.options.iter().enumerate().filter(|(_, line)| line.is_party()).collect();
+        let recipient =
+            |option: &ContestOption| match parties.iter().find(|(_, line)| line.party == option.party) {
+                Some((_, party)) if is_out(party) => Recipient::Void,
+                Some((position, _)) if is_out(option) => Recipient::Party(*position),
+                None if is_out(option) => Recipient::Void,
+                Some(_) | None => Recipient::Option,
+            };
+        self.options.iter().map(recipient).collect()
+    }
+
+    /// The votes that count, from those on the forms. Both are by position.
+    #[must_use]
+    pub fn counted_votes(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
+        if !self.has_disqualified() {
+            return votes.into_iter().collect();
+        }
+        let mut counted = alloc::vec![0_u64; self.options.len()];
+        for (own, (recipient, votes)) in self.recipients().into_iter().zip(votes).enumerate() {
+            let sum = match recipient {
+                Recipient::Option => counted.get_mut(own),
+                Recipient::Party(position) => counted.get_mut(position),
+                Recipient::Void => None,
+            };
+            if let Some(sum) = sum {
+                *sum = sum.saturating_add(votes);
+            }
+        }
+        counted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::fixtures;
+
+    fn counted(out: &[&str]) -> Vec<u64> {
+        let lines =
+            [("Ani", "Satu"), ("Satu", "Satu"), ("Dua", "Dua"), ("Budi", "Dua"), ("Cici", "Tiga, Empat")];
+        let option = |(name, party): (&str, &str)| ContestOption {
+            id: name.into(),
+            name: name.into(),
+            order: 1,
+            color: None,
+            party: Some(party.into()),
+        };
+        let mut contest = Contest { options: lines.map(option).into(), ..fixtures::contest() };
+        let mark = |option: &&str| Disqualification { option: (*option).into(), reason: "SK 1".into() };
+        contest.status.disqualified = out.iter().map(mark).collect();
+        contest.counted_votes([1, 20, 300, 4_000, 50_000])
+    }
+
+    #[test]
+    fn the_votes_of_a_candidate_on_a_list_go_to_the_party() {
+        assert_eq!(counted(&["Ani"]), [0, 21, 300, 4_000, 50_000]);
+    }
+
+    #[test]
+    fn a_party_loses_the_votes_of_its_candidates_too() {
+        assert_eq!(counted(&["Dua"]), [1, 20, 0, 0, 50_000]);
+        assert_eq!(counted(&["Ani", "Satu"]), [0, 0, 300, 4_000, 50_000]);
+    }
+
+    #[test]
+    fn the_votes_of_a_candidate_without_a_list_are_void() {
+        assert_eq!(counted(&["Cici"]), [1, 20, 300, 4_000, 0]);
+    }
+}

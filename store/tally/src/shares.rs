@@ -1,0 +1,74 @@
+//! The two shares that a form has besides those of its votes: turnout, and invalid votes.
+//!
+//! Invariant: a form adds to a share only if it has both of its numbers. So a share is above 100 % only if that of a
+//! single form is.
+
+use crate::aggregate::Aggregate;
+use crate::form::Form;
+
+/// A part and its whole, summed over the same forms.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Ratio {
+    /// The number of those forms.
+    pub forms: u64,
+    /// The numerator.
+    pub part: u64,
+    /// The denominator.
+    pub whole: u64,
+}
+
+impl Ratio {
+    fn of(part: Option<u32>, whole: Option<u32>) -> Self {
+        let both = |(part, whole): (u32, u32)| Self { forms: 1, part: part.into(), whole: whole.into() };
+        part.zip(whole).map(both).unwrap_or_default()
+    }
+
+    fn shift(&mut self, other: Self, step: fn(u64, u64) -> u64) {
+        self.forms = step(self.forms, other.forms);
+        self.part = step(self.part, other.part);
+        self.whole = step(self.whole, other.whole);
+    }
+}
+
+/// The shares of one form, or of the counted forms of a region.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Shares {
+    /// Voters who voted, of those on the voter list.
+    pub turnout: Ratio,
+    /// Invalid votes, of all votes.
+    pub invalid: Ratio,
+}
+
+impl Shares {
+    /// The shares of one form.
+    #[must_use]
+    pub fn of(form: &Form) -> Self {
+        let voted = form.turnout.map(|turnout| turnout.total.total);
+        Self {
+            turnout: Ratio::of(voted, form.registered.map(|people| people.total)),
+            invalid: Ratio::of(form.invalid, form.total),
+        }
+    }
+
+    /// The shares of a region; `None` if a form there lacks a part, because the sums do not say which.
+    #[must_use]
+    pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
+        let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
+        (sums.partial == 0).then_some(Self {
+            turnout: Ratio { forms, part: totals.turnout, whole: totals.registered },
+            invalid: Ratio { forms, part: totals.invalid, whole: totals.total },
+        })
+    }
+
+    /// Adds other forms.
+    pub fn add(&mut self, other: Self) {
+        self.turnout.shift(other.turnout, u64::saturating_add);
+        self.invalid.shift(other.invalid, u64::saturating_add);
+    }
+
+    /// Takes forms out that were added before.
+    pub fn remove(&mut self, other: Self) {
+        self.turnout.shift(other.turnout, u64::saturating_sub);
+        self.invalid.shift(other.invalid, u64::saturating_sub);
+    }
+}

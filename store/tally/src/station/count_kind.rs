@@ -1,0 +1,102 @@
+//! The kinds of a count, such as a repeated vote.
+//!
+//! Invariant: only events store a kind. A form's mark is that of its last irregular count, so corrections keep it.
+
+/// The feature level that brings [`CountKind::Unmarked`].
+pub const UNMARKED_LEVEL: u32 = 9;
+
+/// The kind of a count (KPU's list). The stored numbers are frozen.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum CountKind {
+    /// Reguler.
+    #[default]
+    Regular,
+    /// Penghitungan suara ulang.
+    Recount,
+    /// Penghitungan suara susulan.
+    DelayedCount,
+    /// Pemungutan suara ulang.
+    Revote,
+    /// Pemungutan suara susulan.
+    DelayedVote,
+    /// Pemungutan suara lanjutan.
+    ContinuedVote,
+    /// Latihan: accepted only while a rehearsal runs. From level 4 on.
+    Rehearsal,
+    /// A regular count that takes back the mark of an earlier revision. From level 9 on.
+    Unmarked,
+}
+
+impl CountKind {
+    /// All kinds, in the order of their stored numbers.
+    pub const ALL: [Self; 8] = [
+        Self::Regular,
+        Self::Recount,
+        Self::DelayedCount,
+        Self::Revote,
+        Self::DelayedVote,
+        Self::ContinuedVote,
+        Self::Rehearsal,
+        Self::Unmarked,
+    ];
+
+    /// The stored number.
+    #[must_use]
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Regular => 0,
+            Self::Recount => 1,
+            Self::DelayedCount => 2,
+            Self::Revote => 3,
+            Self::DelayedVote => 4,
+            Self::ContinuedVote => 5,
+            Self::Rehearsal => 6,
+            Self::Unmarked => 7,
+        }
+    }
+
+    /// The kind with that stored number.
+    #[must_use]
+    pub fn from_number(number: u8) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.number() == number)
+    }
+
+    /// The name on the wire.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Regular => "regular",
+            Self::Recount => "recount",
+            Self::DelayedCount => "delayed_count",
+            Self::Revote => "revote",
+            Self::DelayedVote => "delayed_vote",
+            Self::ContinuedVote => "continued_vote",
+            Self::Rehearsal => "rehearsal",
+            Self::Unmarked => "unmarked",
+        }
+    }
+
+    /// The kind with that name on the wire.
+    #[must_use]
+    pub fn parse(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+
+    /// Whether it comes with a new paper form, which replaces all numbers and photos of the one before.
+    #[must_use]
+    pub const fn is_irregular(self) -> bool {
+        !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
+    }
+
+    /// The mark of a form after an event of this kind.
+    #[must_use]
+    pub const fn mark_after(self, before: Option<Self>) -> Option<Self> {
+        if self.is_irregular() {
+            Some(self)
+        } else if matches!(self, Self::Unmarked) {
+            None
+        } else {
+            before
+        }
+    }
+}

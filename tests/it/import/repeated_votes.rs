@@ -1,0 +1,73 @@
+//! A repeated vote at a station: it replaces all numbers, stays marked, and shows wherever the station does.
+
+use serde_json::{Value, json};
+use tests::wait;
+
+use super::{HEADER, alone, load, read, row};
+
+const STATION: &str = "3101011001001";
+const VOTES: &str = "kode_tps,suara_p1,suara_p2,suara_p3";
+
+#[tokio::test]
+async fn a_repeated_vote_keeps_nothing_of_the_annulled_one_and_stays_marked() {
+    let cluster = alone().await;
+    let form = async || read(&cluster, &format!("stations/{STATION}/ppwp")).await;
+    let first = format!("{HEADER}\n{}\n", row(STATION, [100, 60, 35], 195, 5));
+    drop(load(&cluster, "tallies", &first, &[]).await.expect_code(0));
+    let repeated = format!("{VOTES},psu\n{STATION},50,40,28,Pemungutan Suara Ulang\n");
+    drop(load(&cluster, "tallies", &repeated, &[]).await.expect_code(1));
+    for (spelling, ending) in
+        [("Pemungutan Suara Ulang", "corrected"), ("ya", "unchanged"), ("psu", "unchanged")]
+    {
+        let text = repeated.replace("Pemungutan Suara Ulang", spelling);
+        assert_eq!(
+            load(&cluster, "tallies", &text, &["--corrections"]).await.expect_code(0).json()[ending],
+            1
+        );
+    }
+    assert_eq!(form().await["form"]["turnout"], Value::Null);
+    let old = load(&cluster, "tallies", &first, &["--corrections"]).await.expect_code(1);
+    assert!(old.stderr.contains("from before a repeated vote"), "{old:?}");
+    let recount = repeated.replace("Pemungutan Suara Ulang", "HSU");
+    for text in [&recount, &repeated] {
+        let summary = load(&cluster, "tallies", text, &["--corrections"]).await.expect_code(0).json();
+        assert_eq!(summary["changes"][0]["column"], "count_kind", "only the kind differs: {summary}");
+    }
+    let corrected = format!("{VOTES}\n{STATION},51,40,28\n");
+    drop(load(&cluster, "tallies", &corrected, &["--corrections"]).await.expect_code(0));
+    let village = "31/3101/310101/3101011001";
+    for (path, text) in [
+        (format!("/api/v1/stations/{STATION}/ppwp"), r#""count_kind":"revote"}"#),
+        (format!("/tps/{STATION}/ppwp"), "<strong>Pemungutan Suara Ulang.</strong>"),
+        ("/ppwp/3101011001".to_owned(), "Pemungutan Suara Ulang"),
+        (format!("/pemilu/hhcw/ppwp/{village}.json"), r#""psu":"Pemungutan Suara Ulang""#),
+        (format!("/pemilu/hhcw/ppwp/{village}/{STATION}.json"), r#""psu":"Pemungutan Suara Ulang""#),
+        ("/api/v1/exports/ppwp/0.csv".to_owned(), ",51,40,28,,,,ppwp,revote\r"),
+        ("/api/v1/exports/ppwp/0.people.csv".to_owned(), ";ppwp;Pemungutan Suara Ulang\r"),
+        ("/api/v1/exports/ppwp/0.json".to_owned(), r#""count_kind":"revote""#),
+        ("/api/v1/exports/ppwp/3101011001.cdf.json".to_owned(), "TPS 001 (Pemungutan Suara Ulang)."),
+    ] {
+        wait::until(&path, async || cluster.public(0, &path).await.text.contains(text).then_some(())).await;
+    }
+    for ending in ["csv", "people.csv", "json"] {
+        let (export, copy) =
+            (cluster.public(0, &format!("/api/v1/exports/ppwp/0.{ending}")).await.text, alone().await);
+        drop(load(&copy, "tallies", &export, &[]).await.expect_code(0));
+        assert_eq!(
+            read(&copy, &format!("stations/{STATION}/ppwp")).await["count_kind"],
+            "revote",
+            "{ending}"
+        );
+    }
+    let unmarked = json!({"form": form().await["form"], "reason": "salah pilih", "count_kind": "unmarked"});
+    drop(cluster.admin(0).await.put(STATION, 5, &unmarked).await.expect_status(200));
+    assert_eq!(form().await["count_kind"], Value::Null);
+}
+
+#[tokio::test]
+async fn a_repeated_row_is_unchanged_only_if_its_form_is_stored() {
+    let cluster = alone().await;
+    let rows = format!("{STATION},5,4,2\n3101011001777,5,4,2\n").repeat(2);
+    let summary = load(&cluster, "tallies", &format!("{VOTES}\n{rows}"), &[]).await.expect_code(1).json();
+    assert_eq!(super::counts(&summary), [4, 1, 1, 0, 0, 1, 1]);
+}
