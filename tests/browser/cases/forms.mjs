@@ -241,7 +241,7 @@ async function wrongClockAndNoVotes(stage) {
 }
 
 async function repeatedVote(stage) {
-  const [phone, station] = [await ready(stage), stage.stations.at(-1)];
+  const [phone, station] = [await ready(stage), stage.stations[7]];
   await sent(phone, sound(), station);
   await phone.receipt();
   await phone.blankForm(PPWP, station);

@@ -216,7 +216,8 @@ export async function formScreen(context) {
   }, { class: "main" });
   if (!context.alive()) return;
   const title = work.kind === "review" ? "Bacaan kedua" : "Isi formulir";
-  show(title, placeOf(station, contest), headNotes(work, draft, item), kind, boxes.nodes, photos?.node, reason,
+  // In a correction the choice empties the boxes, so it comes before them.
+  show(title, placeOf(station, contest), headNotes(work, draft, item), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
     h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), h("p", {}, h("a", { class: "link", href: "#/" }, "Kembali ke daftar TPS")));
   count();
   judge();
