@@ -55,6 +55,9 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), Trouble> {
     let mut users = Users::prepare(stage).await?;
+    if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
+        users.decide(&stage.fleet).await?;
+    }
     (stage.say)("the rehearsal is over, and the contest is amended");
     let mut complaints = users.go_on(stage).await?;
     for runbook in Runbook::ALL {

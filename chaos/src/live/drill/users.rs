@@ -7,6 +7,8 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
+use api_contract::dto::form::Votes;
+use api_contract::dto::stations::TallyPage;
 use api_contract::dto::text::time;
 use http::Method;
 use kit::node::{ADMIN, Guest, PASSWORD};
@@ -44,6 +46,8 @@ pub(super) struct Users {
     /// After a recovery or restore: the number of lost photos that it announced, if any.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
+    /// A station that had a repeated vote. An option is then disqualified too.
+    repeated: Option<String>,
 }
 
 fn now_ms() -> u64 {
@@ -143,9 +147,24 @@ impl Users {
             lost_photos,
             announced,
             edge: None,
+            repeated: None,
         };
         users.keep_edge(fleet).await?;
         Ok(users)
+    }
+
+    /// Repeats the vote at a station, and disqualifies an option.
+    pub(super) async fn decide(&mut self, fleet: &Fleet) -> Result<(), Trouble> {
+        let (file, station) = (fleet.folder().join("psu.csv"), self.next_station()?);
+        for row in ["60,50,40,", "40,50,30,PSU"] {
+            let text = format!("kode_tps,suara_p1,suara_p2,suara_p3,psu\n{station},{row}\n");
+            kit::write_file(&file, &text).map_err(harness)?;
+            let file = file.display().to_string();
+            as_admin(fleet, &["import", "tallies", &file, "--contest", country::CONTEST, "--corrections"])
+                .await?;
+        }
+        self.repeated = Some(station);
+        as_admin(fleet, &["contests", "disqualify", country::CONTEST, "--number", "3"]).await
     }
 
     /// Lets an edge join, unless the last one is still a member.
@@ -246,6 +265,14 @@ impl Users {
                 let page: Value = page.json().await.map_err(violation)?;
                 let holds = page.get("revision") == Some(&json!(revision));
                 expect(holds, || format!("node {id}: station {station} is not at revision {revision}"))?;
+            }
+            if let Some(station) = &self.repeated {
+                let page = get(format!("stations/{station}/{}", country::CONTEST)).await?;
+                let page: TallyPage = page.json().await.map_err(violation)?;
+                let marks = (page.count_kind.as_deref(), page.counted_votes.as_ref().map(Votes::sum));
+                expect(marks == (Some("revote"), Some(90)), || {
+                    format!("node {id}: station {station} has {marks:?}")
+                })?;
             }
             for photo in &self.photos {
                 let response = get(format!("attachments/{photo}")).await?;
