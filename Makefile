@@ -26,7 +26,7 @@ run_tests = @rm -f $(report); code=0; $(nextest) --profile ci $(1) || code=$$?; 
 # A planted fault must be noticed: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
-.PHONY: help setup compilers runner servers command production optimised build demo unit test acceptance check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
+.PHONY: help setup compilers runner servers command production optimised build demo pictures unit test acceptance check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -57,6 +57,9 @@ build: compilers ## compile every program
 
 demo: command ## three nodes on this machine and the count of 2024 arriving; ARGS="--nodes 5 --speed 10"
 	exec $(bin)/rakit demo $(ARGS)
+
+pictures: build servers ## renew the README's pictures from a demo
+	node tests/browser/pictures.mjs $(bin)/rakit docs
 
 # A filter chooses the crate: `--package` would select other features and compile the libraries again.
 unit: runner ## unit tests; CRATE=api runs those of one crate

@@ -26,7 +26,6 @@ use tokio::task::{JoinError, JoinHandle};
 use crate::duties;
 use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
-use crate::scanner::Clamd;
 use crate::scratch::ScratchFolder;
 use crate::telemetry::LogControl;
 
@@ -167,9 +166,7 @@ pub fn start(
     let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)));
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
-    let scanner = Clamd::new(&settings.scanner);
-    let place = (settings.listeners.public.url.as_str(), settings.node.data.as_path());
-    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), place, scanner);
+    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), settings);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (hanging_up, hung_up) = watch::channel(false);
@@ -180,7 +177,6 @@ pub fn start(
         hung_up,
     ));
     runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
-    runtimes.officer.spawn(gateway.clone().keep_pace());
     runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
     runtimes.officer.spawn(gateway.signer().sign_tree());
     runtimes.publisher.spawn(gateway.signer().sign_totals(stop.clone()));
@@ -244,6 +240,7 @@ impl Listeners<'_> {
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));
         runtimes.publisher.spawn(api.read_names());
+        runtimes.ops.spawn(api.keep_history());
         let limits = &self.settings.limits;
         let limited = self.limited(Limits::public(), limits.public_connections);
         let routes = api::public_router(&api);

@@ -19,7 +19,7 @@ pub mod supervisor;
 pub mod telemetry;
 pub mod waiting;
 
-use api_site::web::{NOT_FOUND, StandIn, asset_paths};
+use api_site::web::{NOT_FOUND, StandIn, asset_paths, specimen};
 use node_tools::cli::{self, Program};
 use node_tools::publish::SiteFiles;
 
@@ -31,5 +31,5 @@ pub fn run() -> std::process::ExitCode {
         stand_ins: |links| StandIn::ALL.into_iter().map(|page| (page.path(), page.page(links))).collect(),
         not_found: || NOT_FOUND.clone(),
     };
-    cli::run(std::env::args_os(), Program { serve: serve::run, site })
+    cli::run(std::env::args_os(), Program { serve: serve::run, site, specimen })
 }

@@ -11,13 +11,13 @@ export async function closeReaders() {
 }
 
 export class Reader {
-  static async on({ base, dark = false, width = 1440, height = 900, script = true }) {
+  static async on({ base, dark = false, width = 1440, height = 900, script = true, locale = "id-ID" }) {
     browser ??= await chromium.launch({ executablePath: program(), args: ["--no-sandbox", "--disable-background-networking"] });
     const reader = new Reader();
     reader.base = base;
     reader.complaints = [];
     reader.context = await browser.newContext({
-      viewport: { width, height }, colorScheme: dark ? "dark" : "light", javaScriptEnabled: script, locale: "id-ID", timezoneId: "Asia/Jakarta",
+      viewport: { width, height }, colorScheme: dark ? "dark" : "light", javaScriptEnabled: script, locale, timezoneId: "Asia/Jakarta",
       // Complaints are written at the listener of officers, whose certificate is of the cluster's own authority.
       ignoreHTTPSErrors: true,
     });

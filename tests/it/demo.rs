@@ -1,8 +1,9 @@
-//! `rakit demo --no-play` starts an empty cluster, describes it in `cluster.json`, and stops it on Ctrl-C.
+//! `rakit demo`: its nodes and `cluster.json`, its faults, and the mark on everything that it serves.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::Value;
@@ -30,6 +31,82 @@ impl Drop for Interrupted {
             drop(self.0.wait());
         }
     }
+}
+
+/// A small demo that plays at full speed, with its output in a file.
+pub(crate) struct Demo {
+    process: Interrupted,
+    pub(crate) output: PathBuf,
+    pub(crate) file: Value,
+}
+
+impl Demo {
+    /// Starts or resumes the demo in `folder`, and waits until its nodes agree on the whole count.
+    pub(crate) async fn played(folder: &Path, flags: &[&str]) -> Self {
+        let (dir, output) = (folder.join("demo"), folder.join("output"));
+        let mut demo = Command::new(path_of("rakit"));
+        demo.args(["demo", "--stations", "600", "--speed", "5000", "--dir"])
+            .arg(&dir)
+            .args(flags)
+            .env("LC_ALL", "C");
+        if !dir.exists() {
+            demo.args(["--base-port", &kit::ports::free(3).unwrap().to_string()]);
+        }
+        // No scanner listens there, whatever the machine has.
+        demo.env("RAKIT_SCANNER_ADDRESS", format!("unix:{}/none", folder.display()));
+        let process = Interrupted::spawn(demo.stdout(fs::File::create(&output).unwrap()));
+        let text = wait::until_within(Duration::from_mins(4), "the end of the play", async || {
+            fs::read_to_string(&output).ok().filter(|text| text.ends_with("Ctrl-C stops the cluster\n"))
+        })
+        .await;
+        assert!(text.contains("all nodes agree"), "{text}");
+        Self {
+            process,
+            output,
+            file: serde_json::from_slice(&fs::read(dir.join("cluster.json")).unwrap()).unwrap(),
+        }
+    }
+
+    pub(crate) async fn stop(mut self) {
+        process::signal(self.process.pid(), Signal::INT);
+        assert!(
+            wait::until("the end of the demo", async || self.process.0.try_wait().unwrap()).await.success()
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_demo_with_faults_loses_no_form_and_marks_all_that_it_serves() {
+    let folder = tempfile::tempdir().unwrap();
+    let demo = Demo::played(folder.path(), &["--faults"]).await;
+    let output = fs::read_to_string(&demo.output).unwrap();
+    // 600 first forms and the corrections of two misread ones.
+    for line in [
+        "2 of 3 nodes run",
+        "new leader: node-",
+        "3 of 3 nodes run",
+        "602 forms acknowledged, 0 lost, 0 doubled",
+    ] {
+        assert!(output.contains(line), "no {line} in {output}");
+    }
+    let station =
+        output.lines().find(|line| line.contains("a misread form")).unwrap().rsplit('/').next().unwrap();
+    let http = trusting(&fs::read(demo.file["ca"].as_str().unwrap()).unwrap());
+    let site = demo.file["nodes"][0]["public"].as_str().unwrap();
+    let paths = format!(
+        "/ /ppwp/31 /tps/{station} /tps/{station}/ppwp/periksa /cari?q=bogor /janggal/ppwp/0 /sisip/ppwp/0 /layar/ppwp/0 \
+         /status /tentang /tren/ppwp/0 /api/v1/trend/ppwp/0 /api/v1/results/ppwp/0 /api/v1/stations/{station}/ppwp \
+         /api/v1/changes /api/v1/status /api/v1/exports/ppwp/31.csv /api/v1/exports/ppwp/31.people.csv /api/v1/exports/ppwp/31.json /api/v1/exports/ppwp/31.cdf.json /pemilu/hhcw/ppwp.json"
+    );
+    for path in paths.split(' ') {
+        let answer = wait::until(path, async || {
+            http.get(format!("{site}{path}")).send().await.ok().filter(|answer| answer.status() == 200)
+        })
+        .await;
+        assert!(answer.headers().contains_key("rakit-demo"), "{path}");
+        assert!(answer.text().await.unwrap().contains("Angka rekaan"), "{path}");
+    }
+    demo.stop().await;
 }
 
 #[tokio::test]

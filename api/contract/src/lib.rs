@@ -4,11 +4,14 @@
 #![forbid(unsafe_code)]
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+pub mod advice;
 pub mod ballot;
 pub mod client;
 pub mod credentials;
+pub mod demo;
 pub mod dto;
 pub mod error;
+pub mod labels;
 pub mod limits;
 pub mod loading;
 pub mod media;

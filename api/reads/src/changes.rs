@@ -37,5 +37,10 @@ pub fn render(view: &dyn StateView, page: ChangePage) -> Result<Changes, ReadErr
             held: !entry.event.state.counted(),
         });
     }
-    Ok(Changes { epoch: ledger.epoch, changes, next_after: page.next_after })
+    Ok(Changes {
+        epoch: ledger.epoch,
+        changes,
+        next_after: page.next_after,
+        demo: api_contract::demo::notice(&ledger),
+    })
 }

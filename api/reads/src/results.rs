@@ -45,11 +45,13 @@ pub fn read_sums(
     let Some(region) = view.region(code)? else { return Ok(None) };
     let aggregate = elections::aggregate(view, &contest.id, code)?;
     let progress = Progress::of(&elections::coverage(view, contest, &region)?, aggregate.as_ref());
+    let ledger = view.ledger()?;
     let as_of = AsOf {
         index: aggregate.as_ref().map_or(0, |aggregate| aggregate.index),
         at: progress.updated_at.clone(),
         version: aggregate.as_ref().map_or(0, |aggregate| aggregate.version),
-        rehearsal: view.ledger()?.master_data.rehearsal.is_some(),
+        rehearsal: ledger.master_data.rehearsal.is_some(),
+        demo: api_contract::demo::notice(&ledger),
     };
     Ok(Some(ResultsPage {
         contest: contest.id.to_string(),

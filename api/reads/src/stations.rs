@@ -48,6 +48,7 @@ pub fn read_tally(
         Flag::all(&tally.flags, Subject { form: &tally.form, contest, station })
     });
     let without_form = if station.withdrawal.is_some() { "withdrawn" } else { "absent" };
+    let ledger = view.ledger()?;
     Ok(TallyPage {
         station: station.code.to_string(),
         contest: contest.id.to_string(),
@@ -62,7 +63,8 @@ pub fn read_tally(
             .and_then(|tally| tally.certified)
             .map(|level| level.name().to_owned()),
         approval_pending: tally.as_ref().is_some_and(|tally| tally.approval_pending),
-        rehearsal: view.ledger()?.master_data.rehearsal.is_some(),
+        rehearsal: ledger.master_data.rehearsal.is_some(),
+        demo: api_contract::demo::notice(&ledger),
         count_kind: count_kind(&events).map(|kind| kind.name().to_owned()),
         counted_votes: tally.and_then(|tally| Totals::of_form(&tally.form, contest).counted_votes),
     })

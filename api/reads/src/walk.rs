@@ -90,7 +90,7 @@ impl Walk<'_> {
         if code.level() == Level::Village {
             return self.village(code, &region.name);
         }
-        for below in self.view.regions_below(code)? {
+        for below in self.view.regions_below(code)?.into_iter().filter(|below| below.stations > 0) {
             self.region(below.code)?;
         }
         Ok(())

@@ -1,7 +1,11 @@
-// Checks the sums of a second reading while it is typed. The server names the sums, and checks them again.
+// Prints a card, and checks the sums of a second reading while it is typed. The server names the sums, and checks them again.
 "use strict";
 (() => {
+  const printer = document.querySelector(".print button");
+  printer?.removeAttribute("hidden");
+  printer?.addEventListener("click", () => window.print());
   const form = document.querySelector("form[data-sums]");
+  if (!form) return;
   const sums = JSON.parse(form.dataset.sums);
   const box = (pointer) => form.elements.namedItem(pointer);
   const count = (pointer) => (/^\d+$/.test(box(pointer).value.trim()) ? Number(box(pointer).value) : NaN);
@@ -32,6 +36,15 @@
     mark(target, odd ? "Tulis angka saja." : typing ? "" : fault(target.name));
   }
 
+  /** Enter moves to the next box, and from the last one to the button, as in the entry app. */
+  function advance(event) {
+    if (event.key !== "Enter" || !event.target.matches("input")) return;
+    event.preventDefault();
+    const stops = [...form.querySelectorAll("input:not([type=hidden]), button")];
+    stops[stops.indexOf(event.target) + 1]?.focus();
+  }
+
+  form.addEventListener("keydown", advance);
   form.addEventListener("input", check);
   form.addEventListener("focusout", check);
 })();

@@ -109,14 +109,29 @@
     return poll > 0 ? poll / base : 1;
   }
 
+  let failures = 0;
+  const lost = Object.assign(document.createElement("span"), { className: "lost", textContent: "Sambungan terputus. Angka di halaman ini belum diperbarui." });
+
+  function failed() {
+    failures += 1;
+    if (failures === 2) {
+      document.querySelector("h1").after(lost);
+      news.textContent = lost.textContent;
+    }
+    wait(2);
+  }
+
   async function look() {
     if (document.hidden) return wait(1);
     try {
-      const answer = await fetch(location.pathname, { cache: "no-cache" });
-      if (!answer.ok) return wait(2);
-      wait(renew(new DOMParser().parseFromString(await answer.text(), "text/html")));
+      const answer = await fetch(location.pathname, { cache: "no-cache", signal: AbortSignal.timeout?.(30_000) });
+      if (!answer.ok) return failed();
+      const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
+      failures = 0;
+      lost.remove();
+      wait(renew(fresh));
     } catch {
-      wait(2);
+      failed();
     }
   }
 

@@ -7,6 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use api_contract::dto::text::time;
+use api_contract::dto::trend::{Trend, TrendPoint};
+use api_reads::elections;
 use api_reads::ports::{ChangeEntry, Queries, ReadError, StateView};
 use tally::contest::Contest;
 use tally::election::Election;
@@ -124,6 +127,15 @@ pub(crate) fn is_kept(subject: &Contest, region: RegionCode) -> bool {
         && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
 }
 
+/// The contest of that name, if it has a series in the region.
+pub fn find(
+    view: &dyn StateView,
+    (id, region): (ContestId, RegionCode),
+) -> Result<Option<Arc<Contest>>, ReadError> {
+    let contest = elections::find(view, &id)?;
+    Ok(contest.filter(|contest| subject(view, contest).id == id && is_kept(contest, region)))
+}
+
 /// The form that counted before an event.
 fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
     if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
@@ -201,7 +213,7 @@ impl Default for Trends {
 
 impl Trends {
     /// Reads the feed up to a log index. Returns whether it finished in time.
-    pub(crate) async fn reach(self: &Arc<Self>, queries: &Arc<dyn Queries>, index: u64) -> bool {
+    pub async fn reach(self: &Arc<Self>, queries: &Arc<dyn Queries>, index: u64) -> bool {
         let mut read = self.index.subscribe();
         let reading = async {
             let permit = Arc::clone(&self.reader).acquire_owned().await;
@@ -238,6 +250,24 @@ impl Trends {
         let advanced = history.advance(view).inspect_err(|_| *history = History::default());
         self.index.send_replace(history.index);
         advanced
+    }
+
+    /// A region's series for the API; `None` if there is no such region.
+    pub fn read(
+        &self,
+        view: &dyn StateView,
+        contest: &Contest,
+        code: RegionCode,
+    ) -> Result<Option<Trend>, ReadError> {
+        let Some(page) = api_reads::results::read_sums(view, contest, code)? else { return Ok(None) };
+        let point = |point: Point| TrendPoint {
+            at: time(point.at),
+            counted: point.stations,
+            votes: contest.options.iter().map(|option| option.id.clone()).zip(point.votes).collect(),
+        };
+        let points = self.points(contest.id, code).into_iter().map(point).collect();
+        let stations = page.progress.stations;
+        Ok(Some(Trend { contest: page.contest, region: page.region, as_of: page.as_of, stations, points }))
     }
 
     /// The points of a region, oldest first. May wait for one batch.

@@ -86,6 +86,7 @@ pub(super) async fn one(
         retired: contest.status.retired,
         successor: contest.status.successor.map(|id| id.to_string()),
         disqualified: DisqualifiedOption::all(&contest),
+        labels: api_contract::labels::labels(&contest.options),
     };
     page(ViewStamp::of(&*view), &answer)
 }
@@ -143,6 +144,26 @@ pub(super) async fn seats(
         page(ViewStamp::of(&*view), &api_reads::seats::read(&*view, id, region)?.ok_or_else(missing)?)
     });
     answer.await?
+}
+
+/// `GET /trend/{contest}/{region}`.
+pub(super) async fn trend(
+    State(state): State<HandlerState>,
+    Path((id, region)): Path<(String, String)>,
+    ClientAddress(address): ClientAddress,
+    params: Params,
+) -> Result<Response, Problem> {
+    let missing = || Problem::new(Code::NotFound);
+    let view = state.view(params.read_options()?).await?;
+    let (id, region) = ContestId::parse(&id).zip(RegionCode::parse(&region)).ok_or_else(missing)?;
+    let contest = api_site::trend::find(&*view, (id, region))?.ok_or_else(missing)?;
+    let trends = Arc::clone(&state.api.0.trends);
+    if !trends.reach(&state.ports().queries, view.index()).await {
+        return Err(Problem::new(Code::Stale));
+    }
+    let read =
+        move || page(ViewStamp::of(&*view), &trends.read(&*view, &contest, region)?.ok_or_else(missing)?);
+    state.api.0.walks.run(address, read).await?
 }
 
 /// `GET /earlier-results/{contest}/{region}`.

@@ -32,6 +32,14 @@ impl Durations {
         self.total_us.fetch_add(us, Ordering::Relaxed);
     }
 
+    /// The number of durations, and their sum in microseconds.
+    pub(super) fn totals(&self) -> (u64, u64) {
+        (
+            self.counts.iter().map(|count| count.load(Ordering::Relaxed)).sum(),
+            self.total_us.load(Ordering::Relaxed),
+        )
+    }
+
     /// Writes the histogram as one labelled series of a metric family.
     pub(super) fn expose(&self, labels: &Labels<'_>, family: &mut Family<'_>) {
         let counts = self.counts.each_ref().map(|count| count.load(Ordering::Relaxed));

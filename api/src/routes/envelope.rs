@@ -194,6 +194,9 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     if freshness.draining && state.listener != Listener::Ops {
         headers.insert("rakit-draining", HeaderValue::from_static("true"));
     }
+    if freshness.demo {
+        headers.insert("rakit-demo", HeaderValue::from_static(api_contract::demo::NOTICE));
+    }
     headers
         .extend(HeaderValue::from_str(id).ok().map(|id| (http::HeaderName::from_static("request-id"), id)));
     if state.listener == Listener::Public {

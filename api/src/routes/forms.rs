@@ -5,20 +5,27 @@
 use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::dto::text::{station_name, time};
 use api_contract::error::Problem;
+use api_reads::elections;
+use api_reads::ports::{ReadError, StateView};
 use api_reads::walk::{StationVisitor, walk};
 use axum::Extension;
 use axum::extract::{Path, State};
 use axum::response::Response;
 use tally::account::Scope;
 use tally::aggregate::Aggregate;
-use tally::region::RegionCode;
+use tally::ids::{AccountId, ContestId};
+use tally::region::{RegionCode, StationCode};
+use tally::row::{Row, RowKey};
 use tally::rules::RuleId;
-use tally::station::{Station, Tally, TallyState};
+use tally::station::{EventKind, Station, Tally, TallyState};
 
 use super::params::Params;
-use super::reading::contest_named;
+use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
+
+/// The newest events of a form that are searched for the caller's reading.
+const EVENTS_MAX: usize = 16;
 
 /// The filters of a list request.
 #[derive(Clone, Copy, Debug, Default)]
@@ -118,19 +125,47 @@ pub(super) async fn list(
     };
     let after = params.after_station()?;
     let view = state.view(options).await?;
-    let contest = contest_named(view.as_ref(), &contest)?;
-    let mut collector = FormCollector { filter, limit, forms: Vec::new() };
-    let next = walk(view.as_ref(), &contest, (region, after), &mut collector)?;
-    let (forms, next) = (collector.forms, next.map(|next| next.to_string()));
+    let contest = contest_or_election(view.as_ref(), &contest)?;
+    let mut collector = FormCollector { filter, limit, found: Vec::new() };
+    let next = walk(view.as_ref(), &contest, (region, after), &mut collector)?.map(|next| next.to_string());
+    let mut forms = Vec::new();
+    for (mut entry, form) in collector.found {
+        if let Some((station, tally)) = form {
+            let form = (elections::narrowed(view.as_ref(), &contest, station.village()).id, station);
+            entry.own = tally.author == caller.account.id;
+            entry.seen = entry.own
+                || caller.account.role.reviews() && has_read(view.as_ref(), form, &tally, caller.account.id)?;
+        }
+        forms.push(entry);
+    }
     let (contest, region) = (contest.id.to_string(), region.to_string());
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| Forms { contest, region, forms, next })
+}
+
+/// Whether the account has read the form's revision. A reading that settled a dispute is stored as a correction.
+fn has_read(
+    view: &dyn StateView,
+    (contest, station): (ContestId, StationCode),
+    tally: &Tally,
+    account: AccountId,
+) -> Result<bool, ReadError> {
+    for number in (2..=tally.events).rev().take(EVENTS_MAX) {
+        let Some(Row::Event(event)) = view.row(&RowKey::Event(contest, station, number))? else { break };
+        if event.revision != tally.revision {
+            break;
+        }
+        if event.account == account && matches!(event.kind, EventKind::Review | EventKind::Correction) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// The forms of one page.
 struct FormCollector {
     filter: FormFilter,
     limit: usize,
-    forms: Vec<FormEntry>,
+    found: Vec<(FormEntry, Option<(StationCode, Tally)>)>,
 }
 
 impl StationVisitor for FormCollector {
@@ -140,10 +175,11 @@ impl StationVisitor for FormCollector {
 
     fn visit(&mut self, station: &Station, village: &str, tally: Option<&Tally>) -> bool {
         if self.filter.fits(tally) {
-            if self.forms.len() >= self.limit {
+            if self.found.len() >= self.limit {
                 return false;
             }
-            self.forms.push(entry(station, village, tally));
+            self.found
+                .push((entry(station, village, tally), tally.map(|tally| (station.code, tally.clone()))));
         }
         true
     }
@@ -163,5 +199,7 @@ fn entry(station: &Station, village: &str, tally: Option<&Tally>) -> FormEntry {
         approval_pending: tally.is_some_and(|tally| tally.approval_pending),
         certified_level: tally.and_then(|tally| tally.certified).map(|level| level.name().to_owned()),
         updated_at: tally.map(|tally| time(tally.at)),
+        seen: false,
+        own: false,
     }
 }

@@ -98,7 +98,7 @@ fn render_page(
     let before = cookie(headers, BEFORE).filter(|token| token.len() >= 32).map(str::to_owned);
     let before = before.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let queries = &state.ports().queries;
-    let conditions = Conditions::quiet(queries.freshness().leader_age_ms);
+    let conditions = Conditions::of(queries.freshness());
     let page_state = ComplaintPageState { proof: proof_of(&before), ..page_state };
     let rendered = queries.local().and_then(|view| match view.contest(&contest)? {
         Some(contest) => page(&*view, &contest, station, page_state, conditions),

@@ -95,7 +95,7 @@ pub(super) async fn resume(State(state): State<HandlerState>) -> StatusCode {
     StatusCode::NO_CONTENT
 }
 
-/// `PUT /cluster/rollout`: stores rollout progress for this node's status and dashboard.
+/// `PUT /cluster/rollout`: stores rollout progress for this node's status and console.
 pub(super) async fn rollout(
     State(state): State<HandlerState>,
     request: Request,
@@ -103,6 +103,7 @@ pub(super) async fn rollout(
     let body = body(request).await?;
     // `null` means that the rollout has ended.
     let note = if body.is_null() { None } else { Some(Rollout::parse(&body, state.ports().queries.now())?) };
+    state.api.0.history.note_rollout(state.ports().queries.now(), note.clone());
     state.ports().operations.note_rollout(note);
     Ok(StatusCode::NO_CONTENT)
 }

@@ -108,6 +108,11 @@ impl Meters {
         }
     }
 
+    /// The number of officers' write requests, and the microseconds that they took.
+    pub(super) fn officer_writes(&self) -> (u64, u64) {
+        self.officer.writes.totals()
+    }
+
     /// What each listener has counted.
     pub(super) fn counts(&self) -> [(&'static str, Counts); 3] {
         let ListenerCounters { public, officer, ops } = &self.listeners;

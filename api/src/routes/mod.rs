@@ -13,8 +13,8 @@ mod batches;
 mod catalog;
 mod complaints;
 mod compression;
+mod console;
 mod credentials;
-mod dashboard;
 mod diagnostics;
 mod downloads;
 mod durations;
@@ -88,6 +88,7 @@ use crate::invitations::Invitations;
 use crate::sightings::Sightings;
 use crate::throttle::FailureTable;
 use crate::write_rate::WriteRateLimiter;
+use api_site::web::console::History;
 
 /// Timeout for a write in milliseconds. It exceeds the port's own deadline, so it fires only if the port fails to keep
 /// that.
@@ -135,6 +136,7 @@ struct ApiState {
     health_checks: api_http::Pacer,
     common_url: Option<String>,
     trends: Arc<Trends>,
+    history: History,
     passwords: PasswordQueue,
     failures: FailureTable,
     complaints: ComplaintLimiter,
@@ -191,6 +193,7 @@ impl Api {
             anonymous: api_http::Pacer::default(),
             health_checks: api_http::Pacer::default(),
             trends: Arc::default(),
+            history: History::default(),
             passwords: PasswordQueue::default(),
             failures: FailureTable::new(uuid::Uuid::new_v4().into_bytes(), address_limits),
             complaints: ComplaintLimiter::new(uuid::Uuid::new_v4().into_bytes(), address_limits.complaints),

@@ -31,7 +31,9 @@ pub(crate) fn router(api: &Api) -> Router {
             .layer(from_fn_with_state(state.clone(), envelope))
     };
     // The back office uses the same API as other clients, and its pages pass through the same layers.
-    let desk = api_desk::back_office::router(whole(calls(&state)));
+    let node = state.clone();
+    let desk =
+        api_desk::back_office::router(whole(calls(&state)), move || node.ports().queries.freshness().demo);
     let pages = super::public::pages(api)
         .merge(api_site::web::entry::routes())
         .merge(desk)

@@ -16,8 +16,8 @@ use http::{HeaderMap, HeaderValue, Uri};
 
 use super::envelope::envelope;
 use super::{
-    Api, HandlerState, Listener, attachments, backup, dashboard, diagnostics, health, joining, master,
-    members, witnesses,
+    Api, HandlerState, Listener, attachments, backup, console, diagnostics, health, joining, master, members,
+    witnesses,
 };
 
 /// The router for a loopback listener without TLS. It checks the host name, because any page in the operator's browser
@@ -107,7 +107,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .route("/api/v1/witnesses/{name}", put(witnesses::register).delete(witnesses::remove))
         .route("/api/v1/profile", get(diagnostics::profile))
         .with_state(state.clone())
-        .merge(dashboard::pages(&state))
+        .merge(console::pages(&state))
         .fallback(async || Problem::new(Code::NotFound))
         .layer(from_fn(within_role))
         .layer(from_fn(own_pages_only))

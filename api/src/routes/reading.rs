@@ -31,6 +31,7 @@ pub(super) fn router() -> Router<HandlerState> {
         .route("/api/v1/ballots/{place}", get(catalog::ballots))
         .route("/api/v1/catalog/{place}", get(catalog::list))
         .route("/api/v1/seats/{contest}/{region}", get(catalog::seats))
+        .route("/api/v1/trend/{contest}/{region}", get(catalog::trend))
         .route("/api/v1/earlier-results/{contest}/{region}", get(catalog::earlier))
         .route("/api/v1/amendments/contests/{contest}", get(amendments::of_contest))
         .route("/api/v1/amendments/places/{place}", get(amendments::of_place))
@@ -140,13 +141,15 @@ async fn tally(
 
 async fn status(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
-    let master_data = view.ledger()?.master_data;
+    let ledger = view.ledger()?;
+    let master_data = ledger.master_data;
     // Do not reveal node addresses to the public.
     let for_officers = state.listener == super::Listener::Officer;
     let status = Status {
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
         rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),
+        demo: api_contract::demo::notice(&ledger),
         public_url: for_officers.then(|| view.public_url().to_owned()),
         common_url: state.api.0.common_url.clone().filter(|_| for_officers),
         ..Status::from(state.ports().operations.status())

@@ -157,6 +157,7 @@ impl Queries for ModelNode {
             leader_age_ms: self.leader_age_ms.load(Ordering::Relaxed),
             at: Duration::from_millis(self.now().0),
             draining: self.draining.load(Ordering::Relaxed),
+            demo: false,
         }
     }
 
@@ -223,8 +224,6 @@ impl Operations for ModelNode {
         NodeSummary {
             release: "0.0.0".to_owned(),
             forms: 41_091,
-            recent_forms: vec![0, 12, 91],
-            interval_s: 5,
             leaderships: vec![Leadership { term: 3, leader: NodeId(1), at: LogTime(1_707_900_603_999) }],
             ..NodeSummary::default()
         }

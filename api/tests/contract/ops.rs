@@ -60,26 +60,20 @@ async fn a_page_shows_operators_the_cluster_and_says_what_calls_for_them() {
         page.text
     );
     assert!(page.headers["content-security-policy"].to_str().unwrap().starts_with("default-src 'none'"));
-    for told in [
-        "simpul 1",
-        "41.091",
-        "412 per menit",
-        "Tidak ada yang memerlukan tindakan",
-        "14 Februari 2024 15.50.03",
-    ] {
+    for told in ["Simpul 1", "41.091", "Formulir diterima", "15.50.03"] {
         assert!(page.text.contains(told), "{told}: {}", page.text);
     }
     let halted = json!({"goal": "0.2.0", "done": [2], "current": 1, "step": "drain", "waiting": [3],
                         "halted": "<simpul 1 tidak kembali>"});
     assert_eq!(call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&halted)).await.status, 204);
     let page = call(&world.ops, "GET", "/", &[], None).await;
-    for told in ["Peluncuran berhenti: &#60;simpul 1 tidak kembali", "Peluncuran rilis 0.2.0"] {
+    for told in ["Pergantian berhenti", "&#60;simpul 1 tidak kembali", "Pergantian ke rilis 0.2.0"] {
         assert!(page.text.contains(told), "{told}: {}", page.text);
     }
     let back = json!({"goal": "back", "done": [], "current": 1, "step": "x", "waiting": [], "halted": null});
     assert_eq!(call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&back)).await.status, 204);
     let page = call(&world.ops, "GET", "/", &[], None).await;
-    assert!(page.text.contains("Peluncuran rilis sebelumnya"), "{}", page.text);
+    assert!(page.text.contains("Pergantian ke rilis sebelumnya"), "{}", page.text);
     let style = page.text.split('"').find(|part| part.starts_with("/aset/rakit.css")).unwrap();
     assert_eq!(call(&world.ops, "GET", style, &[], None).await.status, 200);
     refused(&call(&world.ops, "POST", "/", &[], None).await, 405, "method-not-allowed");

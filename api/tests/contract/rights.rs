@@ -54,6 +54,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/stations/STATION/ppwp"),
         read("/api/v1/search?q=x"),
         read("/api/v1/anomalies/ppwp/0"),
+        read("/api/v1/trend/ppwp/0"),
         read("/api/v1/changes"),
         // A stream for an existing contest would never end. Authorization is checked before existence.
         read("/api/v1/events?contest=tidak-ada&region=0"),

@@ -45,7 +45,7 @@ pub fn present(directory: &Path) -> Result<(), Obstacle> {
     let shown = directory.display();
     if store::check_empty(directory).is_ok() {
         return Err(Obstacle::Brief(Failure::precondition(text!(
-            "tidak ada data di {shown}; pasang cakramnya, perbaiki node.data, atau buat data dengan `rakit init` atau `rakit join`",
+            "tidak ada data di {shown}; pasang diskanya, perbaiki node.data, atau buat data dengan `rakit init` atau `rakit join`",
             "there is no data in {shown}; mount its disk, correct node.data, or create data with `rakit init` or `rakit join`"
         ))));
     }

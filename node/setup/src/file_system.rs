@@ -18,13 +18,13 @@ pub fn check(directory: &Path) -> Result<(), Failure> {
     let shown = directory.display();
     if !has_links(probe.path()) {
         return Err(Failure::precondition(text!(
-            "{shown}: sistem berkas ini tidak mendukung hard link, yang diperlukan snapshot; pakai cakram lokal dengan ext4 atau XFS",
+            "{shown}: sistem berkas ini tidak mendukung hard link, yang diperlukan snapshot; pakai diska lokal dengan ext4 atau XFS",
             "{shown}: this file system has no hard links, which snapshots need; use a local disk with ext4 or XFS"
         )));
     }
     if !has_locks(probe.as_file(), probe.path()) {
         return Err(Failure::precondition(text!(
-            "{shown}: sistem berkas ini tidak mendukung kunci berkas, jadi dua proses dapat merusak data; pakai cakram lokal dengan ext4 atau XFS",
+            "{shown}: sistem berkas ini tidak mendukung kunci berkas, jadi dua proses dapat merusak data; pakai diska lokal dengan ext4 atau XFS",
             "{shown}: this file system has no file locks, so two processes could damage the data; use a local disk with ext4 or XFS"
         )));
     }

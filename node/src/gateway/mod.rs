@@ -5,13 +5,11 @@
 
 mod attachments;
 mod backups;
-mod form_rate;
 mod metrics;
 mod operations;
 mod readiness;
 mod view;
 
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -24,7 +22,6 @@ use api_site::publisher::Publisher;
 use arc_swap::ArcSwapOption;
 use backups::Offers;
 use cluster::{Cluster, ProposeError, ReadMode};
-use form_rate::FormRate;
 use futures_util::future::BoxFuture;
 use node_setup::tls::live::LiveTls;
 use store::RocksEngine;
@@ -39,6 +36,7 @@ use view::NodeView;
 use crate::process::Process;
 use crate::scanner::Clamd;
 use crate::signer::Signer;
+use node_setup::settings::Settings;
 
 /// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
@@ -57,36 +55,34 @@ pub struct Gateway {
     run: Arc<str>,
     rollout: Arc<ArcSwapOption<Rollout>>,
     process: Process,
-    pace: Arc<FormRate>,
     scanner: Arc<Clamd>,
     signer: Arc<Signer>,
     shares: Arc<ShareCache>,
+    maps_leaders: bool,
+    /// Set once the cluster is founded. Its name never changes afterwards.
+    is_demo: Arc<OnceLock<bool>>,
 }
 
 impl Gateway {
-    /// A gateway to the running cluster, for a node with this public URL and data directory.
+    /// A gateway to the running cluster.
     #[must_use]
-    pub fn new(
-        cluster: Cluster<RocksEngine>,
-        tls: Arc<LiveTls>,
-        (public_url, data): (&str, &Path),
-        scanner: Clamd,
-    ) -> Self {
+    pub fn new(cluster: Cluster<RocksEngine>, tls: Arc<LiveTls>, settings: &Settings) -> Self {
         let process = Process::of(cluster.now());
         Self {
-            signer: Arc::new(Signer::new(cluster.clone(), data)),
+            signer: Arc::new(Signer::new(cluster.clone(), &settings.node.data)),
             shares: Arc::default(),
             cluster,
             stopping: Arc::default(),
             publisher: Arc::default(),
             offers: Arc::default(),
             tls,
-            public_url: public_url.trim_end_matches('/').into(),
+            public_url: settings.listeners.public.url.trim_end_matches('/').into(),
             run: uuid::Uuid::new_v4().simple().to_string().into(),
             rollout: Arc::default(),
             process,
-            pace: Arc::default(),
-            scanner: Arc::new(scanner),
+            scanner: Arc::new(Clamd::new(&settings.scanner)),
+            maps_leaders: settings.site.leader_map,
+            is_demo: Arc::default(),
         }
     }
 
@@ -111,15 +107,12 @@ impl Gateway {
         self.publisher.get()
     }
 
-    /// Samples the rate of incoming forms until the node fails.
-    pub async fn keep_pace(self) {
-        while self.cluster.failure().is_none() {
-            // Readiness reports an unreadable state. Here it only leaves a gap.
-            if let Ok(ledger) = self.cluster.view().ledger() {
-                self.pace.sample(ledger.leaves);
-            }
-            tokio::time::sleep(form_rate::INTERVAL).await;
-        }
+    fn is_demo(&self) -> bool {
+        let read = || {
+            let ledger = self.cluster.view().ledger().ok().filter(|ledger| ledger.level > 0)?;
+            Some(self.is_demo.get_or_init(|| api_contract::demo::notice(&ledger).is_some()))
+        };
+        self.is_demo.get().or_else(read) == Some(&true)
     }
 
     /// Marks the node as not ready because it is about to stop.
@@ -170,7 +163,7 @@ impl Queries for Gateway {
         let (leader_age_ms, at) = self.cluster.leader_age();
         let (node, index) = (self.cluster.settings().node, self.cluster.applied_index());
         let draining = self.cluster.is_draining() || self.stopping.load(Ordering::Relaxed);
-        Freshness { node, index, leader_age_ms, at, draining }
+        Freshness { node, index, leader_age_ms, at, draining, demo: self.is_demo() }
     }
 
     fn applied(&self) -> watch::Receiver<u64> {

@@ -23,11 +23,12 @@ pub(super) struct NodeView {
     cluster: Cluster<RocksEngine>,
     signer: Arc<Signer>,
     shares: Arc<ShareCache>,
+    maps_leaders: bool,
 }
 
 impl NodeView {
     /// Pins the applied state. The age is read first, so the view is at least as fresh as it says.
-    pub(super) fn pin(Gateway { cluster, public_url, signer, shares, .. }: &Gateway) -> Self {
+    pub(super) fn pin(Gateway { cluster, public_url, signer, shares, maps_leaders, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {
             view: cluster.view(),
@@ -36,6 +37,7 @@ impl NodeView {
             cluster: cluster.clone(),
             signer: Arc::clone(signer),
             shares: Arc::clone(shares),
+            maps_leaders: *maps_leaders,
         }
     }
 }
@@ -61,6 +63,10 @@ impl StateView for NodeView {
 
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         self.signer.signed_totals()
+    }
+
+    fn maps_leaders(&self) -> bool {
+        self.maps_leaders
     }
 
     fn site_url(&self) -> String {

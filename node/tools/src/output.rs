@@ -4,6 +4,7 @@
 
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use node_setup::failure::Failure;
@@ -12,6 +13,8 @@ use serde::Serialize;
 
 /// Most notes that are kept for the JSON.
 const NOTES_MAX: usize = 100;
+/// Time between two lines of progress where there is no terminal.
+const LINE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Prints results as text or JSON.
 #[derive(Clone, Debug)]
@@ -98,10 +101,41 @@ impl Output {
     }
 }
 
-/// A progress bar on standard error, invisible where that is no terminal. `total` of `None` shows a counter.
+/// A progress bar on standard error. Without a terminal it writes a line at intervals, so a short job writes none.
+/// `total` of `None` shows a counter.
 #[must_use]
 pub fn progress(total: Option<u64>) -> ProgressBar {
-    progress_with_figures(total, "{human_pos}/{human_len} {per_sec} {eta} {msg}")
+    let bar = progress_with_figures(total, "{human_pos}/{human_len} {per_sec:0} {eta} {msg}");
+    if bar.is_hidden() {
+        let weak = bar.downgrade();
+        // Without the thread there are only no lines.
+        drop(std::thread::Builder::new().name("progress".to_owned()).spawn(move || {
+            loop {
+                std::thread::park_timeout(LINE_INTERVAL);
+                let Some(bar) = weak.upgrade().filter(|bar| !bar.is_finished()) else { break };
+                let line = progress_line(&bar.message(), (bar.position(), bar.length()), bar.elapsed());
+                drop(writeln!(std::io::stderr(), "{line}"));
+            }
+        }));
+    }
+    bar
+}
+
+fn progress_line(what: &str, (done, total): (u64, Option<u64>), elapsed: Duration) -> String {
+    let elapsed_ms = u128::max(elapsed.as_millis(), 1);
+    let rate = u128::from(done) * 1_000 / elapsed_ms;
+    let left_s = total.and_then(|total| {
+        (u128::from(total.saturating_sub(done)) * elapsed_ms / 1_000).checked_div(done.into())
+    });
+    let left = left_s.map(|left_s| {
+        let (minutes, seconds) = (left_s / 60, left_s % 60);
+        text!(", sisa {minutes} mnt {seconds} dtk", ", {minutes} min {seconds} s left")
+    });
+    let (total, left) =
+        (total.map(|total| format!("/{total}")).unwrap_or_default(), left.unwrap_or_default());
+    let amount = format!("{done}{total} {what}");
+    let amount = amount.trim_end();
+    text!("kemajuan: {amount}, {rate}/dtk{left}", "progress: {amount}, {rate}/s{left}")
 }
 
 /// A progress bar with custom figures next to it, if its total is known.
@@ -114,9 +148,27 @@ pub fn progress_with_figures(total: Option<u64>, figures: &str) -> ProgressBar {
     let template = match (total.is_some(), colored) {
         (true, true) => format!("{{bar:40.cyan}} {figures}"),
         (true, false) => format!("{{bar:40}} {figures}"),
-        (false, _) => "{spinner} {human_pos} {per_sec} {msg}".to_owned(),
+        (false, _) => "{spinner} {human_pos} {per_sec:0} {msg}".to_owned(),
     };
     // The templates are constants, so any test that draws the bar would catch an invalid one.
     bar.set_style(ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_of_progress_has_the_total_the_rate_and_the_time_left() {
+        let numbers = |amount| {
+            let line = progress_line("", amount, Duration::from_secs(20));
+            line.split(|letter: char| !letter.is_ascii_digit())
+                .filter_map(|part| part.parse().ok())
+                .collect::<Vec<u64>>()
+        };
+        assert_eq!(numbers((2_000, Some(11_000))), [2_000, 11_000, 100, 1, 30]);
+        assert_eq!(numbers((0, Some(7))), [0, 7, 0]);
+        assert_eq!(numbers((40, None)), [40, 2]);
+    }
 }

@@ -114,7 +114,7 @@ const fn english_advice(code: Code) -> &'static str {
 /// What to do when writes are refused for lack of disk space.
 pub(crate) fn disks_full() -> String {
     text!(
-        "cakram mayoritas simpul hampir penuh; lihat mana dengan `rakit status`, kosongkan tempat (docs/operating/full-disk.md), lalu jalankan lagi",
+        "diska mayoritas simpul hampir penuh; lihat mana dengan `rakit status`, kosongkan tempat (docs/operating/full-disk.md), lalu jalankan lagi",
         "the disks of a majority are nearly full; see which with `rakit status`, free some space (docs/operating/full-disk.md), then run it again"
     )
 }

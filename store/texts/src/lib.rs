@@ -28,10 +28,12 @@ macro_rules! catalog {
     };
 }
 
+mod advice;
 mod fields;
 mod operations;
 mod refusals;
 
+pub use advice::*;
 pub use fields::*;
 pub use operations::*;
 pub use refusals::*;
@@ -67,7 +69,7 @@ pub fn verbatim(text: impl std::fmt::Display) -> Message {
 }
 
 fn templates() -> impl Iterator<Item = &'static Template> {
-    [FIELDS, REFUSALS, OPERATIONS].into_iter().flatten()
+    [FIELDS, REFUSALS, OPERATIONS, ADVICE].into_iter().flatten()
 }
 
 impl Message {

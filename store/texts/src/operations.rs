@@ -22,9 +22,9 @@ catalog! {
         "node {node} must not lead: its clock is wrong";
     successor_state_wrong(node): "simpul {node} tidak boleh memimpin: keadaannya salah",
         "node {node} must not lead: its state is wrong";
-    successor_draining(node): "simpul {node} tidak boleh memimpin: sedang dikosongkan",
+    successor_draining(node): "simpul {node} tidak boleh memimpin: sedang diistirahatkan",
         "node {node} must not lead: it is draining";
-    successor_disk_full(node): "simpul {node} tidak boleh memimpin: cakramnya hampir penuh",
+    successor_disk_full(node): "simpul {node} tidak boleh memimpin: diskanya hampir penuh",
         "node {node} must not lead: its disk is nearly full";
     successor_unwilling(node): "simpul {node} melaporkan bahwa ia tidak boleh memimpin",
         "node {node} reports that it must not lead";
@@ -75,7 +75,7 @@ catalog! {
         "{count} lampiran akan ada di kurang dari mayoritas; tunggu sampai simpul lain mengambilnya",
         "{count} attachments would be on less than a majority; wait until the others have fetched them";
     attachments_not_reported(node):
-        "simpul {node} hidup tetapi tidak melaporkan lampirannya; periksa cakramnya, atau hentikan",
+        "simpul {node} hidup tetapi tidak melaporkan lampirannya; periksa diskanya, atau hentikan",
         "node {node} runs but does not report its attachments; check its disk, or stop it";
 
     // Feature levels
@@ -93,7 +93,7 @@ catalog! {
     // Writes of the system
     write_no_leader(): "tidak ada pemimpin pada waktunya", "no leader within the deadline";
     write_overloaded(): "terlalu banyak penulisan sedang berjalan", "too many writes are in flight";
-    write_disk_full(): "cakram mayoritas pemilik suara hampir penuh", "a majority of the voters is low on disk space";
+    write_disk_full(): "diska mayoritas pemilik suara hampir penuh", "a majority of the voters is low on disk space";
     write_unknown(): "hasilnya belum diketahui", "the outcome is not known";
 
     // Backups and diagnosis
@@ -111,7 +111,7 @@ catalog! {
 
     // Readiness
     node_stopping(): "simpul ini akan berhenti", "this node is about to stop";
-    node_draining(): "operator sedang mengosongkan simpul ini; batalkan dengan `rakit node resume`",
+    node_draining(): "operator sedang mengistirahatkan simpul ini; batalkan dengan `rakit node resume`",
         "an operator is draining this node; `rakit node resume` takes that back";
     node_removed(): "simpul ini sudah dikeluarkan, atau belum menyusul saat ia bergabung",
         "this node was removed, or has not caught up with its joining";
@@ -131,7 +131,7 @@ catalog! {
     node_never_heard_leader(): "pemimpin belum terdengar sejak simpul menyala", "no leader was heard since the start";
     node_lost_leader(age_ms): "pemimpin dengan mayoritas terakhir terdengar {age_ms} ms yang lalu",
         "a leader with a majority was last heard {age_ms} ms ago";
-    node_disk_full(bytes): "cakram tersisa {bytes} bita; kosongkan tempat", "{bytes} bytes are free; make room";
+    node_disk_full(bytes): "diska tersisa {bytes} bita; kosongkan tempat", "{bytes} bytes are free; make room";
     node_frozen(): "putaran utama tidak menjawab; nyalakan ulang simpul ini",
         "the main loop does not respond; restart this node";
 }

@@ -32,7 +32,7 @@ catalog! {
     second_factor_exists(): "Faktor kedua sudah ada; cabut dahulu.",
         "There is a second factor already; remove it first.";
     second_factor_missing(): "Belum ada faktor kedua.", "There is no second factor.";
-    second_factor_wrong(): "Kode enam angka tidak cocok. Periksa jam telepon.",
+    second_factor_wrong(): "Kode autentikator tidak cocok. Periksa jam telepon.",
         "The six-digit code is wrong. Check the phone's clock.";
     account_rate_exceeded(): "Akun ini mengirim terlalu banyak dalam 10 menit (R30).",
         "This account has sent too much in 10 minutes (R30).";

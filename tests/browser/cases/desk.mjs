@@ -50,7 +50,7 @@ async function typed(page, value, at = "") {
 
 /** From the list to the photo and empty boxes, then to the next form, whose reading does not add up. */
 async function readings(stage, page, [first, second]) {
-  await page.getByRole("link", { name: /Belum dibaca dua kali \(ppwp\)/ }).click();
+  await page.getByRole("link", { name: "Belum dibaca dua kali" }).click();
   await page.getByRole("link", { name: first }).click();
   const photo = page.locator(".viewer img");
   equal(await photo.evaluate((image) => image.decode().then(() => image.naturalWidth)), 900, "the photo's width");
@@ -77,6 +77,7 @@ async function readings(stage, page, [first, second]) {
   equal(await differences.locator("td").allTextContents(), ["41", "91"], "both readings");
   await beside(differences);
   await judged(page, "beda");
+  equal(await page.getByRole("link", { name: "Baca kedua kali" }).count(), 0, "offers to read the same form again");
 }
 
 async function lifeOfAForm(stage) {
@@ -84,11 +85,12 @@ async function lifeOfAForm(stage) {
   const { phone, page } = await signedIn(stage, stage.reviewer);
   await reported(stage, page, station, 700);
   await reported(stage, page, next, 1200);
+  await page.reload();
   await readings(stage, page, [station, next]);
   await phone.close();
 
   const certifier = await signedIn(stage, stage.certifier);
-  await certifier.page.getByRole("link", { name: /Siap disahkan \(ppwp\)/ }).click();
+  await certifier.page.getByRole("link", { name: "Siap disahkan" }).click();
   await certifier.page.getByRole("checkbox").first().check();
   await certifier.page.getByLabel("Dasar pengesahan").fill("Berita acara nomor 12");
   await certifier.page.getByRole("button", { name: "Sahkan yang dipilih" }).click();
@@ -109,6 +111,10 @@ async function aNodeDies(stage) {
   await page.getByRole("textbox", { name: "Lingkup" }).fill("310101");
   await page.getByRole("button", { name: "Buat akun" }).click();
   await page.getByRole("heading", { name: "Kode aktivasi untuk saksi-utara" }).waitFor();
+  await judged(page, "kartu");
+  await page.getByRole("button", { name: "Cetak kartu" }).waitFor();
+  await page.emulateMedia({ media: "print" });
+  equal([await page.locator("svg.square").isVisible(), await page.locator("h1").isVisible()], [true, false], "only the card is printed");
   await stage.start(node);
   await phone.close();
 }

@@ -11,7 +11,7 @@ function pages({ places }) {
   return {
     nasional: "/", provinsi: `/ppwp/${province}`, kabupaten: `/ppwp/${regency}`, desa: `/ppwp/${village}`, tps: `/tps/${photographed}`,
     "tps-belum": `/tps/${absent}`, cari: "/cari", "cari-hasil": "/cari?q=kebon+jeruk", "cari-nihil": "/cari?q=zzzzzz", janggal: "/janggal/ppwp/0",
-    tren: "/tren/ppwp/0", sisip: "/sisip/ppwp/31",
+    tren: "/tren/ppwp/0", sisip: "/sisip/ppwp/31", layar: "/layar/ppwp/0",
     status: "/status", tentang: "/tentang", docs: "/docs", kios: "/kios", lapor: `/lapor/${photographed}/ppwp`, "lapor-belum": `/lapor/${absent}/ppwp`,
   };
 }
@@ -98,19 +98,20 @@ async function withoutScript(stage) {
   await reader.close();
 }
 
-/** The operators' dashboard, which must update itself when forms arrive. */
-async function operators(stage) {
-  for (const [dark, width] of [[false, 320], [false, 1440], [true, 1440]]) {
-    const reader = await stage.reader({ base: stage.ops[0], dark, width, height: 900 });
-    await reader.open("/");
-    const called = `${dark ? "gelap" : "terang"}-${width}-operator`;
-    await accessible(reader.page, called);
-    equal(await reader.page.locator("#simpul tbody tr").count(), 3, "nodes on the page for operators");
-    await reader.page.locator("#laju svg rect").nth(1).waitFor({ state: "attached" });
-    await reader.page.locator("#kabar").filter({ hasText: "Data diperbarui" }).waitFor({ state: "attached" });
-    await kept(reader.page, called);
-    await reader.close();
+/** On a phone the first screen says who leads. The map and the order change without a script. */
+async function firstScreen(stage) {
+  const reader = await stage.reader({ script: false, width: 360, height: 740 });
+  const { page } = reader;
+  await reader.open("/");
+  for (const part of ["#ringkas", "#suara li:last-child"]) {
+    const { y, height } = await page.locator(part).boundingBox();
+    equal(y + height <= 740, true, `${part} ends at ${y + height}, on the first screen`);
   }
+  const share = await page.locator("#nomor-2 .got strong").textContent();
+  equal((await page.locator("#ringkas").textContent()).includes(`unggul dengan ${share}`), true, "the sentence has the leader's share");
+  await page.locator("#baris tr").last().scrollIntoViewIfNeeded();
+  equal((await page.locator("#baris").locator("xpath=../thead").boundingBox()).y >= 0, true, "the table's header stays in view");
+  await reader.close();
 }
 
 /** A reader files a complaint from a station's page and returns to it. An empty complaint gets an error message. */
@@ -163,7 +164,7 @@ async function shared(stage) {
   const share = await page.locator("#nomor-2 .got strong").textContent();
   const change = (Number(share.replace(/\D/g, "")) - 2500) / 100;
   const earlier = await page.locator("#banding tbody tr").evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.firstChild.textContent)));
-  equal(earlier, [["<b>A</b>", "75,00\u00a0%", "–", "–"], ["B", "25,00\u00a0%", share, `+${change.toFixed(2).replace(".", ",")}`]], "the comparison");
+  equal(earlier, [["<b>A</b>", "75,00%", "–", "–"], ["B", "25,00%", share, `+${change.toFixed(2).replace(".", ",")}`]], "the comparison");
   const tag = (name) => page.locator(`meta[property="og:${name}"]`).getAttribute("content");
   equal((await tag("description")).includes(share), true, "the preview names the shares");
   const picture = await fetch(await tag("image"));
@@ -183,7 +184,7 @@ export const cases = {
   light: (stage) => walk(stage, { widths: [320, 1440] }),
   dark: (stage) => walk(stage, { dark: true, widths: [320, 1440] }),
   between: (stage) => walk(stage, { widths: [768, 3840], judged: fits }),
-  operators,
+  firstScreen,
   station,
   shared,
   complaint,

@@ -12,9 +12,14 @@ const PROGRESS = { stations: 4, reported: 3, held: 1, flagged: 0, partial: 0, ce
 test("rows stand in the order of the ballot, their shares are of the sum of votes", () => {
   const found = rows(PPWP, TOTALS.votes);
   assert.deepEqual(found.map(({ number }) => number), ["1", "2", "3"]);
-  assert.deepEqual(found.map(({ share }) => share.text), ["25,00\u00a0%", "50,00\u00a0%", "25,00\u00a0%"]);
-  assert.deepEqual(found.map(({ color }) => color), ["#8CB9BD", "#C7B7A3", "#B67352"]);
+  assert.deepEqual(found.map(({ share }) => share.text), ["25,00%", "50,00%", "25,00%"]);
   assert.deepEqual(rows(PPWP, {}).map(({ votes, share }) => [votes, share.text]), Array(3).fill(["0", "\u2013"]));
+});
+
+test("rows take short names and colours from the node, and fall back without them", () => {
+  const labels = [{ id: "100026", short_name: "Dua", color: "#112233" }];
+  const shown = rows({ ...PPWP, labels }, TOTALS.votes).map(({ shortName, color }) => [shortName, color]);
+  assert.deepEqual(shown, [["Calon 1", "#8CB9BD"], ["Dua", "#112233"], ["Calon 3", "#8CB9BD"]]);
 });
 
 test("candidates stand below their party, whose number theirs begins with", () => {
@@ -37,7 +42,7 @@ test("a region's sheet has its progress, sums, children and page", () => {
     as_of: { index: 456789, at: "2024-02-14T08:50:03Z", version: 1234 }, progress: PROGRESS, totals: TOTALS, children, next_poll_ms: 9000 };
   const sheet = regionSheet(body, PPWP, []);
   assert.deepEqual([sheet.at, sheet.version, sheet.index, sheet.address, sheet.pollMs], ["14 Februari 2024 15.50.03 WIB", "versi 1.234", "indeks 456.789", "/ppwp/3175", 9000]);
-  assert.deepEqual([sheet.counted.text, sheet.counted.share.text, sheet.marks], ["3 dari 4", "75,00\u00a0%", [{ kind: "held", text: "1 ditahan, tidak dijumlahkan" }]]);
+  assert.deepEqual([sheet.counted.text, sheet.counted.share.text, sheet.marks], ["3 dari 4", "75,00%", [{ kind: "held", text: "1 ditahan, tidak dijumlahkan" }]]);
   assert.deepEqual(sheet.sums.map(([, count]) => count), ["90", "10", "110", "110"]);
   assert.equal(sheet.children[0].counted.whole, true);
 });

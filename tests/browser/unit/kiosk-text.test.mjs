@@ -13,14 +13,14 @@ test("counts are grouped and shares rounded as the official result prints them",
   assert.deepEqual([0, 999, 1000, 1234567, null, undefined].map(grouped), ["0", "999", "1.000", "1.234.567", "\u2013", "\u2013"]);
   const votes = [40_971_906, 96_214_691, 27_040_878];
   const whole = votes.reduce((sum, count) => sum + count, 0);
-  assert.deepEqual(votes.map((count) => text(part(count, whole))), ["24,95 %", "58,59 %", "16,47 %"]);
-  assert.deepEqual([part(1, 20_000), part(1, 20_001), part(7, 7), part(0, 0)].map(text), ["0,01 %", "0,00 %", "100,00 %", "\u2013"]);
+  assert.deepEqual(votes.map((count) => text(part(count, whole))), ["24,95%", "58,59%", "16,47%"]);
+  assert.deepEqual([part(1, 20_000), part(1, 20_001), part(7, 7), part(0, 0)].map(text), ["0,01%", "0,00%", "100,00%", "\u2013"]);
   assert.deepEqual([part(1, 3), part(5, 4), part(0, 0)].map(({ length }) => length), ["33.33%", "100.00%", "0.00%"]);
 });
 
 test("progress is whole only when nothing is missing", () => {
   const shares = [[820_160, 820_161], [820_161, 820_161], [1, 820_161], [0, 820_161], [0, 0]].map(([count, whole]) => text(progress(count, whole)));
-  assert.deepEqual(shares, ["99,99 %", "100,00 %", "0,01 %", "0,00 %", "\u2013"]);
+  assert.deepEqual(shares, ["99,99%", "100,00%", "0,01%", "0,00%", "\u2013"]);
 });
 
 test("a time is written in the zone of its province", () => {

@@ -38,3 +38,9 @@ test("of equal repairs the look-alike digit comes first", () => {
   const [first] = proposed({ "/votes/100025": 160, "/votes/100026": 91, "/votes/100027": rest });
   assert.deepEqual(first.fields, { "/votes/100026": 41 });
 });
+
+test("a number that no misreading explains is not proposed", () => {
+  const rest = Number(boxes({})["/valid"]) - 160;
+  const fields = proposed({ "/votes/100025": 119, "/votes/100026": 91, "/votes/100027": rest }).map((one) => one.fields);
+  assert.ok(fields.some((one) => one["/votes/100026"] === 41) && !fields.some((one) => one["/votes/100025"]), JSON.stringify(fields));
+});

@@ -62,10 +62,10 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     cluster.ready(0).await;
     for (path, text) in [
         ("/pdpr/0", "Nomor 2. Partai Pinisi dibatalkan di 2 dapil."),
-        ("/pdpr/0", "74,42\u{a0}%"),
+        ("/pdpr/0", "74,42%"),
         ("/pdpr-3201/3273021001", "Pemungutan Suara Ulang"),
         ("/kursi/pdpr/0", "Dibatalkan; di formulir 185 suara"),
-        ("/tren/pdpr/0", "74,42\u{a0}%"),
+        ("/tren/pdpr/0", "74,42%"),
     ] {
         shows(&cluster, path, text).await;
     }
@@ -110,7 +110,7 @@ async fn a_disqualification_holds_only_in_its_constituency_and_a_forged_one_is_n
             "/pdpr-3205/3201",
             "Dedi Gaharu dibatalkan. Suaranya dihitung untuk partainya. Alasan: &#60;b&#62;SK",
         ),
-        ("/pdpr-3205/3201", "Keadaan pilihan 1-2: semula aktif, sekarang dibatalkan"),
+        ("/pdpr-3205/3201", "Status pilihan 1-2: semula aktif, sekarang dibatalkan"),
         ("/api/v1/exports/pdpd-32/32.cdf.json", r#""PostElectionStatus":"withdrawn""#),
     ] {
         shows(&cluster, path, text).await;

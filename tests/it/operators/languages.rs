@@ -47,6 +47,6 @@ async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
     );
     shows(
         refusal(&cluster, &["health"]).await,
-        ["draining: an operator is draining this node", "operator sedang mengosongkan simpul ini"],
+        ["draining: an operator is draining this node", "operator sedang mengistirahatkan simpul ini"],
     );
 }

@@ -221,7 +221,7 @@ async fn the_files_are_what_the_nodes_show() {
         drop(nginx.get(http, path).await.expect_status(200));
     }
     let search = nginx.get(http, "/cari?q=3101011001").await.expect_status(200);
-    assert!(search.text.contains("Pencarian memerlukan simpul") && search.text.contains("/ppwp/31"));
+    assert!(search.text.contains("Pencarian memerlukan server") && search.text.contains("/ppwp/31"));
     assert_eq!(
         (search.header("cache-control"), search.header("x-content-type-options")),
         ("no-store", "nosniff")

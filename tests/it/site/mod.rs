@@ -11,6 +11,7 @@ mod pages;
 mod proof;
 mod scraper;
 mod sheet;
+mod visitors;
 mod webkit;
 
 use kit::country::{CONTEST, VILLAGES};

@@ -32,7 +32,7 @@ async fn a_proof_page_links_its_files_and_names_a_restore() {
     for link in page.split('"').filter(|text| text.starts_with('/') && !text.starts_with("/>")) {
         drop(cluster.public(0, link).await.expect_status(200));
     }
-    page_with(&cluster, &url(1), "Keadaan: Ditahan").await;
+    page_with(&cluster, &url(1), "Status: Ditahan").await;
     page_with(&cluster, &url(2), "Formulir TPS ini belum diterima").await;
 
     let [backup, target] =

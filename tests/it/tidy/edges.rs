@@ -19,7 +19,10 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("api-contract", &["table", "tally", "texts"]),
     ("api-http", &[]),
     ("api-reads", &["api-contract", "api-http", "tally", "texts", "transparency"]),
-    ("api-site", &["api-contract", "api-http", "api-reads", "sms", "table", "tally", "tlog", "transparency"]),
+    (
+        "api-site",
+        &["api-contract", "api-http", "api-reads", "sms", "table", "tally", "texts", "tlog", "transparency"],
+    ),
     ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "sms", "table", "tally", "texts"]),
     (
         "api",

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 
 use super::contests::{Contest, DisqualifiedOption};
 use super::text::day;
+use crate::labels::OptionLabel;
 
 /// Limit on ballots listed for one place. A general election has five.
 pub const BALLOTS_MAX: usize = 12;
@@ -86,6 +87,9 @@ pub struct ContestPage {
     /// Its disqualified options; none when missing. For an election, ask its constituencies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disqualified: Vec<DisqualifiedOption>,
+    /// The short name and colour of each option, as the pages show them.
+    #[serde(default)]
+    pub labels: Vec<OptionLabel>,
 }
 
 impl CatalogEntry {

@@ -14,6 +14,9 @@ pub struct Changes {
     pub changes: Vec<Change>,
     /// Last log index scanned: the next `after`.
     pub next_after: u64,
+    /// Says that the numbers are synthetic. Present only in a demo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demo: Option<String>,
 }
 
 /// One event.

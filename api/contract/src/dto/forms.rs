@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 /// Response of `/tallies/{contest}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Forms {
-    /// The contest.
+    /// The contest, or the election.
     pub contest: String,
     /// The queried region.
     pub region: String,
@@ -42,4 +42,10 @@ pub struct FormEntry {
     /// When it last changed, log time; null if none.
     #[schema(required)]
     pub updated_at: Option<String>,
+    /// Whether the caller wrote or read this revision, and so cannot read it again; false when missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub seen: bool,
+    /// Whether the caller wrote this revision, and so cannot approve it; false when missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own: bool,
 }

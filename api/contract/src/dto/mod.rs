@@ -44,5 +44,6 @@ pub mod status;
 pub mod steps;
 pub mod submission;
 pub mod text;
+pub mod trend;
 pub mod upkeep;
 pub mod witnesses;

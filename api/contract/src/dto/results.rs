@@ -84,6 +84,9 @@ pub struct AsOf {
     /// Whether these are the numbers of a rehearsal; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
+    /// Says that the numbers are synthetic. Present only in a demo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demo: Option<String>,
 }
 
 /// Response of `/results/{contest}/{region}`.

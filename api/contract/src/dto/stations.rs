@@ -70,6 +70,9 @@ pub struct TallyPage {
     /// Whether a rehearsal runs; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
+    /// Says that the numbers are synthetic. Present only in a demo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demo: Option<String>,
     /// The kind of its last irregular count, such as `revote`. Corrections keep it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count_kind: Option<String>,

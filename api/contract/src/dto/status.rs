@@ -30,6 +30,9 @@ pub struct Status {
     /// When the last rehearsal ended, from feature level 9 on. A form with an earlier `observed_at` is refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal_ended_at: Option<String>,
+    /// Says that the numbers are synthetic. Present only in a demo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demo: Option<String>,
     /// Where the public reads results; on the officers' listener only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
@@ -79,6 +82,7 @@ impl From<Cluster> for Status {
             master_data_index: None,
             rehearsal: None,
             rehearsal_ended_at: None,
+            demo: None,
             public_url: None,
             common_url: None,
         }

@@ -40,6 +40,7 @@ fn schemas() -> Vec<(String, RefOr<Schema>)> {
     register::<dto::catalog::BallotChoices>(&mut schemas);
     register::<dto::catalog::CatalogPage>(&mut schemas);
     register::<dto::seats::SeatsPage>(&mut schemas);
+    register::<dto::trend::Trend>(&mut schemas);
     register::<dto::earlier::EarlierPage>(&mut schemas);
     register::<dto::earlier::EarlierBody>(&mut schemas);
     register::<dto::seats::SeatsBody>(&mut schemas);

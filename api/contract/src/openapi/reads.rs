@@ -44,6 +44,7 @@ pub(super) fn open() -> Vec<Call> {
         ),
         read("/api/v1/regions/{region}", "Wilayah dan isinya", &[("200", Some("RegionPage"))]),
         read("/api/v1/results/{contest}/{region}", "Hasil satu wilayah", &[("200", Some("ResultsPage"))]),
+        read("/api/v1/trend/{contest}/{region}", "Hasil dari waktu ke waktu", &[("200", Some("Trend"))]),
         read("/api/v1/stations/{station}", "TPS", &[("200", Some("StationPage"))]),
         read("/api/v1/stations/{station}/{contest}", "Formulir satu TPS", &[("200", Some("TallyPage"))]),
         Call {

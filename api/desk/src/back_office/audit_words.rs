@@ -9,7 +9,7 @@ pub(super) const EVENTS: [(&str, &str); 30] = [
     ("denied", "Permintaan ditolak"),
     ("too_many", "Terlalu banyak kiriman"),
     ("password_changed", "Kata sandi diganti"),
-    ("second_factor", "Kode enam angka diatur"),
+    ("second_factor", "Kode autentikator diatur"),
     ("sessions_ended", "Semua sesi diakhiri"),
     ("account_created", "Akun dibuat"),
     ("account_changed", "Akun diubah"),

@@ -3,6 +3,11 @@
 //! Blocks hold plain text. A single template renders them and escapes everything.
 
 use api_site::export::{Column, Sheet, Value};
+use qrcode::{Color, EcLevel, QrCode};
+
+/// Headings on pages, and the same in files, where programs rely on them.
+const FILE_HEADINGS: [(&str, &str); 3] =
+    [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
 /// A part of a page under a heading.
 #[derive(Clone, Debug, Default)]
@@ -36,6 +41,10 @@ pub(super) enum Block {
     Form(Form),
     /// A list of links.
     Links(Vec<Link>),
+    /// The link to the main thing to do.
+    Button(Link),
+    /// A button that prints only its section.
+    Print,
     /// URLs of a form's photos.
     Pictures(Vec<String>),
     /// A QR code: its side in modules, and the dark modules as an SVG path.
@@ -150,6 +159,20 @@ impl Section {
     }
 }
 
+impl Block {
+    /// Encodes text as a QR code. `None` if it is too long.
+    pub(super) fn square(text: &str, label: &str) -> Option<Self> {
+        let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
+        let side = code.width();
+        let colors = code.to_colors();
+        let dark = colors.chunks(side.max(1)).enumerate().flat_map(|(line, row)| {
+            let modules = row.iter().enumerate().filter(|(_, color)| **color == Color::Dark);
+            modules.map(move |(column, _)| format!("M{column} {line}h1v1h-1z"))
+        });
+        Some(Self::Square { side, path: dark.collect(), label: label.to_owned() })
+    }
+}
+
 impl Link {
     pub(super) fn new(address: impl Into<String>, words: impl Into<String>) -> Self {
         Self { address: address.into(), words: words.into(), aside: false }
@@ -248,12 +271,16 @@ pub(super) fn columns(names: &[&str]) -> Vec<Column> {
 impl Table {
     /// Converts the table for export.
     pub(super) fn sheet(&self, file: &str, source: String, cut: bool) -> Sheet {
+        let in_file = |column: &Column| {
+            let name = FILE_HEADINGS.iter().find(|(shown, _)| *shown == column.name);
+            Column { name: name.map_or(column.name.as_str(), |(_, name)| name).to_owned(), ..*column }
+        };
         Sheet {
             title: self.caption.clone(),
             source,
             notes: Vec::new(),
             file: file.to_owned(),
-            columns: self.columns.clone(),
+            columns: self.columns.iter().map(in_file).collect(),
             rows: self.rows.iter().map(|row| row.cells.clone()).collect(),
             cut,
         }

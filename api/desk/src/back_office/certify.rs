@@ -9,42 +9,39 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 
 use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
-use super::contests::Menu;
+use super::contests::{self, Menu};
 use super::frame::{self, Failure, Frame};
-use super::recap::region_of;
+use super::places::Place;
 use super::session::{FormPost, Visitor};
+use super::steps;
 
 /// Forms per page, and so per bulk certification.
 const PAGE: usize = 100;
 
 /// States in which a form may be certified.
 const STATES: [(&str, &str); 2] =
-    [("reviewed", "Dua bacaan sesuai"), ("certified", "Sudah disahkan di tingkat lebih rendah")];
+    [("reviewed", "Sesuai"), ("certified", "Sudah disahkan di tingkat lebih rendah")];
 
 /// `GET /meja/sahkan`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let title = "Pengesahan";
-    let contests = Menu::read(&visitor, false).await?;
-    let contest = contests.chosen.clone();
-    let region = match visitor.query_value("wilayah") {
-        "" => region_of(&visitor.account.scope).to_owned(),
-        region => region.to_owned(),
-    };
+    let place = Place::read(&visitor).await?;
+    let contests = Menu::read(&visitor, &place.code).await?;
+    let contest = &contests.chosen;
     let state = if visitor.query_value("keadaan") == "certified" { "certified" } else { "reviewed" };
-    let fields = vec![
-        contests.field(),
-        Field::new("wilayah", "Kode wilayah", Kind::Text).holding(&region),
-        Field::choice("keadaan", "Keadaan", &STATES, state),
-    ];
+    let [region, search] = place.fields();
+    let fields = vec![contests.field(), region, search, Field::choice("keadaan", "Status", &STATES, state)];
     let mut sections = vec![Section::new("Saring", vec![Block::Form(Form::query("/meja/sahkan", fields))])];
     let mut frame = Frame::inside(title, &visitor);
     if !contest.is_empty() {
         let next = parameter("next", visitor.query_value("lanjut"));
-        let path =
-            format!("/api/v1/tallies/{contest}?state={state}&region={}&limit={PAGE}{next}", escaped(&region));
+        let path = format!(
+            "/api/v1/tallies/{contest}?state={state}&region={}&limit={PAGE}{next}",
+            escaped(&place.code)
+        );
         let answer = visitor.client.read::<Forms>(path).await?;
         frame = frame.of(answer.node, answer.index);
-        let mut blocks = vec![Block::Form(picking(&contest, &region, &answer.value.forms))];
+        let mut blocks = vec![Block::Form(picking(&visitor, &contests, &place, &answer.value.forms))];
         if let Some(next) = &answer.value.next {
             blocks.push(Block::Links(vec![Link::new(
                 address::with(&visitor, "lanjut", next),
@@ -56,8 +53,14 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame::page(frame, title, sections))
 }
 
-fn picking(contest: &str, region: &str, forms: &[FormEntry]) -> Form {
-    let rows = forms.iter().map(|form| Row {
+/// Offers only the forms that the account can certify.
+fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Form {
+    let (contest, region) = (&contests.chosen, &place.code);
+    let is_ready = |form: &&FormEntry| {
+        let levels = steps::levels(visitor, form.certified_level.as_deref());
+        visitor.covers(&form.station) && !form.approval_pending && !levels.is_empty()
+    };
+    let rows = forms.iter().filter(is_ready).map(|form| Row {
         cells: vec![
             form.station.as_str().into(),
             form.name.as_str().into(),
@@ -70,7 +73,7 @@ fn picking(contest: &str, region: &str, forms: &[FormEntry]) -> Form {
         pick: Some(format!("{}:{}", form.station, form.revision)),
     });
     let table = Table {
-        caption: format!("Formulir {contest} di wilayah {region}, paling banyak {PAGE}"),
+        caption: format!("{}: {}", contests.name(), place.name),
         columns: columns(&["Kode TPS", "TPS", "Kelurahan/Desa", "#Revisi", "Tanda", "Disahkan di tingkat"]),
         rows: rows.collect(),
         empty: "Tidak ada formulir yang siap disahkan di bagian ini.".to_owned(),
@@ -78,7 +81,7 @@ fn picking(contest: &str, region: &str, forms: &[FormEntry]) -> Form {
     let fields = vec![
         Field::hidden("pemilihan", contest),
         Field::hidden("wilayah", region),
-        Field::choice("tingkat", "Tingkat pengesahan", &super::form::LEVELS, ""),
+        Field::choice("tingkat", "Tingkat pengesahan", &steps::levels(visitor, None), ""),
         Field::new("alasan", "Dasar pengesahan", Kind::Text)
             .with_hint("misalnya nomor berita acara rapat pleno"),
     ];
@@ -97,6 +100,7 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
     for pick in picked {
         let (station, revision) = pick.split_once(':').ok_or_else(Failure::unreadable)?;
         let revision: u32 = revision.parse().map_err(|_| Failure::unreadable())?;
+        let contest = contests::at(&posted.visitor, &contest, station).await?;
         let target = super::form::Target { contest: &contest, station, revision };
         // Derive the key from the page's key and the station, so that a resubmit certifies nothing twice.
         let key = uuid::Uuid::from_bytes(super::form::derived(key, station));

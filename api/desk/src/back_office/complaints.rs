@@ -19,7 +19,7 @@ use tally::complaint::ComplaintVerdict;
 use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
-use super::recap::region_of;
+use super::places::Place;
 use super::session::{FormPost, Visitor};
 use super::{contests, paper};
 
@@ -31,17 +31,12 @@ const ANSWERING: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
 
 /// `GET /meja/laporan`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
-    let region = match visitor.query_value("wilayah") {
-        "" => region_of(&visitor.account.scope).to_owned(),
-        region => region.to_owned(),
-    };
+    let region = Place::read(&visitor).await?;
     let next = parameter("next", visitor.query_value("lanjut"));
-    let path = format!("/api/v1/complaints?limit={PAGE}{}{next}", parameter("region", &region));
+    let path = format!("/api/v1/complaints?limit={PAGE}{}{next}", parameter("region", &region.code));
     let answer = visitor.client.read::<WaitingComplaints>(path).await?;
     let (node, index) = (answer.node, answer.index);
-    let field =
-        Field::new("wilayah", "Kode wilayah", Kind::Text).holding(&region).with_hint("0 = seluruh negeri");
-    let filter = Form::query("/meja/laporan", vec![field]);
+    let filter = Form::query("/meja/laporan", region.fields().into());
     let mut contests: Vec<Contest> = Vec::new();
     for WaitingComplaint { complaint, .. } in &answer.value.complaints {
         if complaint.field.is_some() && contests.iter().all(|contest| contest.id != complaint.contest) {
@@ -50,7 +45,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     }
     let rows = answer.value.complaints.into_iter().map(|waiting| row(waiting, &contests)).collect();
     let table = Table {
-        caption: format!("Laporan yang menunggu jawaban di wilayah {region}"),
+        caption: format!("Laporan yang menunggu jawaban: {}", region.name),
         columns: columns(&["Laporan", "TPS", "Jenis", "Kotak", "Keterangan", "#Revisi", "Waktu"]),
         rows,
         empty: "Tidak ada laporan yang menunggu jawaban di bagian ini.".to_owned(),

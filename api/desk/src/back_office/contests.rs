@@ -7,11 +7,11 @@ use serde::de::DeserializeOwned;
 use super::address::escaped;
 use super::blocks::Field;
 use super::frame::Failure;
-use super::recap::region_of;
+use super::places::region_of;
 use super::session::Visitor;
 
-/// Most constituencies in a menu. The largest province has about 250.
-const MENU_MAX: usize = 300;
+/// Most constituencies in a menu. A region with more has only its elections there.
+const MENU_MAX: usize = 30;
 
 /// The menu of contests.
 pub(super) struct Menu {
@@ -45,18 +45,20 @@ pub(super) async fn ballots(visitor: &Visitor, region: &str) -> Result<Vec<Ballo
     Ok(answer.map(|answer| answer.ballots).unwrap_or_default())
 }
 
+/// The contest of a station: for an election, its constituency there.
+pub(super) async fn at(visitor: &Visitor, id: &str, station: &str) -> Result<String, Failure> {
+    let held = ballots(visitor, region_of(station)).await?;
+    let ballot = held.into_iter().find(|ballot| ballot.election.as_deref() == Some(id));
+    Ok(ballot.map_or_else(|| id.to_owned(), |ballot| ballot.id))
+}
+
 impl Menu {
-    /// Elections have sums but no forms, so only reports offer them.
-    pub(super) async fn read(visitor: &Visitor, with_elections: bool) -> Result<Self, Failure> {
-        let region = match visitor.query_value("wilayah") {
-            "" => region_of(&visitor.account.scope),
-            region => region,
-        };
-        let mut ballots = ballots(visitor, region).await?;
-        ballots.retain(|ballot| with_elections || ballot.election.as_ref() != Some(&ballot.id));
+    pub(super) async fn read(visitor: &Visitor, region: &str) -> Result<Self, Failure> {
+        let ballots = ballots(visitor, region).await?;
         let path = format!("/api/v1/catalog/{}?limit={MENU_MAX}", escaped(region));
         let page: Option<CatalogPage> = optional(visitor, path).await?;
         let complete = page.as_ref().is_none_or(|page| page.next.is_none());
+        let page = page.filter(|_| complete);
         let selected =
             one(visitor, visitor.query_value("pemilihan")).await?.map(|contest| (contest.id, contest.name));
         let mut entries: Vec<(String, String)> =
@@ -72,15 +74,15 @@ impl Menu {
         Ok(Self { entries, complete, chosen })
     }
 
-    /// Identifiers, the region's ballots first.
-    pub(super) fn ids(&self) -> impl Iterator<Item = &str> {
-        self.entries.iter().map(|(id, _)| id.as_str())
+    /// The name of the chosen contest.
+    pub(super) fn name(&self) -> &str {
+        self.entries.iter().find(|(id, _)| *id == self.chosen).map_or("", |(_, name)| name)
     }
 
     pub(super) fn field(&self) -> Field {
         let options: Vec<(&str, &str)> =
             self.entries.iter().map(|(id, name)| (id.as_str(), name.as_str())).collect();
         let field = Field::choice("pemilihan", "Pemilihan", &options, &self.chosen);
-        if self.complete { field } else { field.with_hint("Isi kode wilayah untuk melihat dapil lainnya") }
+        if self.complete { field } else { field.with_hint("Dapil muncul setelah kabupaten/kota dipilih") }
     }
 }

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use api_contract::demo;
 use api_contract::dto::accounts::{AccountEntry, Accounts, SessionEntry, Sessions};
 use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::limits::{DESK_FILES_MAX, LIST_MAX};
@@ -42,6 +43,7 @@ impl ExportSlots {
 pub(super) struct File {
     shape: Shape,
     is_rehearsal: bool,
+    is_demo: bool,
     _place: OwnedSemaphorePermit,
 }
 
@@ -62,7 +64,7 @@ pub(super) async fn requested_format(visitor: &Visitor) -> Result<Option<File>, 
     let shape = Shape::parse(text).ok_or_else(|| Failure::wrong("Bentuk berkas: csv, xlsx, atau pdf."))?;
     let place = visitor.files.take()?;
     let is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
-    Ok(Some(File { shape, is_rehearsal, _place: place }))
+    Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, _place: place }))
 }
 
 /// One page of an API list.
@@ -143,6 +145,12 @@ impl File {
             sheet.title.insert_str(0, "LATIHAN: ");
             sheet.columns.extend(columns(&["Jenis penghitungan"]));
             sheet.rows.iter_mut().for_each(|row| row.push("Latihan".into()));
+        }
+        if self.is_demo {
+            sheet.title.insert_str(0, "DEMO: ");
+            sheet.notes.push(demo::NOTICE.to_owned());
+            sheet.columns.extend(columns(&["Demo"]));
+            sheet.rows.iter_mut().for_each(|row| row.push("Angka rekaan".into()));
         }
         let shape = self.shape;
         // Thousands of rows take a while, so use a blocking thread.

@@ -22,22 +22,14 @@ use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
 use super::address::escaped;
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Side, Table, columns};
+use super::blocks::{Block, Link, Row, Section, Side, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::session::{FormPost, Visitor};
+use super::steps::Rights;
 use super::{BackOffice, contests, paper, reading};
 
 /// Events shown; older ones are in the API.
 const HISTORY_MAX: usize = 50;
-
-/// Certification levels and their labels.
-pub(super) const LEVELS: [(&str, &str); 5] = [
-    ("", "Tingkat akun ini"),
-    ("district", "Kecamatan"),
-    ("regency", "Kabupaten/Kota"),
-    ("province", "Provinsi"),
-    ("nation", "Nasional"),
-];
 
 /// Identifies a form at a revision.
 #[derive(Clone, Copy)]
@@ -57,7 +49,9 @@ pub(super) struct FormDetails {
 
 /// Loads the form that the URL names.
 pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
-    let contest = contests::one(visitor, contest).await?.ok_or_else(Failure::absent)?;
+    let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
+        .await?
+        .ok_or_else(Failure::absent)?;
     let station =
         visitor.client.read::<StationPage>(format!("/api/v1/stations/{}", escaped(station))).await?.value;
     let path = format!("/api/v1/stations/{}/{}", station.code, contest.id);
@@ -75,11 +69,15 @@ pub(super) async fn page(
     let details = load(&visitor, &contest, &station).await?;
     let FormDetails { contest, station, tally, frame } = details;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
-    if visitor.is(&["reviewer"]) && reading::is_unread(&tally) {
+    let rights = Rights::read(&visitor, &tally).await?;
+    if visitor.is(&["reviewer"])
+        && rights.as_ref().is_some_and(|rights| rights.reads)
+        && reading::is_unread(&tally)
+    {
         return Ok(Redirect::to(&format!("{address}/baca")).into_response());
     }
     let mut sections = vec![state(&contest, &station, &tally)];
-    let steps = steps(&visitor, &contest, &tally);
+    let steps = rights.map(|rights| rights.steps(&visitor, &tally)).unwrap_or_default();
     if !steps.is_empty() {
         sections.push(Section::new("Langkah", steps));
     }
@@ -118,7 +116,7 @@ fn is_partial(form: &api_contract::dto::form::Form) -> bool {
 fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section {
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
     let mut pairs = vec![
-        ("Keadaan".to_owned(), state_words(&tally.state).to_owned()),
+        ("Status".to_owned(), state_words(&tally.state).to_owned()),
         ("Revisi".to_owned(), tally.revision.to_string()),
         ("Kode TPS".to_owned(), station.code.clone()),
         ("Letak".to_owned(), place.join(" \u{203a} ")),
@@ -139,7 +137,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
     }
     if let Some(event) = dispute(tally) {
         let names = paper::names(contest, &event.differences).join("; ");
-        blocks.push(Block::Warning(format!("Dua bacaan berbeda pada: {names}.")));
+        blocks.push(Block::Warning(format!("Dua bacaan tidak sesuai pada: {names}.")));
     }
     for flag in &tally.flags {
         blocks.push(Block::Text(format!("{}: {}", flag.rule, flag.message)));
@@ -161,51 +159,6 @@ pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
     let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
     let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();
     vec![Block::Pictures(pictures), Block::Links(documents.into_iter().map(|(_, link)| link).collect())]
-}
-
-fn steps(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Vec<Block> {
-    let address = format!("/meja/formulir/{}/{}", contest.id, tally.station);
-    let mut blocks = Vec::new();
-    if visitor.is(&["officer", "super_admin"]) && tally.state != "withdrawn" {
-        let mut links =
-            vec![Link::new(format!("{address}/ulang"), "Isi hasil pemungutan ulang atau susulan")];
-        let unmark = Link::new(format!("{address}/ulang?jenis=unmarked"), "Cabut tanda yang keliru");
-        links.extend(tally.count_kind.as_ref().map(|_| unmark));
-        blocks.push(Block::Links(links));
-    }
-    if tally.state == "absent" {
-        return blocks;
-    }
-    let step = |step: &str, button: &str, extra: Vec<Field>| {
-        let mut fields = vec![
-            Field::hidden("langkah", step),
-            Field::hidden("revisi", tally.revision.to_string()),
-            Field::new("alasan", "Alasan", Kind::Lines),
-        ];
-        fields.extend(extra);
-        let form = Form::posting(format!("{address}/langkah"), button, fields);
-        Block::Form(Form { inline: true, grave: true, ..form })
-    };
-    let certifies = visitor.is(&["certifier", "super_admin"]);
-    let reviews = visitor.is(&["reviewer", "super_admin"]);
-    if reviews && tally.state != "certified" {
-        blocks.push(Block::Links(vec![
-            Link::new(format!("{address}/berikut"), "Formulir berikutnya"),
-            Link::new(format!("{address}/baca"), "Baca kedua kali dari foto"),
-        ]));
-    }
-    if certifies && tally.approval_pending {
-        blocks.push(step("approvals", "Setujui koreksi", Vec::new()));
-    }
-    if certifies && matches!(tally.state.as_str(), "reviewed" | "certified") {
-        blocks.push(step("certifications", "Sahkan", vec![Field::choice("tingkat", "Tingkat", &LEVELS, "")]));
-    }
-    if certifies && tally.state == "held" {
-        blocks.push(step("releases", "Cabut penahanan", Vec::new()));
-    } else if certifies {
-        blocks.push(step("holds", "Tahan", Vec::new()));
-    }
-    blocks
 }
 
 fn history(contest: &Contest, tally: &TallyPage) -> Table {

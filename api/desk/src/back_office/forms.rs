@@ -12,19 +12,19 @@ use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns
 use super::contests::Menu;
 use super::files;
 use super::frame::{self, Failure, Frame};
-use super::recap::region_of;
+use super::places::Place;
 use super::session::Visitor;
 
 /// Forms on one page.
 const PAGE: usize = 100;
 
 const STATES: [(&str, &str); 7] = [
-    ("", "Semua keadaan"),
+    ("", "Semua status"),
     ("absent", "Belum masuk"),
     ("reported", "Diterima, belum dibaca dua kali"),
-    ("disputed", "Dua bacaan berbeda"),
+    ("disputed", "Tidak sesuai"),
     ("held", "Ditahan"),
-    ("reviewed", "Dua bacaan sesuai"),
+    ("reviewed", "Sesuai"),
     ("certified", "Disahkan"),
 ];
 
@@ -32,16 +32,14 @@ const STATES: [(&str, &str); 7] = [
 struct FormListFilter {
     contest: String,
     region: String,
+    caption: String,
     query: String,
 }
 
 impl FormListFilter {
-    fn read(visitor: &Visitor, contests: &Menu) -> Self {
+    fn read(visitor: &Visitor, contests: &Menu, place: &Place) -> Self {
         let contest = contests.chosen.clone();
-        let region = match visitor.query_value("wilayah") {
-            "" => region_of(&visitor.account.scope).to_owned(),
-            region => region.to_owned(),
-        };
+        let (region, caption) = (place.code.clone(), format!("{}: {}", contests.name(), place.name));
         let chosen = |name: &str| if visitor.query_value(name) == "ya" { "true" } else { "" };
         let query = [
             parameter("region", &region),
@@ -50,7 +48,7 @@ impl FormListFilter {
             parameter("flagged", chosen("bertanda")),
             parameter("approval_pending", chosen("setuju")),
         ];
-        Self { contest, region, query: query.concat() }
+        Self { contest, region, caption, query: query.concat() }
     }
 
     fn path(&self, limit: usize, next: Option<&str>) -> String {
@@ -61,10 +59,11 @@ impl FormListFilter {
 
 /// `GET /meja/formulir`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
-    let contests = Menu::read(&visitor, false).await?;
-    let criteria = FormListFilter::read(&visitor, &contests);
+    let place = Place::read(&visitor).await?;
+    let contests = Menu::read(&visitor, &place.code).await?;
+    let criteria = FormListFilter::read(&visitor, &contests, &place);
     let title = "Formulir";
-    let filter = filter(&visitor, &contests, &criteria);
+    let filter = filter(&visitor, &contests, &place);
     if criteria.contest.is_empty() {
         let frame = Frame::inside(title, &visitor);
         return Ok(frame::page(frame, title, vec![Section::new("", vec![Block::Form(filter)])]));
@@ -87,15 +86,15 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame::page(Frame::inside(title, &visitor).of(node, index), title, sections))
 }
 
-fn filter(visitor: &Visitor, contests: &Menu, criteria: &FormListFilter) -> Form {
-    const FLAGS: [(&str, &str); 2] = [("", "Dengan atau tanpa tanda"), ("ya", "Hanya yang bertanda")];
+fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
+    const FLAGS: [(&str, &str); 2] = [("", "Dengan atau tanpa tanda"), ("ya", "Hanya yang ditandai")];
     const APPROVAL: [(&str, &str); 2] = [("", "Semua"), ("ya", "Menunggu persetujuan koreksi")];
+    let [region, search] = place.fields();
     let fields = vec![
         contests.field(),
-        Field::new("wilayah", "Kode wilayah", Kind::Text)
-            .holding(&criteria.region)
-            .with_hint("0 = seluruh negeri"),
-        Field::choice("keadaan", "Keadaan", &STATES, visitor.query_value("keadaan")),
+        region,
+        search,
+        Field::choice("keadaan", "Status", &STATES, visitor.query_value("keadaan")),
         Field::choice("bertanda", "Tanda", &FLAGS, visitor.query_value("bertanda")),
         Field::new("aturan", "Aturan", Kind::Text)
             .optional()
@@ -115,7 +114,7 @@ fn table(criteria: &FormListFilter, forms: Vec<FormEntry>, blind: bool) -> Table
         } else {
             state_words(&form.state).to_owned()
         };
-        let page = if blind && matches!(form.state.as_str(), "reported" | "disputed" | "held") {
+        let page = if blind && !form.seen && matches!(form.state.as_str(), "reported" | "disputed" | "held") {
             "/baca"
         } else {
             ""
@@ -133,12 +132,12 @@ fn table(criteria: &FormListFilter, forms: Vec<FormEntry>, blind: bool) -> Table
         Row { cells, address, pick: None }
     });
     Table {
-        caption: format!("Formulir {} di wilayah {}", criteria.contest, criteria.region),
+        caption: criteria.caption.clone(),
         columns: columns(&[
             "Kode TPS",
             "TPS",
             "Kelurahan/Desa",
-            "Keadaan",
+            "Status",
             "#Revisi",
             "Tanda",
             "Terakhir berubah",

@@ -1,6 +1,6 @@
 //! The layout shared by all back office pages, and the error pages.
 //!
-//! Pages must not be cached or framed. Their only script checks sums, and forms submit only to this host.
+//! Pages must not be cached or framed. Their only script helps with typing and printing, and forms submit only to this host.
 
 use api_contract::client::ClientError;
 use api_contract::error::{Code, Problem};
@@ -64,6 +64,7 @@ pub(super) struct Frame {
     pub(super) title: String,
     pub(super) assets: DeskAssets,
     pub(super) runs_script: bool,
+    pub(super) is_demo: bool,
     pub(super) who: Option<AccountBadge>,
     pub(super) links: Vec<Link>,
     pub(super) here: String,
@@ -75,7 +76,7 @@ pub(super) struct Frame {
 }
 
 /// The messages that a URL may name. Other values are ignored, so a URL cannot inject text.
-const MESSAGES: [(&str, &str); 15] = [
+const MESSAGES: [(&str, &str); 16] = [
     ("disimpan", "Formulir disimpan. Angka sebelumnya tetap ada dalam riwayat."),
     ("ditahan", "Formulir ditahan dan tidak ikut dijumlahkan."),
     ("dilepas", "Penahanan dicabut; formulir ikut dijumlahkan."),
@@ -84,12 +85,13 @@ const MESSAGES: [(&str, &str); 15] = [
     ("sesuai", "Bacaan kedua sama dengan formulir tadi. Terima kasih."),
     ("berbeda", "Bacaan ini berbeda dari formulir. Formulir ditandai dan menunggu pemeriksa lain."),
     ("menentukan", "Bacaan tadi sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai."),
+    ("terbaca", "Akun ini tidak dapat membaca formulir ini: sudah membacanya, atau bukan tugasnya."),
     ("laporan-dijawab", "Laporan dijawab; jawabannya tampil di halaman TPS."),
     ("akun-diubah", "Akun diubah."),
     ("sesi-diakhiri", "Semua sesi akun itu diakhiri."),
     ("sandi-diganti", "Kata sandi diganti. Masuk dengan yang baru."),
-    ("totp-dipasang", "Kode enam angka dipasang."),
-    ("totp-dicabut", "Kode enam angka dicabut."),
+    ("totp-dipasang", "Kode autentikator dipasang."),
+    ("totp-dicabut", "Kode autentikator dicabut."),
     ("dimulai", "Pekerjaan dimulai di simpul ini."),
 ];
 
@@ -108,6 +110,7 @@ impl Frame {
             title: title.to_owned(),
             assets: DeskAssets::current(),
             runs_script: false,
+            is_demo: false,
             who: None,
             links: Vec::new(),
             here: String::new(),
@@ -125,8 +128,9 @@ impl Frame {
             who: Some(AccountBadge {
                 username: account.username.clone(),
                 role: role_words(&account.role),
-                scope: account.scope.clone(),
+                scope: visitor.scope_name.clone(),
             }),
+            is_demo: visitor.is_demo,
             links: links(visitor),
             here: visitor.here.clone(),
             key: uuid::Uuid::new_v4().hyphenated().to_string(),
@@ -149,13 +153,13 @@ fn links(visitor: &Visitor) -> Vec<Link> {
         ("/meja/formulir", "Formulir", &[]),
         ("/meja/sahkan", "Pengesahan", &["super_admin", "certifier"]),
         ("/meja/laporan", "Laporan warga", &["super_admin", "admin", "certifier", "reviewer", "auditor"]),
-        ("/meja/rekap", "Laporan", &[]),
+        ("/meja/rekap", "Rekap", &[]),
         ("/meja/akun", "Akun", &["super_admin", "admin", "auditor"]),
-        ("/meja/sesi", "Pengguna aktif", &["super_admin", "admin", "auditor"]),
+        ("/meja/sesi", "Sesi", &["super_admin", "admin", "auditor"]),
         ("/meja/sms", "SMS", &["super_admin", "admin", "auditor"]),
         ("/meja/catatan", "Log audit", &["super_admin", "auditor"]),
-        ("/meja/transaksi", "Cek transaksi", &[]),
-        ("/meja/perawatan", "Data dan perawatan", ADMINS),
+        ("/meja/transaksi", "Cek kiriman", &[]),
+        ("/meja/perawatan", "Data", ADMINS),
     ];
     let may = |address: &str, roles: &[&str]| {
         let refused = address == "/meja/catatan" && !visitor.reads_audit_log();
@@ -179,7 +183,7 @@ pub(super) fn page(frame: Frame, heading: &str, sections: Vec<Section>) -> Respo
     rendered(&SectionsPage { frame, heading: heading.to_owned(), sections })
 }
 
-/// Like [`page`], with the script that checks sums.
+/// Like [`page`], with the script.
 pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
     let page = page(Frame { runs_script: true, ..frame }, heading, sections);
     ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()

@@ -71,7 +71,7 @@ fn counters(numbers: &[String], gateways: &[GatewayEntry]) -> Section {
         caption: "Jumlah SMS di setiap gerbang".to_owned(),
         columns: columns(&[
             "Gerbang",
-            "Keadaan",
+            "Status",
             "Laporan terakhir",
             "#Masuk",
             "#Diterima",

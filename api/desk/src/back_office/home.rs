@@ -2,18 +2,86 @@
 //!
 //! All numbers come from the API; nothing is computed here.
 
-use api_contract::dto::results::ResultsPage;
+use api_contract::dto::catalog::BallotChoice;
+use api_contract::dto::forms::Forms;
+use api_contract::dto::results::{Progress, ResultsPage};
+use api_contract::dto::text::grouped;
 use api_site::export::Value;
 use axum::response::Response;
+use tally::region::Level;
 
 use super::blocks::{Block, Link, Row, Section, Table, columns};
-use super::contests::{self, Menu};
 use super::frame::{self, Failure, Frame};
-use super::recap::region_of;
+use super::places::region_of;
 use super::session::Visitor;
+use super::{contests, reading};
 
 /// Contests summed up on the page; the others are in the reports.
 const CONTESTS_MAX: usize = 8;
+
+/// Forms that are counted in a queue whose length the sums do not give.
+const COUNTED_MAX: usize = 100;
+
+/// A kind of waiting forms.
+struct Queue {
+    name: &'static str,
+    /// The filter of the API's list.
+    filter: &'static str,
+    /// The page that lists them.
+    page: &'static str,
+    /// Its length, where the sums give it.
+    length: fn(&Progress) -> Option<u64>,
+}
+
+const UNREAD: Queue = Queue {
+    name: "Belum dibaca dua kali",
+    filter: "state=reported",
+    page: "formulir?keadaan=reported",
+    length: |_| None,
+};
+const DISPUTED: Queue = Queue {
+    name: "Tidak sesuai",
+    filter: "state=disputed&flagged=true",
+    page: "formulir?keadaan=disputed&bertanda=ya",
+    length: |_| None,
+};
+const HELD: Queue = Queue {
+    name: "Ditahan",
+    filter: "state=held",
+    page: "formulir?keadaan=held",
+    length: |sums| Some(sums.held),
+};
+const UNAPPROVED: Queue = Queue {
+    name: "Menunggu persetujuan",
+    filter: "approval_pending=true",
+    page: "formulir?setuju=ya",
+    length: |_| None,
+};
+const REVIEWED: Queue = Queue {
+    name: "Siap disahkan",
+    filter: "state=reviewed",
+    page: "sahkan?keadaan=reviewed",
+    length: |_| None,
+};
+const FLAGGED: Queue = Queue {
+    name: "Ditandai",
+    filter: "flagged=true",
+    page: "formulir?bertanda=ya",
+    length: |sums| Some(sums.flagged),
+};
+const ABSENT: Queue = Queue {
+    name: "Belum masuk",
+    filter: "state=absent",
+    page: "formulir?keadaan=absent",
+    length: |sums| sums.stations.checked_sub(sums.reported),
+};
+
+/// The queues that are not empty, and the form to begin with.
+#[derive(Default)]
+struct Waiting {
+    rows: Vec<Row>,
+    next: Option<String>,
+}
 
 /// `GET /meja/`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
@@ -23,12 +91,8 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let region = region_of(&visitor.account.scope);
     let (mut node, mut index) = (None, None);
     let mut rows = Vec::new();
-    let menu = Menu::read(&visitor, false).await?;
     let held = contests::ballots(&visitor, region).await?;
-    // Link constituencies only if all of them fit. Otherwise users pick one on the forms page.
-    let few = menu.ids().count() <= CONTESTS_MAX;
-    let linked = menu.ids().filter(|id| few || held.iter().any(|ballot| ballot.id == *id));
-    let links: Vec<Link> = linked.flat_map(|id| waiting(&visitor, id, region)).collect();
+    let mut waiting = Waiting::default();
     for contest in held.iter().take(CONTESTS_MAX) {
         let path = format!("/api/v1/results/{}/{region}", contest.id);
         let results = match visitor.client.read::<ResultsPage>(path).await {
@@ -39,6 +103,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         };
         (node, index) = (results.node, results.index);
         let progress = results.value.progress;
+        waiting.add(&visitor, contest, &progress).await?;
         let counts =
             [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
         let mut cells = vec![Value::Text(contest.name.clone())];
@@ -47,19 +112,20 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         rows.push(Row { cells, address, pick: None });
     }
     let table = Table {
-        caption: format!("Wilayah {region}"),
-        columns: columns(&["Pemilihan", "#TPS", "#Masuk", "#Bertanda", "#Ditahan", "#Disahkan"]),
+        caption: visitor.scope_name.clone(),
+        columns: columns(&["Pemilihan", "#TPS", "#Masuk", "#Ditandai", "#Ditahan", "#Disahkan"]),
         rows,
-        empty: "Belum ada pemilihan di wilayah akun ini. Admin memuatnya di Data dan perawatan.".to_owned(),
+        empty: "Belum ada pemilihan di wilayah akun ini. Admin memuatnya di halaman Data.".to_owned(),
     };
     let mut blocks = vec![Block::Table(table)];
     if held.len() > CONTESTS_MAX {
-        blocks.push(Block::Links(vec![Link::new("/meja/rekap", "Pemilihan lainnya ada di Laporan")]));
+        blocks.push(Block::Links(vec![Link::new("/meja/rekap", "Pemilihan lainnya ada di Rekap")]));
     }
-    let mut sections = vec![Section::new("Kemajuan", blocks)];
-    if !links.is_empty() {
-        sections.push(Section::new("Menunggu Anda", vec![Block::Links(links)]));
+    let mut waiting = waiting.section();
+    if visitor.is(&["certifier", "super_admin"]) {
+        waiting.blocks.push(Block::Links(vec![Link::new("/meja/sahkan", "Cari formulir untuk disahkan")]));
     }
+    let mut sections = vec![waiting, Section::new("Kemajuan", blocks)];
     if visitor.is(&["officer"]) {
         let text = "Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.".to_owned();
         let links = Block::Links(vec![Link::new("/entri/", "Buka aplikasi entri")]);
@@ -75,28 +141,61 @@ fn gateway_page(visitor: &Visitor) -> Response {
     frame::page(Frame::inside("Ringkasan", visitor), "Ringkasan", vec![Section::new("", vec![text, links])])
 }
 
-fn waiting(visitor: &Visitor, contest: &str, region: &str) -> Vec<Link> {
-    let list = |query: &str, words: &str| {
-        Link::new(
-            format!("/meja/formulir?pemilihan={contest}&wilayah={region}&{query}"),
-            format!("{words} ({contest})"),
-        )
-    };
-    match visitor.account.role.as_str() {
-        "reviewer" => vec![
-            list("keadaan=reported", "Belum dibaca dua kali"),
-            list("keadaan=disputed", "Dua bacaan berbeda"),
-            list("keadaan=held", "Ditahan"),
-        ],
-        "certifier" | "super_admin" => vec![
-            list("setuju=ya", "Menunggu persetujuan"),
-            list("keadaan=held", "Ditahan"),
-            Link::new(
-                format!("/meja/sahkan?pemilihan={contest}&wilayah={region}"),
-                format!("Siap disahkan ({contest})"),
-            ),
-        ],
-        "auditor" => vec![list("bertanda=ya", "Bertanda"), list("keadaan=held", "Ditahan")],
-        _ => vec![list("keadaan=absent", "Belum masuk")],
+impl Waiting {
+    async fn add(
+        &mut self,
+        visitor: &Visitor,
+        contest: &BallotChoice,
+        progress: &Progress,
+    ) -> Result<(), Failure> {
+        let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
+            "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
+            // The sums do not say where reviewed forms are, and a whole province takes too long to search.
+            "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
+                (&[UNAPPROVED, HELD], true)
+            }
+            "certifier" | "super_admin" => (&[UNAPPROVED, HELD, REVIEWED], true),
+            "auditor" => (&[FLAGGED, HELD], false),
+            _ => (&[ABSENT], false),
+        };
+        let (id, region, reads) = (&contest.id, region_of(&visitor.account.scope), visitor.is(&["reviewer"]));
+        for queue in queues.iter().filter(|queue| (queue.length)(progress) != Some(0)) {
+            let path = format!("/api/v1/tallies/{id}?region={region}&limit={COUNTED_MAX}&{}", queue.filter);
+            let Forms { mut forms, next, .. } = visitor.client.read::<Forms>(path).await?.value;
+            forms.retain(
+                |form| if reads { !form.seen } else { !(has_steps && form.own && form.approval_pending) },
+            );
+            let length = match (next.is_some(), (queue.length)(progress), forms.len()) {
+                (false, _, 0) => continue,
+                (false, _, all) => all.to_string(),
+                (true, Some(all), _) => grouped(all),
+                // The list's first page covers only a part of a large region.
+                (true, None, 0) => "belum terhitung".to_owned(),
+                (true, None, first) => format!("{first}+"),
+            };
+            let first = forms.iter().find(|form| has_steps && (!reads || reading::can_be_read(form)));
+            if let (None, Some(form)) = (&self.next, first) {
+                let page = if reads { "/baca" } else { "" };
+                self.next = Some(format!("/meja/formulir/{id}/{}{page}", form.station));
+            }
+            let address = Some(format!("/meja/{}&pemilihan={id}&wilayah={region}", queue.page));
+            self.rows.push(Row {
+                cells: vec![queue.name.into(), contest.label.as_str().into(), length.into()],
+                address,
+                pick: None,
+            });
+        }
+        Ok(())
+    }
+
+    fn section(self) -> Section {
+        let table = Table {
+            caption: "Antrean".to_owned(),
+            columns: columns(&["Formulir", "Pemilihan", "Banyaknya"]),
+            rows: self.rows,
+            empty: "Tidak ada yang menunggu.".to_owned(),
+        };
+        let next = self.next.map(|address| Block::Button(Link::new(address, "Buka formulir berikutnya")));
+        Section::new("Menunggu Anda", next.into_iter().chain([Block::Table(table)]).collect())
     }
 }

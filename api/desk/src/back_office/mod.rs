@@ -7,6 +7,7 @@
 mod address;
 mod audit_words;
 mod blocks;
+mod card;
 mod certify;
 mod complaints;
 mod contests;
@@ -20,6 +21,7 @@ mod master;
 mod new_count;
 mod paper;
 mod people;
+mod places;
 mod profile;
 mod reading;
 mod recap;
@@ -27,10 +29,13 @@ mod records;
 mod resubmit;
 mod session;
 mod sms_codes;
+mod steps;
 mod sums;
 mod transport;
 mod upkeep;
 mod uploads;
+
+use std::sync::Arc;
 
 use api_contract::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
 use axum::Router;
@@ -48,10 +53,11 @@ struct BackOffice {
     routes: Router,
     /// Slots for exports.
     files: files::ExportSlots,
+    is_demo: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 /// Builds the back office routes on top of the API's `routes`.
-pub fn router(routes: Router) -> Router {
+pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static) -> Router {
     Router::new()
         .route("/meja", get(async || Redirect::permanent("/meja/").into_response()))
         .route("/meja/", get(home::page))
@@ -78,7 +84,7 @@ pub fn router(routes: Router) -> Router {
         .route("/meja/unggah", post(master::upload).layer(DefaultBodyLimit::max(BULK_BYTES_MAX)))
         .route("/meja/profil", get(profile::page).post(profile::change))
         .route("/meja/{*rest}", get(async || frame::Failure::absent()))
-        .with_state(BackOffice { routes, files: files::ExportSlots::default() })
+        .with_state(BackOffice { routes, files: files::ExportSlots::default(), is_demo: Arc::new(is_demo) })
         .layer(DefaultBodyLimit::max(JSON_BYTES_MAX))
         .layer(from_fn(seal))
 }

@@ -4,7 +4,7 @@
 
 use api_contract::client::Call;
 use api_contract::dto::accounts::{
-    AccountEntry, AccountPatch, Accounts, CodeIssued, NewAccountBody, SessionEntry, Sessions,
+    AccountEntry, AccountPatch, Accounts, NewAccountBody, SessionEntry, Sessions,
 };
 use api_contract::words::role_words;
 use api_site::export::Value;
@@ -12,12 +12,13 @@ use api_site::web::when;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
+use tally::account::Role;
 
 use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::session::{FormPost, Visitor};
-use super::{files, sms_codes};
+use super::{card, files, places};
 
 /// Accounts, or sessions, on one page.
 const PAGE: usize = 100;
@@ -32,6 +33,26 @@ const ROLES: [(&str, &str); 7] = [
     ("super_admin", "super admin"),
     ("sms_gateway", "gerbang SMS"),
 ];
+
+const SCOPE_HINT: &str = "nama atau kode wilayah atau TPS; 0 = seluruh negeri";
+
+/// The roles whose accounts the visitor may create and change.
+fn governed(visitor: &Visitor) -> Vec<(&'static str, &'static str)> {
+    let governs = |role: &str| {
+        Role::parse(&visitor.account.role).zip(Role::parse(role)).is_some_and(|(own, role)| own.governs(role))
+    };
+    ROLES.into_iter().filter(|(role, _)| governs(role)).collect()
+}
+
+/// Replaces the codes of scopes, in the third column, by their names. Files keep the codes.
+async fn with_names(visitor: &Visitor, mut table: Table) -> Block {
+    for cell in table.rows.iter_mut().filter_map(|row| row.cells.get_mut(2)) {
+        if let Value::Text(scope) = cell {
+            *scope = places::scope_name(&visitor.client, scope).await;
+        }
+    }
+    Block::Table(table)
+}
 
 fn path(visitor: &Visitor, limit: usize, next: Option<&str>) -> String {
     let query = [
@@ -57,8 +78,10 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         Field::new("nama", "Awal nama", Kind::Text).optional().holding(visitor.query_value("nama")),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
-    let mut blocks =
-        vec![Block::Form(Form::query("/meja/akun", fields)), Block::Table(table(&answer.value.accounts))];
+    let mut blocks = vec![
+        Block::Form(Form::query("/meja/akun", fields)),
+        with_names(&visitor, table(&answer.value.accounts)).await,
+    ];
     if let Some(next) = &answer.value.next {
         blocks
             .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
@@ -68,12 +91,11 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if visitor.is(&["super_admin", "admin"]) {
         let fields = vec![
             Field::new("akun", "Nama akun baru", Kind::Text).with_hint("a-z, 0-9, titik, - dan _"),
-            Field::choice("peran", "Peran", &ROLES, "officer"),
-            Field::new("lingkup", "Lingkup", Kind::Text)
-                .with_hint("kode wilayah atau TPS; 0 = seluruh negeri"),
+            Field::choice("peran", "Peran", &governed(&visitor), "officer"),
+            Field::new("lingkup", "Lingkup", Kind::Text).with_hint(SCOPE_HINT),
         ];
-        let text = "Akun baru mendapat kode aktivasi sekali pakai. Untuk banyak akun sekaligus dengan lembar kode \
-                    siap cetak: perintah rakit import accounts.";
+        let text = "Akun baru mendapat kartu siap cetak dengan kode aktivasi sekali pakai. Untuk banyak akun \
+                    sekaligus: perintah rakit import accounts.";
         let form = Form { inline: true, ..Form::posting("/meja/akun", "Buat akun", fields) };
         sections.push(Section::new("Buat akun", vec![Block::Text(text.to_owned()), Block::Form(form)]));
     }
@@ -105,7 +127,7 @@ fn table(accounts: &[AccountEntry]) -> Table {
             "Aktif",
             "Kode aktivasi",
             "Kata sandi",
-            "Kode enam angka",
+            "Kode autentikator",
         ]),
         rows: rows.collect(),
         empty: "Tidak ada akun seperti itu di bagian ini.".to_owned(),
@@ -122,43 +144,34 @@ fn code_words(code: &str) -> &'static str {
 
 /// `POST /meja/akun`.
 pub(super) async fn create(posted: FormPost) -> Result<Response, Failure> {
+    if let Some(page) = choose_scope(&posted, &["akun", "peran"]).await? {
+        return Ok(page);
+    }
     let body = NewAccountBody {
         username: posted.text("akun").to_owned(),
         role: posted.text("peran").to_owned(),
         scope: posted.text("lingkup").to_owned(),
     };
     let call = Call::new(Method::POST, "/api/v1/accounts").with_json(&body)?.with_key(posted.key()?)?;
-    issue(&posted.visitor, &call).await
+    card::issue(&posted.visitor, &call).await
 }
 
-/// Makes a call that issues an activation code, and shows the code.
-async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
-    // A failure after the call would lose the code.
-    let numbers = sms_codes::numbers(visitor).await?;
-    let issued = visitor.client.call::<CodeIssued>(call).await?.value;
-    let account = &issued.account;
-    let mut blocks = match &issued.code {
-        Some(code) => vec![
-            Block::Text("Kode ini hanya ditampilkan sekali. Sampaikan langsung kepada pemiliknya.".to_owned()),
-            Block::Secret(code.clone()),
-        ],
-        None => vec![Block::Warning(
-            "Permintaan ini sudah dikerjakan tadi dan kodenya tidak ditampilkan lagi. Atur ulang akun untuk kode baru."
-                .to_owned(),
-        )],
-    };
-    if let Some(code) = issued.code.as_ref().and_then(|code| sms_codes::of(account, code))
-        && !numbers.is_empty()
-    {
-        let text = format!("Kode SMS, untuk mengirim hasil tanpa internet ke {}:", numbers.join(" atau "));
-        blocks.extend([Block::Text(text), Block::Secret(code)]);
+/// For a scope that was typed as a name: a page on which the admin picks the place, and sends the form again.
+async fn choose_scope(posted: &FormPost, kept: &[&str]) -> Result<Option<Response>, Failure> {
+    let (visitor, text) = (&posted.visitor, posted.text("lingkup"));
+    if !text.contains(char::is_alphabetic) {
+        return Ok(None);
     }
-    blocks.push(Block::Links(vec![
-        Link::new(format!("/meja/akun/{}", escaped(&account.username)), "Buka akun ini"),
-        Link::new("/meja/akun", "Daftar akun"),
-    ]));
-    let heading = format!("Kode aktivasi untuk {}", account.username);
-    Ok(frame::page(Frame::inside(&heading, visitor), &heading, vec![Section::new("", blocks)]))
+    let mut found = places::search(visitor, text).await?;
+    found.retain(|(code, _)| visitor.covers(code));
+    if found.is_empty() {
+        return Err(Failure::wrong("Tidak ada wilayah atau TPS dengan nama itu dalam lingkup Anda."));
+    }
+    let mut fields: Vec<Field> = kept.iter().map(|name| Field::hidden(name, posted.text(name))).collect();
+    fields.push(Field::new("lingkup", "Lingkup", Kind::Choice(found)));
+    let form = Block::Form(Form::under(posted.key()?, visitor.here.clone(), "Lanjutkan", fields));
+    let title = "Pilih lingkup akun";
+    Ok(Some(frame::page(Frame::inside(title, visitor), title, vec![Section::new("", vec![form])])))
 }
 
 pub(super) async fn named(visitor: &Visitor, name: &str) -> Result<AccountEntry, Failure> {
@@ -171,14 +184,16 @@ pub(super) async fn named(visitor: &Visitor, name: &str) -> Result<AccountEntry,
 pub(super) async fn one(Path(name): Path<String>, visitor: Visitor) -> Result<Response, Failure> {
     let account = named(&visitor, &name).await?;
     let heading = format!("Akun {name}");
-    let mut sections = vec![Section::new("", vec![Block::Table(table(std::slice::from_ref(&account)))])];
-    if visitor.is(&["super_admin", "admin"]) {
-        sections.extend(changes(&account));
+    let mut sections =
+        vec![Section::new("", vec![with_names(&visitor, table(std::slice::from_ref(&account))).await])];
+    let roles = governed(&visitor);
+    if roles.iter().any(|(role, _)| *role == account.role) && visitor.covers(&account.scope) {
+        sections.extend(changes(&account, &roles));
     }
     Ok(frame::page(Frame::inside(&heading, &visitor), &heading, sections))
 }
 
-fn changes(account: &AccountEntry) -> Vec<Section> {
+fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
     const ACTIVE: [(&str, &str); 2] = [("true", "aktif"), ("false", "tidak aktif")];
     let address = format!("/meja/akun/{}", escaped(&account.username));
     let step_form = |what: &str, button: &str, fields: Vec<Field>, grave: bool| {
@@ -187,9 +202,9 @@ fn changes(account: &AccountEntry) -> Vec<Section> {
     };
     let active = if account.active { "true" } else { "false" };
     let fields = vec![
-        Field::choice("peran", "Peran", &ROLES, &account.role),
-        Field::new("lingkup", "Lingkup", Kind::Text).holding(&account.scope),
-        Field::choice("aktif", "Keadaan", &ACTIVE, active),
+        Field::choice("peran", "Peran", roles, &account.role),
+        Field::new("lingkup", "Lingkup", Kind::Text).holding(&account.scope).with_hint(SCOPE_HINT),
+        Field::choice("aktif", "Status", &ACTIVE, active),
         Field::hidden("peran-tampil", &account.role),
         Field::hidden("lingkup-tampil", &account.scope),
         Field::hidden("aktif-tampil", active),
@@ -222,6 +237,10 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
     let api = format!("/api/v1/accounts/{}", escaped(&name));
     let message = match posted.text("langkah") {
         "ubah" => {
+            let kept = ["langkah", "peran", "aktif", "peran-tampil", "lingkup-tampil", "aktif-tampil"];
+            if let Some(page) = choose_scope(&posted, &kept).await? {
+                return Ok(page);
+            }
             // Send only the fields that the user changed: another admin may have disabled the account since the page
             // loaded.
             let changed = |name: &str, previous: &str| {
@@ -241,7 +260,7 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
         }
         "atur-ulang" => {
             let call = Call::new(Method::POST, format!("{api}/reset")).with_key(key)?;
-            return issue(&posted.visitor, &call).await;
+            return card::issue(&posted.visitor, &call).await;
         }
         "akhiri" => {
             let call = Call::new(Method::DELETE, format!("{api}/sessions")).with_key(key)?;
@@ -264,7 +283,7 @@ pub(super) async fn sessions(visitor: Visitor) -> Result<Response, Failure> {
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Sessions>(path(PAGE, next)).await?;
-    let mut blocks = vec![Block::Table(session_table(&answer.value.sessions))];
+    let mut blocks = vec![with_names(&visitor, session_table(&answer.value.sessions)).await];
     if let Some(next) = &answer.value.next {
         blocks
             .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));

@@ -7,7 +7,6 @@ use api_contract::dto::accounts::{PasswordBody, SecondFactorBody, SecondFactorOf
 use api_contract::words::role_words;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
-use qrcode::{Color, EcLevel, QrCode};
 
 use super::blocks::{Block, Field, Form, Kind, Section};
 use super::frame::{self, Failure, Frame, Notice};
@@ -39,7 +38,7 @@ fn sections(visitor: &Visitor) -> Vec<Section> {
     ];
     let offer = vec![Field::hidden("langkah", "totp-tawar")];
     let remove =
-        vec![Field::hidden("langkah", "totp-cabut"), Field::new("totp", "Kode enam angka", Kind::Text)];
+        vec![Field::hidden("langkah", "totp-cabut"), Field::new("totp", "Kode autentikator", Kind::Text)];
     let form = |button: &str, fields| Block::Form(Form::posting("/meja/profil", button, fields));
     vec![
         Section::new("", vec![Block::Pairs(pairs)]),
@@ -53,7 +52,7 @@ fn sections(visitor: &Visitor) -> Vec<Section> {
             ],
         ),
         Section::new(
-            "Kode enam angka (TOTP)",
+            "Kode autentikator (TOTP)",
             vec![
                 Block::Text(
                     "Dengan aplikasi autentikator, kata sandi saja tidak cukup untuk masuk.".to_owned(),
@@ -112,26 +111,13 @@ async fn offered(visitor: &Visitor) -> Result<Response, Failure> {
     let fields = vec![
         Field::hidden("langkah", "totp-pasang"),
         Field::hidden("rahasia", &offer.secret),
-        Field::new("totp", "Kode enam angka dari aplikasi", Kind::Text).filled_by("one-time-code"),
+        Field::new("totp", "Kode dari aplikasi autentikator", Kind::Text).filled_by("one-time-code"),
     ];
     let mut blocks =
         vec![Block::Text("Pindai dengan aplikasi autentikator, atau ketik rahasianya.".to_owned())];
-    blocks.extend(square(&offer.uri));
+    blocks.extend(Block::square(&offer.uri, "Kode QR untuk aplikasi autentikator"));
     blocks.push(Block::Secret(offer.secret));
     blocks.push(Block::Form(Form::posting("/meja/profil", "Pasang", fields)));
-    let frame = Frame::inside("Pasang kode enam angka", visitor);
-    Ok(frame::page(frame, "Pasang kode enam angka", vec![Section::new("", blocks)]))
-}
-
-/// Encodes text as a QR code. `None` if it is too long.
-fn square(text: &str) -> Option<Block> {
-    let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
-    let side = code.width();
-    let colors = code.to_colors();
-    let dark = colors.chunks(side.max(1)).enumerate().flat_map(|(line, row)| {
-        let modules = row.iter().enumerate().filter(|(_, color)| **color == Color::Dark);
-        modules.map(move |(column, _)| format!("M{column} {line}h1v1h-1z"))
-    });
-    let label = "Kode QR untuk aplikasi autentikator".to_owned();
-    Some(Block::Square { side, path: dark.collect(), label })
+    let frame = Frame::inside("Pasang kode autentikator", visitor);
+    Ok(frame::page(frame, "Pasang kode autentikator", vec![Section::new("", blocks)]))
 }

@@ -3,7 +3,7 @@
 //! Invariant: the page shows no number of the first reading. Typed numbers stay in their boxes until they are stored.
 
 use api_contract::client::Call;
-use api_contract::dto::forms::Forms;
+use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::dto::stations::TallyPage;
 use api_contract::dto::steps::Reviewed;
 use axum::extract::Path;
@@ -17,8 +17,9 @@ use super::address::{escaped, parameter};
 use super::blocks::{Block, Field, Form, Group, Kind, Link, Section, Side};
 use super::form::{FormDetails, load, photos};
 use super::frame::{self, Failure, Notice};
-use super::recap::region_of;
+use super::places::region_of;
 use super::session::{FormPost, Visitor};
+use super::steps::Rights;
 use super::{paper, sums};
 
 /// Pages of the list that are searched for the next form.
@@ -32,12 +33,21 @@ pub(super) fn is_unread(tally: &TallyPage) -> bool {
     !read && matches!(tally.state.as_str(), "reported" | "held")
 }
 
+/// Whether a listed form is new to the account and does not wait for its photos.
+pub(super) fn can_be_read(form: &FormEntry) -> bool {
+    !form.seen && !form.rules.contains(&PHOTOS_FOLLOW.to_string())
+}
+
 /// `GET /meja/formulir/{contest}/{station}/baca`.
 pub(super) async fn blank(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
     let details = load(&visitor, &contest, &station).await?;
+    if !Rights::read(&visitor, &details.tally).await?.is_some_and(|rights| rights.reads) {
+        let address = format!("/meja/formulir/{}/{}?pesan=terbaca", details.contest.id, details.station.code);
+        return Ok(Redirect::to(&address).into_response());
+    }
     let attempt = Attempt::first(details.tally.revision);
     Ok(drawn(details, attempt, |_| String::new()))
 }
@@ -77,7 +87,7 @@ fn drawn(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String)
     );
     let mut links = vec![Link::new(format!("{address}/berikut"), "Lewati formulir ini")];
     if !is_unread(&tally) {
-        links.push(Link::new(address, "Sudah membacanya? Lihat hasilnya"));
+        links.push(Link::new(address, "Lihat bacaan sebelumnya"));
     }
     let source = if !tally.attachments.is_empty() {
         photos(&tally)
@@ -125,7 +135,7 @@ pub(super) async fn send(
         attempt.notice = Some(text.to_owned());
         return Ok((StatusCode::UNPROCESSABLE_ENTITY, drawn(details, attempt, typed)).into_response());
     }
-    let path = format!("/api/v1/tallies/{}/{}/reviews", escaped(&contest), escaped(&station));
+    let path = format!("/api/v1/tallies/{}/{}/reviews", details.contest.id, details.station.code);
     let call = Call::new(Method::POST, path)
         .with_json(&serde_json::json!({ "form": form }))?
         .with_key(key)?
@@ -180,9 +190,7 @@ async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: 
         );
         // The reading is stored; a list that fails must not look like a failed reading.
         let Ok(page) = visitor.client.read::<Forms>(path).await else { break };
-        if let Some(form) =
-            page.value.forms.iter().find(|form| !form.rules.contains(&PHOTOS_FOLLOW.to_string()))
-        {
+        if let Some(form) = page.value.forms.iter().find(|form| can_be_read(form)) {
             return format!("/meja/formulir/{contest}/{}/baca?pesan={message}", form.station);
         }
         after = page.value.next;

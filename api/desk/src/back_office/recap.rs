@@ -10,29 +10,19 @@ use api_site::web::state_words;
 use axum::response::Response;
 
 use super::address::escaped;
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Form, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::files;
 use super::frame::{self, Failure, Frame};
+use super::places::Place;
 use super::session::Visitor;
-
-/// The region of a scope: that of a station is its village.
-pub(super) fn region_of(scope: &str) -> &str {
-    scope.get(..10).filter(|_| scope.len() > 10).unwrap_or(scope)
-}
 
 /// `GET /meja/rekap`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
-    let title = "Laporan";
-    let menu = Menu::read(&visitor, true).await?;
-    let region = match visitor.query_value("wilayah") {
-        "" => region_of(&visitor.account.scope).to_owned(),
-        region => region.to_owned(),
-    };
-    let fields = vec![
-        menu.field(),
-        Field::new("wilayah", "Kode wilayah", Kind::Text).holding(&region).with_hint("0 = seluruh negeri"),
-    ];
+    let title = "Rekap";
+    let place = Place::read(&visitor).await?;
+    let (menu, region) = (Menu::read(&visitor, &place.code).await?, &place.code);
+    let fields = [menu.field()].into_iter().chain(place.fields()).collect();
     let filter = Section::new(
         "Saring",
         vec![Block::Form(Form::query("/meja/rekap", fields)), other_reports(&visitor)],
@@ -40,7 +30,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let Some(contest) = &contests::one(&visitor, &menu.chosen).await? else {
         return Ok(frame::page(Frame::inside(title, &visitor), title, vec![filter]));
     };
-    let path = format!("/api/v1/results/{}/{}", escaped(&contest.id), escaped(&region));
+    let path = format!("/api/v1/results/{}/{}", escaped(&contest.id), escaped(region));
     let answer = match visitor.client.read::<ResultsPage>(path).await {
         Ok(answer) => answer,
         Err(error) if error.code() == Some("not-found") => {
@@ -64,7 +54,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
 }
 
 fn other_reports(visitor: &Visitor) -> Block {
-    let mut links = vec![Link::new("/meja/formulir", "Daftar formulir menurut keadaan dan tanda")];
+    let mut links = vec![Link::new("/meja/formulir", "Daftar formulir menurut status dan tanda")];
     if visitor.is(&["super_admin", "admin", "auditor"]) {
         links.push(Link::new("/meja/akun", "Daftar akun"));
     }
@@ -77,9 +67,9 @@ fn other_reports(visitor: &Visitor) -> Block {
 fn table(contest: &Contest, results: &ResultsPage) -> Table {
     let stations = results.children.iter().any(|child| matches!(child, ResultChild::Station(_)));
     let mut heads = if stations {
-        columns(&["TPS", "Keadaan", "#Revisi", "#Tanda"])
+        columns(&["TPS", "Status", "#Revisi", "#Tanda"])
     } else {
-        columns(&["Wilayah", "#TPS", "#Masuk", "#Bertanda", "#Ditahan", "#Disahkan"])
+        columns(&["Wilayah", "#TPS", "#Masuk", "#Ditandai", "#Ditahan", "#Disahkan"])
     };
     let choices = ballot(&contest.options).into_iter();
     let totals = &results.totals;
@@ -146,16 +136,4 @@ fn sums(contest: &Contest, totals: Option<&Totals>) -> Vec<Value> {
         known(totals.map(|totals| totals.turnout)),
     ];
     votes.chain(rest).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_region_of_a_scope_is_the_village_of_a_station() {
-        assert_eq!(region_of("3175091001087"), "3175091001");
-        assert_eq!(region_of("3175091001"), "3175091001");
-        assert_eq!(region_of("0"), "0");
-    }
 }

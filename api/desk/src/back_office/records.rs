@@ -1,6 +1,6 @@
 //! The audit log and the check of one transaction.
 //!
-//! Entries are shown newest first, from a window of log indexes. The page states the window and any truncation.
+//! Lines are shown newest first, a page at a time. A file has a window of log indexes. Both state any truncation.
 
 use api_contract::dto::audit::{AuditLine, AuditPage};
 use api_contract::dto::changes::Changes;
@@ -17,7 +17,11 @@ use super::frame::{self, Failure, Frame};
 use super::session::Visitor;
 use super::{audit_words, files};
 
-/// Size of the window, in log entries.
+/// Lines on one page.
+const SHOWN: usize = 100;
+/// Windows that are read for one page.
+const WINDOWS_MAX: usize = 16;
+/// Size of a file's window, in log entries.
 const WINDOW: u64 = 5_000;
 /// Maximum audit lines read per window.
 const LINES_MAX: usize = 10_000;
@@ -47,6 +51,30 @@ async fn lines(visitor: &Visitor, (after, upto): (u64, u64)) -> Result<(Vec<Audi
     Ok((records, false))
 }
 
+/// More than `wanted` matching lines of `(floor, upto]`, newest first, or as many as a few windows have. Also returns
+/// the index after which they begin. The API reads only forwards, so this steps back in growing windows.
+async fn newest_lines(
+    visitor: &Visitor,
+    (floor, upto): (u64, u64),
+    wanted: usize,
+) -> Result<(Vec<AuditLine>, u64, bool), Failure> {
+    let (mut found, mut after, mut size, mut is_cut) = (Vec::new(), upto, 1_u64, false);
+    for _ in 0..WINDOWS_MAX {
+        if after <= floor || found.len() > wanted {
+            break;
+        }
+        let from = after.saturating_sub(size).max(floor);
+        let (window, cut) = lines(visitor, (from, after)).await?;
+        if cut && size > 1 {
+            size = 1;
+            continue;
+        }
+        found.extend(window.into_iter().rev());
+        (after, size, is_cut) = (from, size.saturating_mul(4), is_cut || cut);
+    }
+    Ok((found, after, is_cut))
+}
+
 /// Parses a log index from the query, ignoring thousands separators. `None` if it is empty.
 fn index_parameter(visitor: &Visitor, name: &str) -> Result<Option<u64>, Failure> {
     match visitor.query_value(name).replace('.', "").as_str() {
@@ -60,17 +88,26 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let me = visitor.client.read::<Account>("/api/v1/me").await?;
     let newest = me.index.unwrap_or_default();
     let upto = index_parameter(&visitor, "sampai")?.unwrap_or(newest).min(newest);
-    let after = match index_parameter(&visitor, "dari")? {
-        Some(from) => from.saturating_sub(1),
-        None => upto.saturating_sub(WINDOW),
-    };
-    let (mut records, cut) = lines(&visitor, (after, upto)).await?;
-    records.reverse();
+    let floor = index_parameter(&visitor, "dari")?.map(|from| from.saturating_sub(1));
     if let Some(file) = files::requested_format(&visitor).await? {
-        return file
-            .of(&table(records.iter().map(file_row), (after, upto)), "log-audit", (newest, cut))
-            .await;
+        let window = (floor.unwrap_or(upto.saturating_sub(WINDOW)), upto);
+        let (records, cut) = lines(&visitor, window).await?;
+        return file.of(&table(records.iter().rev().map(file_row), window), "log-audit", (newest, cut)).await;
     }
+    // The cursor is an index, and the number of its lines that earlier pages have shown.
+    let cursor = visitor.query_value("lanjut").split_once('-');
+    let cursor =
+        cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));
+    let (upto, skipped) = cursor.map_or((upto, 0), |(index, shown)| (index.min(upto), shown.min(LINES_MAX)));
+    let (floor, wanted) = (floor.unwrap_or(0), skipped.saturating_add(SHOWN));
+    let (records, after, cut) = newest_lines(&visitor, (floor, upto), wanted).await?;
+    let (after, next) = match records.get(wanted).map(|line| line.index) {
+        Some(index) => {
+            let shown = records.iter().take(wanted).filter(|line| line.index == index).count();
+            (index.saturating_sub(1), Some(format!("{index}-{shown}")))
+        }
+        None => (after, (after > floor).then(|| format!("{after}-0"))),
+    };
     let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_words::EVENTS).collect();
     let fields = vec![
         Field::new("akun", "Akun", Kind::Text).optional().holding(visitor.query_value("akun")),
@@ -80,12 +117,12 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     ];
     let mut blocks = vec![Block::Form(Form::query("/meja/catatan", fields))];
     if cut {
-        let text = "Jendela ini terlalu ramai; sebagian baris terbaru tidak terbaca. Persempit indeksnya.";
+        let text = "Satu indeks memuat terlalu banyak baris; sebagian tidak terbaca di sini.";
         blocks.push(Block::Warning(text.to_owned()));
     }
-    blocks.push(Block::Table(table(records.iter().map(page_row), (after, upto))));
-    if after > 0 {
-        let address = address::with(&visitor, "sampai", &after.to_string());
+    blocks.push(Block::Table(table(records.iter().take(wanted).skip(skipped).map(page_row), (after, upto))));
+    if let Some(next) = next {
+        let address = address::with(&visitor, "lanjut", &next);
         blocks.push(Block::Links(vec![Link::new(address, "Yang lebih lama")]));
     }
     blocks.push(files::links(&visitor));
@@ -149,7 +186,7 @@ pub(super) async fn transaction(visitor: Visitor) -> Result<Response, Failure> {
     if !visitor.query_value("kunci-lama").is_empty() {
         sections.push(under_key(&visitor).await?);
     }
-    Ok(frame::page(Frame::inside("Cek transaksi", &visitor), "Cek transaksi", sections))
+    Ok(frame::page(Frame::inside("Cek kiriman", &visitor), "Cek kiriman", sections))
 }
 
 async fn at_index(visitor: &Visitor, index: u64) -> Result<Section, Failure> {

@@ -12,10 +12,12 @@ use axum::extract::{FromRequest, FromRequestParts, Request, State};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::request::Parts;
 use http::{HeaderMap, Method};
+use tally::account::Scope;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
 use super::files::ExportSlots;
 use super::frame::{Failure, Frame, Notice, page};
+use super::places::scope_name;
 use super::transport::{self, InProcessTransport};
 use super::{BackOffice, resubmit};
 use crate::forgery::{cookie, foreign, proof_of, same, set_cookie};
@@ -35,6 +37,11 @@ pub(super) struct Visitor {
     pub(super) query: Vec<(String, String)>,
     /// Slots for exports.
     pub(super) files: ExportSlots,
+    /// The name of the account's region or station.
+    pub(super) scope_name: String,
+    /// The host in the request's URL.
+    pub(super) host: String,
+    pub(super) is_demo: bool,
 }
 
 impl Visitor {
@@ -45,6 +52,13 @@ impl Visitor {
 
     pub(super) fn is(&self, roles: &[&str]) -> bool {
         roles.contains(&self.account.role.as_str())
+    }
+
+    /// Whether a region or station lies within the account's scope.
+    pub(super) fn covers(&self, code: &str) -> bool {
+        Scope::parse(&self.account.scope)
+            .zip(Scope::parse(code))
+            .is_some_and(|(own, other)| own.covers_scope(other))
     }
 
     /// A gateway's account has no work here. It can only choose its password after its activation code.
@@ -77,7 +91,14 @@ impl FromRequestParts<BackOffice> for Visitor {
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
         let account = client.me().await.map_err(Failure::from)?.value;
-        let visitor = Self { account, client, csrf, here, query: query(parts), files: desk.files.clone() };
+        let scope_name = scope_name(&client, &account.scope).await;
+        let host = parts.headers.get(http::header::HOST).and_then(|host| host.to_str().ok());
+        let host = host
+            .or_else(|| parts.uri.authority().map(http::uri::Authority::as_str))
+            .unwrap_or_default()
+            .to_owned();
+        let (query, files, is_demo) = (query(parts), desk.files.clone(), (desk.is_demo)());
+        let visitor = Self { account, client, csrf, here, query, files, scope_name, host, is_demo };
         if visitor.may_open(&visitor.here) { Ok(visitor) } else { Err(Failure::forbidden()) }
     }
 }
@@ -157,15 +178,20 @@ impl FormPost {
 }
 
 /// `GET /meja/masuk`.
-pub(super) async fn sign_in_page(request: Request) -> Response {
+pub(super) async fn sign_in_page(State(desk): State<BackOffice>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     let query = query(&parts);
     let message = query.iter().find(|(name, _)| name == "pesan").and_then(|(_, value)| Notice::named(value));
-    render_sign_in(message, &parts.headers, uuid::Uuid::new_v4())
+    render_sign_in(&desk, message, &parts.headers, uuid::Uuid::new_v4())
 }
 
 /// Renders the sign-in page with a CSRF token and the attempt's idempotency key.
-fn render_sign_in(notice: Option<Notice>, headers: &HeaderMap, key: uuid::Uuid) -> Response {
+fn render_sign_in(
+    desk: &BackOffice,
+    notice: Option<Notice>,
+    headers: &HeaderMap,
+    key: uuid::Uuid,
+) -> Response {
     let before = cookie(headers, BEFORE).filter(|token| token.len() >= 32).map(str::to_owned);
     let before = before.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let fields = vec![
@@ -178,7 +204,7 @@ fn render_sign_in(notice: Option<Notice>, headers: &HeaderMap, key: uuid::Uuid) 
             .optional()
             .filled_by("one-time-code")
             .with_hint("Dari lembar kode, sekali pakai."),
-        Field::new("totp", "Kode enam angka", Kind::Text)
+        Field::new("totp", "Kode autentikator", Kind::Text)
             .optional()
             .filled_by("one-time-code")
             .with_hint("Hanya kalau akun memakai aplikasi autentikator."),
@@ -186,7 +212,7 @@ fn render_sign_in(notice: Option<Notice>, headers: &HeaderMap, key: uuid::Uuid) 
     let form = Form::under(key, "/meja/masuk", "Masuk", fields);
     let section = Section::new("", vec![Block::Form(form)]);
     let mut frame = Frame::outside("Masuk", proof_of(&before));
-    frame.notice = notice;
+    (frame.notice, frame.is_demo) = (notice, (desk.is_demo)());
     let mut response = page(frame, "Masuk ke meja petugas", vec![section]);
     set_cookie(&mut response, BEFORE, &before);
     response
@@ -202,7 +228,7 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let known = cookie(&headers, BEFORE).is_some_and(|before| same(text("csrf"), &proof_of(before)));
     if foreign(&headers, &uri) || !known {
         let text = "Halaman ini sudah lama terbuka. Isi sekali lagi.".to_owned();
-        return Ok(render_sign_in(Some(Notice { text, bad: true }), &headers, uuid::Uuid::new_v4()));
+        return Ok(render_sign_in(&desk, Some(Notice { text, bad: true }), &headers, uuid::Uuid::new_v4()));
     }
     let filled = |name: &str| Some(text(name)).filter(|text| !text.is_empty()).map(str::to_owned);
     let body = SignInBody {
@@ -226,7 +252,7 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
             let failure = Failure::outside(error);
             // Keep the key, so that a one-time code whose response was lost is accepted again, even after a typo.
             let mut response =
-                render_sign_in(Some(Notice { text: failure.text(), bad: true }), &headers, key);
+                render_sign_in(&desk, Some(Notice { text: failure.text(), bad: true }), &headers, key);
             *response.status_mut() = failure.status();
             Ok(response)
         }

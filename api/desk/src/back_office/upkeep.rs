@@ -15,7 +15,7 @@ use http::Method;
 use super::address;
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
-use super::recap::region_of;
+use super::places::region_of;
 use super::session::{FormPost, Visitor};
 
 /// Contests on one page.
@@ -134,7 +134,7 @@ fn rescan_section(node: u64, progress: &Rescanned) -> Section {
         "failed" => "gagal",
         _ => "belum pernah sejak simpul ini dijalankan",
     };
-    let mut pairs = vec![("Keadaan".to_owned(), state.to_owned())];
+    let mut pairs = vec![("Status".to_owned(), state.to_owned())];
     if progress.state != "never" {
         pairs.push(("Diperiksa".to_owned(), api_contract::dto::text::grouped(progress.scanned)));
         pairs.push((

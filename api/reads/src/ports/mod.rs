@@ -119,6 +119,8 @@ pub struct Freshness {
     pub at: Duration,
     /// Whether this node is draining. Clients should then prefer another node.
     pub draining: bool,
+    /// Whether the cluster is a demo.
+    pub demo: bool,
 }
 
 impl Freshness {
@@ -248,7 +250,7 @@ pub trait Operations: Send + Sync + 'static {
     fn state_hash(&self, index: Option<u64>) -> Result<StateHash, OperationError>;
     /// The current state hash and all retained ones.
     fn hash_points(&self) -> HashPoints;
-    /// This node's figures for the operator dashboard, in addition to [`Operations::status`].
+    /// This node's figures for the console, in addition to [`Operations::status`].
     fn summary(&self) -> NodeSummary;
     /// Appends the node's metrics after those of the listeners.
     fn metrics(&self, figures: &mut crate::exposition::Exposition);

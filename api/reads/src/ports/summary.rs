@@ -1,4 +1,4 @@
-//! A node's key figures for the operator dashboard.
+//! A node's key figures for the operators' console.
 //!
 //! Invariant: built only from values that the node already has, without waiting.
 
@@ -28,10 +28,8 @@ pub struct NodeSummary {
     pub leader_changes: u64,
     /// Forms and corrections that the cluster accepted so far.
     pub forms: u64,
-    /// Accepted forms in each recent interval, oldest first. The list is shorter just after a start.
-    pub recent_forms: Vec<u64>,
-    /// Length of these intervals, in seconds.
-    pub interval_s: u64,
+    /// The URL of each member's ops listener. Only founding members have one.
+    pub ops_urls: Vec<(NodeId, String)>,
     /// Commands proposed here whose outcome is not known yet.
     pub proposals_in_flight: usize,
     /// Commands refused here since the start because the queue was stalled.

@@ -19,6 +19,10 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         None
     }
+    /// Whether the nation's map shows who leads. An operator can turn that off.
+    fn maps_leaders(&self) -> bool {
+        true
+    }
     /// The cluster's public URL. Pages use it so that they are identical on all nodes.
     fn site_url(&self) -> String {
         self.public_url().to_owned()

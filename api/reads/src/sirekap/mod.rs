@@ -122,6 +122,19 @@ impl SirekapFile {
 
     /// The file's content; `None` if it does not exist.
     pub fn read(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
+        let mut content = self.content(view)?;
+        // Only files with votes have a time. In the others, programs read every key as an option or a region.
+        if let Some(file) =
+            content.as_mut().and_then(Value::as_object_mut).filter(|file| file.contains_key("ts"))
+        {
+            file.extend(
+                api_contract::demo::notice(&view.ledger()?).map(|notice| ("demo".to_owned(), notice.into())),
+            );
+        }
+        Ok(content)
+    }
+
+    fn content(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
         match self {
             Self::Options(id) => Ok(match elections::find(view, &id)? {
                 Some(contest) => Some(lists::options(&contest)),

@@ -20,7 +20,7 @@ use self::encoding::Encoding;
 
 /// The content security policy of all pages: only same-origin styles, scripts, images and data.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-/// The policy of the one page that other sites may embed. That page has no form.
+/// The policy of the pages that other sites may embed. They have no form.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
 /// Caches may serve results for 2 s, for 30 s more while revalidating, and for a day if no node responds.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";

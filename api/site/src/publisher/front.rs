@@ -159,6 +159,6 @@ impl Publisher {
         let snapshot = self.snapshot.load();
         let freshness = self.queries.freshness();
         let age_ms = freshness.age_of(moment.index, moment.confirmed);
-        live::add(headers, &snapshot.node, (moment.index, age_ms), freshness.draining, &self.numbers);
+        live::add(headers, &snapshot.node, (moment.index, age_ms), freshness, &self.numbers);
     }
 }

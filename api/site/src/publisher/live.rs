@@ -4,6 +4,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use api_reads::ports::Freshness;
 use http::header::{self, HeaderName};
 use http::{HeaderMap, HeaderValue};
 use uuid::Uuid;
@@ -56,7 +57,7 @@ pub(super) fn add(
     headers: &mut HeaderMap,
     node: &HeaderValue,
     (index, leader_age_ms): (u64, i64),
-    draining: bool,
+    Freshness { draining, demo, .. }: Freshness,
     numbers: &RequestNumbers,
 ) {
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
@@ -66,6 +67,9 @@ pub(super) fn add(
     headers.insert(LEADER_AGE, HeaderValue::from(leader_age_ms));
     if draining {
         headers.insert(DRAINING, HeaderValue::from_static("true"));
+    }
+    if demo {
+        headers.insert("rakit-demo", HeaderValue::from_static(api_contract::demo::NOTICE));
     }
     if let Some(id) = numbers.next() {
         headers.insert(REQUEST, id);

@@ -186,7 +186,7 @@ impl Publisher {
     /// The current conditions, such as the poll interval, that pages show with the results.
     pub fn conditions(&self) -> Conditions {
         let next_poll_ms = self.next_poll_ms();
-        Conditions { next_poll_ms, ..Conditions::quiet(self.queries.freshness().leader_age_ms) }
+        Conditions { next_poll_ms, ..Conditions::of(self.queries.freshness()) }
     }
 
     /// Runs one round: renders changed pages that have readers, evicts the other changed ones, and publishes the result

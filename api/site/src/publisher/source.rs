@@ -58,6 +58,7 @@ impl Source {
                 | Target::Form(..)
                 | Target::Seats(..)
                 | Target::Embed(..)
+                | Target::Screen(..)
                 | Target::Picture(..)
                 | Target::About,
             )
@@ -76,6 +77,7 @@ impl Source {
                 | Target::Form(..)
                 | Target::Seats(..)
                 | Target::Embed(..)
+                | Target::Screen(..)
                 | Target::Picture(..)
                 | Target::Anomalies(..)
                 | Target::About,
@@ -94,7 +96,8 @@ impl Source {
                 | Target::Station(_)
                 | Target::Form(..)
                 | Target::Seats(..)
-                | Target::Embed(..),
+                | Target::Embed(..)
+                | Target::Screen(..),
             ) => conditions,
             Self::Html(Target::Anomalies(..) | Target::Picture(..) | Target::About) => {
                 Conditions { next_poll_ms: quiet.next_poll_ms, ..conditions }

@@ -70,6 +70,9 @@ impl Publisher {
         if freshness.draining {
             add(b"rakit-draining: ", b"true");
         }
+        if freshness.demo {
+            add(b"rakit-demo: ", api_contract::demo::NOTICE.as_bytes());
+        }
         add(b"request-id: ", self.numbers.next_text(&mut [0; Hyphenated::LENGTH]));
         with_date(freshness.at, || self.queries.now().0, |date| add(b"date: ", date));
         head.extend_from_slice(b"\r\n");

@@ -12,6 +12,7 @@ use tally::election::Catalog;
 use tally::region::RegionCode;
 
 use super::words::{WORDS_MAX, words};
+use api_contract::labels::party_name;
 
 /// A shorter query matches too many names to be of use.
 const LETTERS_MIN: usize = 3;
@@ -89,6 +90,7 @@ fn push_name(names: &mut String, option: &ContestOption) {
     if option.is_party() {
         // Many parties are known by their initials.
         names.extend(words.iter().filter_map(|word| word.get(..1)).chain([" "]));
+        names.extend([&self::words(party_name(&option.name)).join(" "), " "]);
     }
 }
 

@@ -173,7 +173,7 @@ fn word(name: &str) -> &str {
         "partial_forms" => "Formulir boleh tidak lengkap",
         "photo_required" => "Foto wajib",
         "reason_required" => "Alasan koreksi wajib",
-        "status" => "Keadaan",
+        "status" => "Status",
         "successor" => "Pengganti",
         "true" => "ya",
         "false" => "tidak",

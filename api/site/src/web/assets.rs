@@ -57,7 +57,7 @@ impl PublicFile {
 }
 
 /// The prepared responses of all assets.
-pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 9]> = LazyLock::new(|| all().map(PublicFile::new));
+pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 11]> = LazyLock::new(|| all().map(PublicFile::new));
 
 /// The style sheet.
 pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
@@ -103,6 +103,16 @@ pub(super) static VERIFIER: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/verifier.js", "text/javascript; charset=utf-8", include_bytes!("entry/verifier.js"))
 });
 
+/// The style sheet of the operators' console.
+pub(super) static CONSOLE_STYLE: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/konsol.css", "text/css; charset=utf-8", include_bytes!("../../assets/konsol.css"))
+});
+
+/// The script that renews the console.
+pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new("/aset/konsol.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/konsol.js"))
+});
+
 /// The icon.
 pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.svg", "image/svg+xml", include_bytes!("../../assets/rakit.svg"))
@@ -110,7 +120,7 @@ pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
 
 /// All files.
 #[must_use]
-pub(super) fn all() -> [&'static Asset; 9] {
+pub(super) fn all() -> [&'static Asset; 11] {
     [
         &STYLE,
         &DESK_STYLE,
@@ -120,6 +130,8 @@ pub(super) fn all() -> [&'static Asset; 9] {
         &RECEIPT_SCRIPT,
         &PROOF_SCRIPT,
         &VERIFIER,
+        &CONSOLE_STYLE,
+        &CONSOLE_SCRIPT,
         &ICON,
     ]
 }

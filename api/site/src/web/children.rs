@@ -13,9 +13,10 @@ use tally::region::RegionCode;
 use tally::station::TallyState;
 
 use super::number::{Share, percent};
-use super::options::List;
+use super::options::{List, leaders};
 use super::region::{COLUMNS_MAX, votes_at, votes_sum};
 use super::words;
+use api_contract::labels::labels;
 
 /// Placeholder for a cell with nothing counted.
 const NOTHING: &str = "\u{2013}";
@@ -26,7 +27,7 @@ pub(super) struct Child {
     pub(super) address: String,
     pub(super) cells: Vec<Cell>,
     /// The leader's name and share, for ballots with too many options for a column each.
-    pub(super) leader: Option<(String, String)>,
+    pub(super) leader: Option<Cell>,
     pub(super) votes: String,
     /// A region's progress or a station's state.
     pub(super) status: String,
@@ -38,8 +39,12 @@ pub(super) struct Child {
 }
 
 /// One option's votes in a row.
+#[derive(Default)]
 pub(super) struct Cell {
-    pub(super) votes: String,
+    /// The votes, or the leader's name.
+    pub(super) detail: String,
+    /// The length and colour of a small bar.
+    pub(super) bar: Option<(String, String)>,
     pub(super) percent: String,
     pub(super) leading: bool,
 }
@@ -51,7 +56,9 @@ pub(super) fn rows(
     contest: &Contest,
     lists: &[List<'_>],
 ) -> Vec<Child> {
-    let order: Vec<usize> = ballot(&contest.options).iter().map(|choice| choice.position).collect();
+    let (choices, labels) = (ballot(&contest.options).into_iter(), labels(&contest.options));
+    let column = |position: usize| Some((position, labels.get(position)?.color.as_str()));
+    let order: Vec<(usize, &str)> = choices.filter_map(|choice| column(choice.position)).collect();
     let target =
         |code: &str| RegionCode::parse(code).map_or(contest, |code| elections::narrowed(view, contest, code));
     let row = |child: &ResultChild| {
@@ -70,23 +77,30 @@ pub(super) fn rows(
 }
 
 /// The party or candidate with the most votes, and its share.
-fn leader(lists: &[List<'_>], totals: Option<&Totals>) -> (String, String) {
-    let Some(totals) = totals.filter(|totals| votes_sum(totals) > 0) else {
-        return (NOTHING.to_owned(), String::new());
-    };
-    let most = lists.iter().map(|list| list.votes(totals)).max().unwrap_or(0);
-    let leaders: Vec<&List<'_>> = lists.iter().filter(|list| list.votes(totals) == most).collect();
-    let name = match leaders.as_slice() {
-        [only] => only.head.option.name.clone(),
-        tied => format!(
-            "Seri: nomor {}",
-            tied.iter().map(|list| list.head.number()).collect::<Vec<_>>().join(", ")
-        ),
-    };
-    (name, percent(most, votes_sum(totals)))
+fn leader(lists: &[List<'_>], totals: Option<&Totals>) -> Cell {
+    let Some(totals) = totals else { return Cell::nothing() };
+    let leaders = leaders(lists, totals);
+    let Some(first) = leaders.first() else { return Cell::nothing() };
+    let cell = Cell::of(first.votes(totals), votes_sum(totals), &first.label.color);
+    if leaders.len() == 1 {
+        return Cell { detail: first.label.short_name.clone(), ..cell };
+    }
+    let numbers: Vec<String> = leaders.iter().map(|list| list.head.number()).collect();
+    Cell { detail: format!("Seri: nomor {}", numbers.join(", ")), bar: None, ..cell }
 }
 
-fn region_row(line: &ResultRegionLine, contest: &Contest, order: &[usize]) -> Child {
+impl Cell {
+    fn nothing() -> Self {
+        Self { percent: NOTHING.to_owned(), ..Self::default() }
+    }
+
+    fn of(votes: u64, whole: u64, color: &str) -> Self {
+        let bar = Share::of(votes, whole).map(|share| (share.length(), color.to_owned()));
+        Self { detail: grouped(votes), bar, percent: percent(votes, whole), leading: false }
+    }
+}
+
+fn region_row(line: &ResultRegionLine, contest: &Contest, order: &[(usize, &str)]) -> Child {
     let progress = &line.progress;
     let mark = |count: u64, word| (count > 0).then(|| format!("{} {word}", grouped(count)));
     let marks = [mark(progress.held, "ditahan"), mark(progress.flagged, "ditandai")];
@@ -103,7 +117,7 @@ fn region_row(line: &ResultRegionLine, contest: &Contest, order: &[usize]) -> Ch
     }
 }
 
-fn station_row(line: &ResultStationLine, contest: &Contest, order: &[usize]) -> Child {
+fn station_row(line: &ResultStationLine, contest: &Contest, order: &[(usize, &str)]) -> Child {
     let state = TallyState::ALL.into_iter().find(|state| state.name() == line.state);
     let flags = (line.flags > 0).then(|| format!("{} tanda", grouped(line.flags)));
     let kind = line.count_kind.as_deref().map(|kind| count_kind_words(Some(kind)).to_owned());
@@ -123,22 +137,15 @@ fn station_row(line: &ResultStationLine, contest: &Contest, order: &[usize]) -> 
 }
 
 /// A cell for each option, or none at all when the ballot is too long for a table.
-fn cells(totals: Option<&Totals>, order: &[usize]) -> Vec<Cell> {
+fn cells(totals: Option<&Totals>, order: &[(usize, &str)]) -> Vec<Cell> {
     if order.len() > COLUMNS_MAX {
         return Vec::new();
     }
-    let whole = totals.map_or(0, votes_sum);
-    let most = order.iter().map(|position| totals.map_or(0, |totals| votes_at(totals, *position))).max();
-    let cell = |position: &usize| {
-        let Some(totals) = totals else {
-            return Cell { votes: String::new(), percent: NOTHING.to_owned(), leading: false };
-        };
+    let most = order.iter().filter_map(|(position, _)| Some(votes_at(totals?, *position))).max();
+    let cell = |(position, color): &(usize, &str)| {
+        let Some(totals) = totals else { return Cell::nothing() };
         let votes = votes_at(totals, *position);
-        Cell {
-            votes: grouped(votes),
-            percent: percent(votes, whole),
-            leading: votes > 0 && Some(votes) == most,
-        }
+        Cell { leading: votes > 0 && Some(votes) == most, ..Cell::of(votes, votes_sum(totals), color) }
     };
     order.iter().map(cell).collect()
 }

@@ -6,6 +6,8 @@ use api_contract::limits::{LEADER_AGE_MS_MAX, NEXT_POLL_MS};
 
 use super::amendments::Notice;
 use super::assets;
+use api_contract::demo;
+use api_reads::ports::Freshness;
 
 /// Whether to show the staleness warning. `-1` means no contact with a leader yet.
 const fn stale(leader_age_ms: i64) -> bool {
@@ -19,13 +21,20 @@ pub struct Conditions {
     pub stale: bool,
     /// The poll interval for clients, in milliseconds.
     pub next_poll_ms: u32,
+    /// Whether the cluster is a demo.
+    pub demo: bool,
 }
 
 impl Conditions {
     /// The conditions of a node at low load whose last leader contact was `leader_age_ms` ago.
     #[must_use]
     pub const fn quiet(leader_age_ms: i64) -> Self {
-        Self { stale: stale(leader_age_ms), next_poll_ms: NEXT_POLL_MS }
+        Self { stale: stale(leader_age_ms), next_poll_ms: NEXT_POLL_MS, demo: false }
+    }
+
+    /// The conditions of a node at low load.
+    pub const fn of(freshness: Freshness) -> Self {
+        Self { demo: freshness.demo, ..Self::quiet(freshness.leader_age_ms) }
     }
 }
 
@@ -44,6 +53,8 @@ pub(super) struct Frame {
     pub(super) title: String,
     /// Whether the data may be stale.
     pub(super) stale: bool,
+    /// The notice of a demo.
+    pub(super) demo: Option<&'static str>,
     /// The poll interval, in milliseconds; 0 for static pages.
     pub(super) next_poll_ms: u32,
     /// Log index of the last change to the page's data; 0 if it depends on no form.
@@ -64,13 +75,12 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The single warning shown with results that appear outside their page.
-    pub(super) fn caveat(&self) -> &str {
-        match self.notices.first() {
-            Some(notice) => &notice.text,
-            None if self.stale => "Data tertunda. Hasil sementara, bukan hasil resmi.",
-            None => "Hasil sementara, bukan hasil resmi.",
-        }
+    /// The warnings shown with results that appear outside their page.
+    pub(super) fn caveat(&self) -> String {
+        let late = self.stale.then_some("Data tertunda.");
+        let warnings = [self.demo, self.notices.first().map(|notice| notice.text.as_str())];
+        let usual = (warnings == [None; 2]).then_some("Hasil sementara, bukan hasil resmi.");
+        [late].into_iter().chain(warnings).chain([usual]).flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// A frame around a page about results.
@@ -79,6 +89,7 @@ impl Frame {
         Self {
             title,
             stale: conditions.stale,
+            demo: conditions.demo.then_some(demo::NOTICE),
             next_poll_ms: 0,
             index: 0,
             notices: Vec::new(),

@@ -7,15 +7,18 @@ mod about;
 mod amendments;
 mod anomalies;
 mod assets;
+mod canvas;
 mod children;
 mod comparison;
 mod complaints;
-pub mod dashboard;
+pub mod console;
 mod docs;
 mod embedded;
 pub mod entry;
 mod form;
 mod frame;
+mod headline;
+mod hemicycle;
 mod kiosk;
 pub mod lapor;
 mod moment;
@@ -32,6 +35,7 @@ mod seal;
 mod search;
 mod seats;
 mod sharing;
+mod specimen;
 mod stand_in;
 mod status;
 mod target;
@@ -60,8 +64,10 @@ pub(crate) use amendments::disqualifications;
 pub(crate) use assets::PublicFile;
 pub use frame::Conditions;
 pub use notice::{NOT_FOUND, UNAVAILABLE};
+pub(crate) use number::percent;
 pub(crate) use pages::refusal_status;
 pub use pages::{asset_routes, not_found, nowhere, public_pages};
+pub use specimen::specimen;
 pub use stand_in::StandIn;
 pub use target::Target;
 
@@ -198,7 +204,7 @@ pub fn render(
             let page = seats::render(view, id, region, conditions)?;
             page.map(|page| rendered(Subject::Region(id, region), &page)).transpose()
         }
-        Target::Embed(id, code) | Target::Picture(id, code) => {
+        Target::Embed(id, code) | Target::Screen(id, code) | Target::Picture(id, code) => {
             let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
             let contest =
                 if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
@@ -206,6 +212,9 @@ pub fn render(
             match region::render(view, contest, code, conditions)? {
                 Some(page) if matches!(target, Target::Picture(..)) => {
                     Ok(Some(PageOutput { subject, body: picture::png(&page)? }))
+                }
+                Some(page) if matches!(target, Target::Screen(..)) => {
+                    rendered(subject, &sharing::ScreenPage::of(page)).map(Some)
                 }
                 Some(page) => rendered(subject, &sharing::EmbedPage::of(page, code)).map(Some),
                 None => Ok(None),

@@ -2,8 +2,8 @@
 //!
 //! The time zone follows from the region's code, so all nodes produce the same text.
 
-use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZone};
+use jiff::{Timestamp, Zoned};
 pub(super) use tally::calendar::Zone;
 use tally::ids::LogTime;
 
@@ -34,16 +34,42 @@ pub(super) fn minute(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M")
 }
 
-fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
-    if time == LogTime::default() {
-        return "\u{2013}".to_owned();
-    }
-    let timestamp = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    let offset = i8::try_from(zone.hours()).ok().and_then(|hours| Offset::from_hours(hours).ok());
-    let Some((timestamp, offset)) = timestamp.zip(offset) else {
-        return "\u{2013}".to_owned();
+/// Only the fields of a `strftime` pattern.
+pub(super) fn clock(time: LogTime, zone: Zone, pattern: &str) -> String {
+    local(time, zone).map_or_else(|| "\u{2013}".to_owned(), |local| local.strftime(pattern).to_string())
+}
+
+/// Round times between two moments for an axis, at most `count_max`, each with its label. `separator` stands between
+/// hours and minutes.
+pub(super) fn ticks(
+    (begin, end): (LogTime, LogTime),
+    zone: Zone,
+    count_max: u64,
+    separator: char,
+) -> Vec<(LogTime, String)> {
+    const DAY_S: u64 = 86_400;
+    const STEPS_S: [u64; 15] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1_800, 3_600, 10_800, 21_600, 43_200];
+    let span_s = end.0.saturating_sub(begin.0) / 1_000 + 1;
+    let days = || span_s.div_ceil(DAY_S * count_max) * DAY_S;
+    let step_s = STEPS_S.into_iter().find(|step| span_s <= step * count_max).unwrap_or_else(days);
+    let pattern = match step_s {
+        ..60 => format!("%H{separator}%M{separator}%S"),
+        60..DAY_S => format!("%H{separator}%M"),
+        DAY_S.. => "%-d/%-m".to_owned(),
     };
-    let local = timestamp.to_zoned(TimeZone::fixed(offset));
+    let (step, offset) = (step_s * 1_000, u64::from(zone.hours()) * 3_600_000);
+    let times =
+        (0..count_max).map(|turn| LogTime(((begin.0 + offset).div_ceil(step) + turn) * step - offset));
+    times.take_while(|time| *time <= end).map(|time| (time, clock(time, zone, &pattern))).collect()
+}
+
+fn local(time: LogTime, zone: Zone) -> Option<Zoned> {
+    let timestamp = Timestamp::from_millisecond(i64::try_from(time.0).ok().filter(|ms| *ms > 0)?).ok()?;
+    Some(timestamp.to_zoned(TimeZone::fixed(Offset::from_hours(i8::try_from(zone.hours()).ok()?).ok()?)))
+}
+
+fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
+    let Some(local) = local(time, zone) else { return "\u{2013}".to_owned() };
     let month = usize::try_from(local.month().saturating_sub(1)).ok().and_then(|place| MONTHS.get(place));
     format!(
         "{} {} {} {} {}",
@@ -71,6 +97,19 @@ mod tests {
         assert_eq!(at("99"), "14 Februari 2024 15.50.03 WIB");
         assert_eq!(at("517101"), "14 Februari 2024 16.50.03 WITA");
         assert_eq!(at("9471011001"), "14 Februari 2024 17.50.03 WIT");
+    }
+
+    #[test]
+    fn ticks_are_round_local_times() {
+        let labels = |span_s: u64| {
+            let ticks =
+                ticks((ELECTION_NIGHT, LogTime(ELECTION_NIGHT.0 + span_s * 1_000)), Zone::West, 4, '.');
+            ticks.into_iter().map(|(_, label)| label).collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(labels(100), "15.50.30 15.51.00 15.51.30");
+        assert_eq!(labels(10 * 3_600), "18.00 21.00 00.00");
+        assert_eq!(labels(3 * 86_400), "15/2 16/2 17/2");
+        assert_eq!(labels(0), "");
     }
 
     #[test]

@@ -41,13 +41,13 @@ pub(super) static NOTHING_YET: LazyLock<Bytes> = LazyLock::new(|| {
 
 /// The node cannot answer now.
 pub static UNAVAILABLE: LazyLock<Bytes> = LazyLock::new(|| {
-    notice("Sedang penuh", "Simpul ini belum dapat menampilkan halaman itu. Muat ulang beberapa detik lagi.")
+    notice("Sedang penuh", "Server ini belum dapat menampilkan halaman itu. Muat ulang beberapa detik lagi.")
 });
 
 /// The change feed is still being read.
 pub(super) static TREND_EARLY: LazyLock<Bytes> = LazyLock::new(|| {
     notice(
         "Tren sedang disusun",
-        "Simpul ini sedang membaca riwayat penghitungan. Halaman ini memuat ulang sendiri.",
+        "Server ini sedang membaca riwayat penghitungan. Halaman ini memuat ulang sendiri.",
     )
 });

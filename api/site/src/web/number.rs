@@ -1,4 +1,4 @@
-//! Formats percentages in Indonesian: `58,59 %`. For counts, see `dto::text`.
+//! Formats percentages in Indonesian: `58,59%`. For counts, see `dto::text`.
 //!
 //! Invariant: integer arithmetic only, so every node writes the same digits.
 
@@ -31,16 +31,26 @@ impl Share {
         Some(Self { basis_points })
     }
 
+    /// A share in hundredths of a percent.
+    pub(super) fn from_basis_points(basis_points: u32) -> Self {
+        Self { basis_points: basis_points.into() }
+    }
+
+    /// Its length on a bar whose whole width stands for `scale` percent.
+    pub(super) fn on_scale(self, scale: u32) -> Self {
+        Self { basis_points: self.basis_points * 100 / u128::from(scale.max(1)) }
+    }
+
     /// In hundredths of a percent.
     #[must_use]
     pub(super) fn basis_points(self) -> i64 {
         i64::try_from(self.basis_points).unwrap_or(i64::MAX)
     }
 
-    /// For display: `58,59 %`.
+    /// For display: `58,59%`.
     #[must_use]
     pub(super) fn text(self) -> String {
-        format!("{},{:02}\u{a0}%", self.basis_points / 100, self.basis_points % 100)
+        format!("{},{:02}%", self.basis_points / 100, self.basis_points % 100)
     }
 
     /// As an SVG length, at most the whole width: `58.59%`.
@@ -64,7 +74,7 @@ pub(super) fn points_between(basis_points: i64) -> String {
 
 /// A share as text, or a dash where there is none.
 #[must_use]
-pub(super) fn percent(part: u64, whole: u64) -> String {
+pub(crate) fn percent(part: u64, whole: u64) -> String {
     Share::of(part, whole).map_or_else(|| "\u{2013}".to_owned(), Share::text)
 }
 
@@ -77,20 +87,20 @@ mod tests {
         let (one, two, three) = (40_971_906, 96_214_691, 27_040_878);
         let whole = one + two + three;
         let written = [one, two, three].map(|votes| percent(votes, whole));
-        assert_eq!(written, ["24,95\u{a0}%", "58,59\u{a0}%", "16,47\u{a0}%"]);
-        assert_eq!(percent(1, 20_000), "0,01\u{a0}%");
-        assert_eq!(percent(1, 20_001), "0,00\u{a0}%");
-        assert_eq!(percent(u64::MAX, u64::MAX), "100,00\u{a0}%");
+        assert_eq!(written, ["24,95%", "58,59%", "16,47%"]);
+        assert_eq!(percent(1, 20_000), "0,01%");
+        assert_eq!(percent(1, 20_001), "0,00%");
+        assert_eq!(percent(u64::MAX, u64::MAX), "100,00%");
         assert_eq!(percent(0, 0), "\u{2013}");
     }
 
     #[test]
     fn progress_is_whole_only_when_nothing_is_missing() {
         let text = |part, whole| Share::of_progress(part, whole).map(Share::text);
-        assert_eq!(text(820_160, 820_161).as_deref(), Some("99,99\u{a0}%"));
-        assert_eq!(text(820_161, 820_161).as_deref(), Some("100,00\u{a0}%"));
-        assert_eq!(text(1, 820_161).as_deref(), Some("0,01\u{a0}%"));
-        assert_eq!(text(0, 820_161).as_deref(), Some("0,00\u{a0}%"));
+        assert_eq!(text(820_160, 820_161).as_deref(), Some("99,99%"));
+        assert_eq!(text(820_161, 820_161).as_deref(), Some("100,00%"));
+        assert_eq!(text(1, 820_161).as_deref(), Some("0,01%"));
+        assert_eq!(text(0, 820_161).as_deref(), Some("0,00%"));
         assert_eq!(text(0, 0), None);
     }
 

@@ -7,16 +7,13 @@ use tally::contest::{Contest, ContestOption};
 
 use super::number::{Share, percent};
 use super::region::{votes_at, votes_sum};
-
-/// KPU's neutral colours, for options that name none.
-const COLORS: [&str; 6] = ["#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483"];
-/// Patterns in `options.html`, numbered from 1.
-const PATTERNS: usize = 6;
+use api_contract::labels::{OptionLabel, labels};
 
 /// One bar.
 pub(super) struct OptionLine {
     pub(super) number: String,
     pub(super) name: String,
+    pub(super) short_name: String,
     pub(super) party: Option<String>,
     /// Says that votes on the forms do not count.
     pub(super) disqualified: Option<String>,
@@ -25,7 +22,8 @@ pub(super) struct OptionLine {
     pub(super) percent: String,
     pub(super) length: String,
     pub(super) color: String,
-    pub(super) pattern: usize,
+    /// The classes with which the style sheet orders the bars by votes.
+    pub(super) rank: String,
     /// The votes of a party that name no candidate.
     pub(super) own_votes: String,
     pub(super) candidates: Vec<CandidateLine>,
@@ -41,6 +39,7 @@ pub(super) struct CandidateLine {
 /// A party with its candidates, or an option that stands alone.
 pub(super) struct List<'c> {
     pub(super) head: Choice<'c, ContestOption>,
+    pub(super) label: OptionLabel,
     candidates: Vec<Choice<'c, ContestOption>>,
 }
 
@@ -66,31 +65,44 @@ pub(super) fn strongest<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T)
 /// The lists of a contest, in the order of the ballot.
 pub(super) fn lists(contest: &Contest) -> Vec<List<'_>> {
     let mut lists: Vec<List<'_>> = Vec::new();
+    let labels = labels(&contest.options);
     for choice in ballot::ballot(&contest.options) {
         let party = lists
             .last_mut()
             .filter(|list| list.head.option.is_party() && list.head.option.party == choice.option.party);
         match party {
             Some(party) if !choice.option.is_party() => party.candidates.push(choice),
-            _ => lists.push(List { head: choice, candidates: Vec::new() }),
+            _ => {
+                let label = labels.get(choice.position).cloned();
+                lists.extend(label.map(|label| List { head: choice, label, candidates: Vec::new() }));
+            }
         }
     }
     lists
 }
 
-pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
+/// The lists with the most votes: one, several in a tie, or none before the first vote.
+pub(super) fn leaders<'l, 'c>(lists: &'l [List<'c>], totals: &Totals) -> Vec<&'l List<'c>> {
+    let most = lists.iter().map(|list| list.votes(totals)).max().filter(|most| *most > 0);
+    lists.iter().filter(|list| Some(list.votes(totals)) == most).collect()
+}
+
+/// `scale` is the percentage that a whole bar stands for.
+pub(super) fn lines(lists: &[List<'_>], totals: &Totals, scale: u32) -> Vec<OptionLine> {
     let whole = votes_sum(totals);
+    let all: Vec<u64> = lists.iter().map(|list| list.votes(totals)).collect();
     let candidate = |choice: &Choice<'_, ContestOption>| CandidateLine {
         number: choice.number(),
         name: choice.option.name.clone(),
         votes: grouped(votes_at(totals, choice.position)),
         disqualified: disqualified(totals.votes.at(choice.position), votes_at(totals, choice.position)),
     };
-    let line = |(place, list): (usize, &List<'_>)| {
-        let (option, votes) = (list.head.option, list.votes(totals));
+    let line = |(list, votes): (&List<'_>, u64)| {
+        let (option, rank) = (list.head.option, all.iter().filter(|other| **other > votes).count().min(99));
         OptionLine {
             number: list.head.number(),
             name: option.name.clone(),
+            short_name: list.label.short_name.clone(),
             party: option.party.clone().filter(|_| !option.is_party()),
             disqualified: disqualified(
                 list.positions().map(|position| totals.votes.at(position)).sum(),
@@ -99,28 +111,19 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals) -> Vec<OptionLine> {
             count: votes,
             votes: grouped(votes),
             percent: percent(votes, whole),
-            length: Share::of(votes, whole).map_or_else(|| "0%".to_owned(), Share::length),
-            color: color(option, place),
-            pattern: (place % PATTERNS).saturating_add(1),
+            length: Share::of(votes, whole)
+                .map_or_else(|| "0%".to_owned(), |share| share.on_scale(scale).length()),
+            color: list.label.color.clone(),
+            rank: format!("t{} u{}", rank / 10, rank % 10),
             own_votes: grouped(votes_at(totals, list.head.position)),
             candidates: list.candidates.iter().map(candidate).collect(),
         }
     };
-    lists.iter().enumerate().map(line).collect()
+    lists.iter().zip(all.iter().copied()).map(line).collect()
 }
 
 /// The note on a line that has fewer votes than the forms give it.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> Option<String> {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     (counted < on_forms).then(|| format!("{word}; di formulir {} suara", grouped(on_forms)))
-}
-
-fn color(option: &ContestOption, place: usize) -> String {
-    let given = option.color.as_deref().filter(|color| {
-        color
-            .strip_prefix('#')
-            .is_some_and(|digits| digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit()))
-    });
-    let own = || COLORS.get(place.checked_rem(COLORS.len())?).copied();
-    given.or_else(own).unwrap_or("#8CB9BD").to_owned()
 }

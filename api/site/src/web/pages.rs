@@ -67,6 +67,7 @@ pub fn public_pages(
         .route("/janggal/{contest}/{region}", get(state_page))
         .route("/kursi/{contest}/{region}", get(state_page))
         .route("/sisip/{contest}/{region}", get(state_page))
+        .route("/layar/{contest}/{region}", get(state_page))
         .route("/gambar/{contest}/{file}", get(state_page))
         .route("/tren/{contest}/{region}", get(trend_page))
         .route("/tentang", get(state_page))
@@ -201,7 +202,7 @@ async fn trend_page(
     let address = client_address(request.extensions());
     let page = async {
         let view = pages.queries.local()?;
-        let Some(contest) = trend::find(&*view, place)? else { return Ok(Err(not_found())) };
+        let Some(contest) = crate::trend::find(&*view, place)? else { return Ok(Err(not_found())) };
         if !pages.trends.reach(&pages.queries, view.index()).await {
             let mut early = not_now(&EARLY, StatusCode::SERVICE_UNAVAILABLE, SOON_S);
             early.headers_mut().insert(header::REFRESH, HeaderValue::from(SOON_S));

@@ -1,122 +1,67 @@
-//! A region's result as a PNG, for link previews. Integer arithmetic only, so all nodes make the same bytes.
+//! A region's result as a PNG, for link previews.
 
 use api_reads::ports::ReadError;
 use bytes::Bytes;
-use image::codecs::png::{CompressionType, FilterType, PngEncoder};
-use image::{Rgb, RgbImage};
-use noto_sans_mono_bitmap::{FontWeight, RasterHeight, get_raster, get_raster_width};
+use image::Rgb;
 
+use super::canvas::{Canvas, DEMO, INK, PAPER, Pen, QUIET, TRACK, rgb};
 use super::options::OptionLine;
 use super::region::RegionPage;
-use super::sharing::{previewed, shortened};
+use super::sharing::previewed;
 
-/// The 1.91 to 1 of link previews. Small, because they are shown small and the font is a bitmap.
-pub(super) const WIDTH: u32 = 720;
-pub(super) const HEIGHT: u32 = 378;
-const MARGIN: u32 = 24;
+/// The 1.91 to 1 of link previews, which are shown small.
+const WIDTH: u32 = 720;
+const HEIGHT: u32 = 378;
+const MARGIN: u32 = 28;
 const RIGHT: u32 = WIDTH - MARGIN;
 const BAR_WIDTH: u32 = RIGHT - MARGIN;
 /// Where the names of options end and their shares begin.
-const SHARE_LEFT: u32 = RIGHT - 124;
-const HEADER_HEIGHT: u32 = 80;
-const FOOTER_TOP: u32 = HEIGHT - 64;
-const ROW_HEIGHT: usize = 54;
+const SHARE_LEFT: u32 = RIGHT - 130;
+const HEADER_HEIGHT: u32 = 84;
+const FOOTER_TOP: u32 = HEIGHT - 62;
 
-const PAPER: Rgb<u8> = Rgb([0xff, 0xff, 0xff]);
 const BRAND: Rgb<u8> = Rgb([0x12, 0x46, 0x4f]);
-const INK: Rgb<u8> = Rgb([0x1d, 0x26, 0x29]);
-const TRACK: Rgb<u8> = Rgb([0xec, 0xea, 0xe4]);
-const BAR: Rgb<u8> = Rgb([0x2b, 0x7a, 0x83]);
 const NOTICE: Rgb<u8> = Rgb([0xfd, 0xf3, 0xd8]);
 
-type Font = (FontWeight, RasterHeight);
-const LARGE: Font = (FontWeight::Bold, RasterHeight::Size32);
-const SMALL: Font = (FontWeight::Regular, RasterHeight::Size24);
-const SMALL_BOLD: Font = (FontWeight::Bold, RasterHeight::Size24);
-
-struct Canvas(RgbImage);
-
-impl Canvas {
-    /// Blends a colour into a pixel, with an opacity from 0 to 255.
-    fn paint(&mut self, (x, y): (u32, u32), color: Rgb<u8>, cover: u8) {
-        let Some(pixel) = self.0.get_pixel_mut_checked(x, y) else { return };
-        let part = |value: u8, weight: u8| u16::from(value).saturating_mul(weight.into());
-        for (channel, ink) in pixel.0.iter_mut().zip(color.0) {
-            *channel =
-                u8::try_from(part(ink, cover).saturating_add(part(*channel, !cover)) / 255).unwrap_or(ink);
-        }
-    }
-
-    fn fill(&mut self, (left, top): (u32, u32), (width, height): (u32, u32), color: Rgb<u8>) {
-        for y in top..top.saturating_add(height).min(HEIGHT) {
-            for x in left..left.saturating_add(width).min(WIDTH) {
-                self.0.put_pixel(x, y, color);
-            }
-        }
-    }
-
-    /// Writes one line that ends before `right`.
-    fn write(
-        &mut self,
-        (left, top, right): (u32, u32, u32),
-        (weight, size): Font,
-        color: Rgb<u8>,
-        text: &str,
-    ) {
-        let advance = get_raster_width(weight, size);
-        let chars_max =
-            usize::try_from(right.saturating_sub(left)).ok().and_then(|width| width.checked_div(advance));
-        let text = shortened(text, chars_max.unwrap_or(0));
-        for (left, character) in (left..).step_by(advance).zip(text.chars()) {
-            let character = match character {
-                '\u{2010}'..='\u{2015}' => '-',
-                '\u{2018}' | '\u{2019}' => '\'',
-                '\u{a0}' => ' ',
-                other => other,
-            };
-            let Some(glyph) = get_raster(character, weight, size).or_else(|| get_raster('?', weight, size))
-            else {
-                continue;
-            };
-            for (y, row) in (top..).zip(glyph.rows()) {
-                for (x, cover) in (left..).zip(row.iter()).filter(|(_, cover)| **cover > 0) {
-                    self.paint((x, y), color, *cover);
-                }
-            }
-        }
-    }
-
-    fn option(&mut self, top: u32, option: &OptionLine, all_votes: u64) {
-        let mark = if option.count == 0 && option.disqualified.is_some() { "(dibatalkan) " } else { "" };
-        let name = format!("{}. {mark}{}", option.number, option.name);
-        self.write((MARGIN, top.saturating_add(6), SHARE_LEFT), SMALL_BOLD, INK, &name);
-        self.write((SHARE_LEFT, top, WIDTH), LARGE, INK, &format!("{:>8}", option.percent));
-        let length = option.count.saturating_mul(BAR_WIDTH.into()).checked_div(all_votes).unwrap_or(0);
-        let corner = (MARGIN, top.saturating_add(34));
-        self.fill(corner, (BAR_WIDTH, 12), TRACK);
-        self.fill(corner, (u32::try_from(length).unwrap_or(0), 12), BAR);
-    }
+/// `whole` is the number of votes that fills a bar.
+fn draw_option(canvas: &mut Canvas, top: u32, option: &OptionLine, whole: u64) {
+    let mark = if option.count == 0 && option.disqualified.is_some() { "(dibatalkan) " } else { "" };
+    let name = format!("{}. {mark}{}", option.number, option.short_name);
+    canvas.write((MARGIN, top + 24, SHARE_LEFT), Pen::bold(30, INK), &name);
+    canvas.write((SHARE_LEFT, top + 24, RIGHT), Pen::bold(36, INK).flush_right(), &option.percent);
+    let length = (option.count * u64::from(BAR_WIDTH)).checked_div(whole).unwrap_or(0);
+    canvas.fill((MARGIN, top + 32), (BAR_WIDTH, 14), TRACK);
+    canvas.fill(
+        (MARGIN, top + 32),
+        (u32::try_from(length).unwrap_or(0).min(BAR_WIDTH), 14),
+        rgb(&option.color),
+    );
 }
 
 /// Draws the picture.
 pub(super) fn png(page: &RegionPage) -> Result<Bytes, ReadError> {
-    let mut canvas = Canvas(RgbImage::from_pixel(WIDTH, HEIGHT, PAPER));
+    let mut canvas = Canvas::new(WIDTH, HEIGHT);
     canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);
-    canvas.write((MARGIN, 10, RIGHT), SMALL, PAPER, &page.contest_name);
-    canvas.write((MARGIN, 38, RIGHT), LARGE, PAPER, &page.name);
-    let all_votes = page.options.iter().map(|option| option.count).fold(0, u64::saturating_add);
-    for (top, option) in (HEADER_HEIGHT + 10..).step_by(ROW_HEIGHT).zip(previewed(&page.options)) {
-        canvas.option(top, option, all_votes);
+    let mut right = RIGHT;
+    // At the top too, so that the mark survives a cropped footer.
+    if page.frame.demo.is_some() {
+        right -= 150;
+        canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), DEMO);
+        canvas.write((right, 44, RIGHT), Pen::bold(50, PAPER).flush_right(), "DEMO");
+        canvas.write((right, 68, RIGHT), Pen::regular(24, PAPER).flush_right(), "angka rekaan");
+    }
+    canvas.write((MARGIN, 30, right), Pen::regular(25, PAPER), &page.contest_name);
+    canvas.write((MARGIN, 66, right), Pen::bold(42, PAPER), &page.name);
+    let whole =
+        page.options.iter().map(|option| option.count).sum::<u64>() * u64::from(page.axis.scale) / 100;
+    let options = previewed(&page.options);
+    let step = if options.len() > 3 { 54 } else { 70 };
+    for (top, option) in (HEADER_HEIGHT + step / 2 - 17..).step_by(step as usize).zip(options) {
+        draw_option(&mut canvas, top, option, whole);
     }
     canvas.fill((0, FOOTER_TOP), (WIDTH, HEIGHT), NOTICE);
     let state = format!("{} TPS masuk, {}", page.progress.percent, page.state_time);
-    canvas.write((MARGIN, FOOTER_TOP + 8, RIGHT), SMALL_BOLD, INK, &state);
-    canvas.write((MARGIN, FOOTER_TOP + 34, RIGHT), SMALL, INK, page.frame.caveat());
-    let mut bytes = Vec::new();
-    let encoder = PngEncoder::new_with_quality(&mut bytes, CompressionType::Level(3), FilterType::NoFilter);
-    canvas
-        .0
-        .write_with_encoder(encoder)
-        .map_err(|error| ReadError::Store(format!("cannot encode the picture: {error}")))?;
-    Ok(bytes.into())
+    canvas.write((MARGIN, FOOTER_TOP + 26, RIGHT), Pen::bold(25, INK), &state);
+    canvas.write((MARGIN, FOOTER_TOP + 50, RIGHT), Pen::regular(24, QUIET), &page.frame.caveat());
+    Ok(canvas.png().map_err(|error| ReadError::Store(format!("cannot encode the picture: {error}")))?.into())
 }

@@ -21,12 +21,14 @@ use super::amendments::{self, Entry};
 use super::children::{self, Child};
 use super::comparison::{self, Comparison};
 use super::frame::{Conditions, Frame};
+use super::headline::{self, Axis, Goal, Headline};
 use super::moment::{self, Zone};
 use super::number::Share;
 use super::options::{self, List, OptionLine};
 use super::tiles::{self, TileMap};
 use super::trail::{self, Choice, Step};
 use super::{seats, sharing, trend, words};
+use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
 /// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
@@ -55,6 +57,8 @@ pub(super) struct RegionPage {
     index: String,
     pub(super) progress: Progress,
     pub(super) options: Vec<OptionLine>,
+    pub(super) headline: Option<Headline>,
+    pub(super) axis: Axis,
     has_candidates: bool,
     /// Names and URLs.
     constituencies: Vec<(String, String)>,
@@ -123,7 +127,9 @@ pub(super) fn render(
     let choices = trail::choices(view, contest, code, |other| trail::region_address(other, code));
     let parts = view.catalog().election(&contest.id).map(|election| election.constituencies_in(code));
     let lists = standing(contest, parts);
-    let options = options::lines(&lists, &page.totals);
+    let long_ballot = contest.options.len() > COLUMNS_MAX;
+    let axis = headline::axis(&lists, &page, goal(view, contest, code)?, long_ballot);
+    let (options, progress) = (options::lines(&lists, &page.totals, axis.scale), progress(&page.progress));
     // A region may have several constituencies; one of them must not look like the whole region's result.
     let whole = elections::covering(view, contest, code);
     let partial = parts.is_none() && whole.id != contest.id;
@@ -152,18 +158,20 @@ pub(super) fn render(
         state_time: moment::written(time, Zone::of(code)),
         version: grouped(page.as_of.version),
         index: grouped(page.as_of.index),
-        progress: progress(&page.progress),
+        headline: headline::headline(&lists, &page.totals, &progress.percent),
+        axis,
+        progress,
         has_candidates: options.iter().any(|line| !line.candidates.is_empty()),
         options,
         constituencies: constituencies(parts.unwrap_or_default()),
         seats: seats::address(view, contest, code)?,
         sums: sum_lines(&page, api_reads::shares::read(view, &contest.id, code)?),
         columns: columns(contest),
-        long_ballot: contest.options.len() > COLUMNS_MAX,
+        long_ballot,
         children_word: words::children(code.level()),
         children_are_stations: code.level() == Level::Village,
         children: children::rows(view, &page, contest, &lists),
-        map: if code.level() == Level::Nation && !partial { tiles::map(&page) } else { None },
+        map: tiles::map(&page, if view.maps_leaders() { &lists } else { &[] }).filter(|_| !partial),
         anomalies: format!("/janggal/{}/{code}", contest.id),
         files: files(contest, &page),
         withdrawn: amendments::withdrawn_stations(view, code)?,
@@ -172,6 +180,17 @@ pub(super) fn render(
     };
     rendered.frame.preview = Some(sharing::preview(&rendered, &view.site_url(), code));
     Ok(Some(rendered))
+}
+
+/// The line that counts on this page. Both rules apply only to the whole result.
+fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Option<Goal>, ReadError> {
+    let Some(election) = view.catalog().election(&contest.id) else {
+        let is_national = code == RegionCode::NATION && contest.region() == code;
+        return Ok((contest.kind == "ppwp" && is_national).then_some(Goal::Majority));
+    };
+    let threshold =
+        api_reads::seats::council(view, election, code)?.map(|seats| seats.plan.threshold_basis_points);
+    Ok(threshold.filter(|threshold| *threshold > 0).map(Goal::Threshold))
 }
 
 /// A contest's lists. For an election, only those that run in one of the given constituencies.
@@ -217,8 +236,8 @@ fn constituencies(parts: &[Arc<Constituency>]) -> Vec<(String, String)> {
 fn files(contest: &Contest, page: &ResultsPage) -> Vec<FileLink> {
     const FILES: [(&str, &str, &str); 6] = [
         ("people.xlsx", "Excel", "satu baris tiap TPS"),
-        ("people.csv", "CSV", "untuk Excel Indonesia"),
-        ("csv", "CSV", "untuk program"),
+        ("people.csv", "CSV titik koma", "untuk Excel Indonesia"),
+        ("csv", "CSV koma", "untuk program"),
         ("json", "JSON", "satu entri tiap TPS"),
         ("pdf", "PDF", "untuk dicetak"),
         ("cdf.json", "NIST CDF", "SP 1500-100"),
@@ -281,6 +300,9 @@ fn columns(contest: &Contest) -> Vec<Column> {
     if contest.options.len() > COLUMNS_MAX {
         return Vec::new();
     }
-    let choices = ballot::ballot(&contest.options).into_iter();
-    choices.map(|choice| Column { number: choice.number(), name: choice.option.name.clone() }).collect()
+    let (choices, labels) = (ballot::ballot(&contest.options).into_iter(), labels(&contest.options));
+    let name = |position: usize| Some(labels.get(position)?.short_name.clone());
+    choices
+        .filter_map(|choice| Some(Column { number: choice.number(), name: name(choice.position)? }))
+        .collect()
 }

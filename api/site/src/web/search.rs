@@ -51,11 +51,15 @@ pub(super) fn page(
             Some(Some(contest)) => format!("/{}/{}", contest.id, result.code),
             Some(None) => "/".to_owned(),
         };
-        let names: Vec<String> = result.path.into_iter().skip(1).map(|step| step.name).rev().collect();
+        let mut names: Vec<String> = result.path.into_iter().skip(1).map(|step| step.name).collect();
+        // Many stations have the same number, so their village comes first.
+        let village = names.pop_if(|_| region.is_none());
+        names.reverse();
         Line {
             kind: region.map_or("TPS", |region| words::level(region.level())),
             path: names.join(", "),
-            name: result.name,
+            name: village
+                .map_or_else(|| result.name.clone(), |village| format!("{village}, {}", result.name)),
             code: result.code,
             address,
         }

@@ -12,7 +12,9 @@ use tally::seats::WHOLE_BASIS_POINTS;
 use tally::units;
 
 use super::frame::{Conditions, Frame};
+use super::hemicycle::{Hemicycle, hemicycle};
 use super::number::percent;
+use api_contract::labels::{OptionLabel, labels};
 
 #[derive(Template)]
 #[template(path = "seats.html")]
@@ -26,6 +28,7 @@ pub(super) struct EstimatePage {
     threshold: String,
     seats: u64,
     undecided: u64,
+    labels: Vec<OptionLabel>,
 }
 
 #[expect(
@@ -43,7 +46,27 @@ impl EstimatePage {
     }
 
     fn party(&self, quotient: &SeatQuotient) -> &str {
-        self.page.parties.iter().find(|party| party.id == quotient.party).map_or("", |party| &party.name)
+        self.label(&quotient.party).map_or("", |label| &label.short_name)
+    }
+
+    fn label(&self, party: &str) -> Option<&OptionLabel> {
+        self.labels.iter().find(|label| label.id == party)
+    }
+
+    /// The parties with seats, the largest first.
+    fn winners(&self) -> Vec<(&OptionLabel, u64)> {
+        let parties = self.page.parties.iter().filter(|party| party.seats > 0);
+        let mut winners: Vec<_> =
+            parties.filter_map(|party| Some((self.label(&party.id)?, units::to_u64(party.seats)))).collect();
+        winners.sort_by_key(|(_, seats)| std::cmp::Reverse(*seats));
+        winners
+    }
+
+    fn picture(&self) -> Option<Hemicycle> {
+        let winners = self.winners().into_iter();
+        let parties =
+            winners.map(|(label, seats)| (label.short_name.clone(), Some(label.color.clone()), seats));
+        hemicycle(parties.chain([("Belum terbagi".to_owned(), None, self.undecided)]).collect())
     }
 
     /// With two decimals, rounded down.
@@ -105,6 +128,7 @@ pub(super) fn render(
         threshold: percent(page.threshold_basis_points.into(), WHOLE_BASIS_POINTS.into()),
         seats: page.constituencies.iter().map(|part| u64::from(part.seats)).sum(),
         undecided: page.constituencies.iter().map(undecided).sum(),
+        labels: labels(&election.summary().options),
         page,
     }))
 }

@@ -1,4 +1,4 @@
-//! A region's result for other sites: the text of a link preview, and a page for frames.
+//! A region's result for other sites: the text of a link preview, a page for frames, and one for television.
 
 use askama::Template;
 use tally::region::RegionCode;
@@ -10,6 +10,8 @@ use super::region::RegionPage;
 /// Most options in a preview and in its picture.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
+/// Most options on a television screen.
+const SCREEN_OPTIONS_MAX: usize = 8;
 
 /// The options that a preview names, in the order of the ballot.
 pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
@@ -17,7 +19,7 @@ pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
 }
 
 /// A text of at most `chars_max` characters; dots mark a cut.
-pub(super) fn shortened(text: &str, chars_max: usize) -> String {
+fn shortened(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
         return text.to_owned();
     }
@@ -31,7 +33,7 @@ pub(super) fn preview(page: &RegionPage, site: &str, code: RegionCode) -> Previe
         format!(
             " {}. {}: {}.",
             option.number,
-            shortened(&option.name, PREVIEW_NAME_CHARS_MAX),
+            shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX),
             option.percent
         )
     });
@@ -56,5 +58,23 @@ pub(super) struct EmbedPage {
 impl EmbedPage {
     pub(super) fn of(region: RegionPage, code: RegionCode) -> Self {
         Self { frame: Frame { preview: None, ..region.frame.clone() }, region, code }
+    }
+}
+
+/// The result in 16:9, without controls.
+#[derive(Template)]
+#[template(path = "screen.html")]
+pub(super) struct ScreenPage {
+    frame: Frame,
+    region: RegionPage,
+    /// Options that did not fit.
+    others: usize,
+}
+
+impl ScreenPage {
+    pub(super) fn of(mut region: RegionPage) -> Self {
+        let others = region.options.len().saturating_sub(SCREEN_OPTIONS_MAX);
+        region.options = options::strongest(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
+        Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }
     }
 }

@@ -46,17 +46,17 @@ impl StandIn {
         match self {
             Self::Search => (
                 "Cari TPS",
-                "Pencarian memerlukan simpul yang hidup, sedangkan salinan ini hanya berisi berkas. Telusuri dari daftar \
+                "Pencarian memerlukan server yang hidup, sedangkan salinan ini hanya berisi berkas. Telusuri dari daftar \
                  di bawah: provinsi, kabupaten atau kota, kecamatan, lalu kelurahan.",
             ),
             Self::Status => (
-                "Status simpul",
-                "Halaman ini salinan dan tidak tahu keadaan simpul sekarang. Waktu dan versi datanya tertulis di tiap \
+                "Status server",
+                "Halaman ini salinan dan tidak tahu status server sekarang. Waktu dan versi datanya tertulis di tiap \
                  halaman hasil.",
             ),
             Self::Kiosk => (
                 "Kios",
-                "Layar kios memerlukan simpul yang hidup. Halaman hasil di bawah dapat dibuka di perangkat mana pun.",
+                "Layar kios memerlukan server yang hidup. Halaman hasil di bawah dapat dibuka di perangkat mana pun.",
             ),
         }
     }

@@ -44,8 +44,8 @@ struct MemberLine {
 
 /// Formats the cluster status for display.
 pub(super) fn page(status: Cluster, freshness: Freshness) -> StatusPage {
-    let title = "Status simpul \u{2013} Rakit".to_owned();
-    let mut frame = Frame::new(title, Conditions::quiet(freshness.leader_age_ms));
+    let title = "Status server \u{2013} Rakit".to_owned();
+    let mut frame = Frame::new(title, Conditions::of(freshness));
     frame.next_poll_ms = POLL_MS;
     frame.data_address = Some("/api/v1/status".to_owned());
     let leader = status.leader;
@@ -66,7 +66,7 @@ pub(super) fn page(status: Cluster, freshness: Freshness) -> StatusPage {
         leader_age: age(freshness.leader_age_ms),
         name: status.name,
         cluster: status.cluster,
-        leader: leader.map_or_else(|| "belum diketahui".to_owned(), |leader| format!("simpul {leader}")),
+        leader: leader.map_or_else(|| "belum diketahui".to_owned(), |leader| format!("server {leader}")),
         term: status.term,
         epoch: status.epoch,
         level: status.level,

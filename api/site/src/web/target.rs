@@ -24,6 +24,8 @@ pub enum Target {
     Seats(ContestId, RegionCode),
     /// `/sisip/{contest}/{region}`: the result for a frame on another site.
     Embed(ContestId, RegionCode),
+    /// `/layar/{contest}/{region}`: the result in 16:9, for television.
+    Screen(ContestId, RegionCode),
     /// `/gambar/{contest}/{region}.png`: the result as a picture.
     Picture(ContestId, RegionCode),
     /// `/tentang`.
@@ -35,7 +37,7 @@ impl Target {
     #[must_use]
     pub const fn kind(self) -> Kind {
         match self {
-            Self::Embed(..) => Kind::Embedded,
+            Self::Embed(..) | Self::Screen(..) => Kind::Embedded,
             Self::Picture(..) => Kind::Picture,
             Self::Home
             | Self::Region(..)
@@ -75,6 +77,9 @@ impl Target {
             }
             ("sisip", Some(region)) => {
                 Some(Self::Embed(ContestId::parse(second)?, RegionCode::parse(region)?))
+            }
+            ("layar", Some(region)) => {
+                Some(Self::Screen(ContestId::parse(second)?, RegionCode::parse(region)?))
             }
             ("gambar", Some(file)) => {
                 Some(Self::Picture(ContestId::parse(second)?, RegionCode::parse(file.strip_suffix(".png")?)?))

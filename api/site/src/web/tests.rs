@@ -22,7 +22,7 @@ fn page(country: &Country, path: &str) -> String {
 }
 
 fn page_with(country: &Country, path: &str, stale: bool) -> Option<String> {
-    let conditions = Conditions { stale, next_poll_ms: 15_000 };
+    let conditions = Conditions { stale, ..Conditions::quiet(0) };
     let view = country.local().unwrap();
     let rendered = render(&*view, Target::parse(path)?, conditions).unwrap()?;
     Some(String::from_utf8(rendered.body.to_vec()).unwrap())
@@ -299,7 +299,7 @@ async fn the_status_page_shows_members_leader_and_lag() {
     let shown = text(&shown);
     assert_eq!(status, StatusCode::OK);
     for part in
-        ["Menurut simpul 2", "Pemimpin simpul 1", "Tidak terjangkau", "1.234", "kurang dari 1 detik lalu"]
+        ["Menurut server 2", "Server utama server 1", "Tidak terjangkau", "1.234", "kurang dari 1 detik lalu"]
     {
         assert!(shown.contains(part), "{part} is not in {shown}");
     }

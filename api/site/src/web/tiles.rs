@@ -1,66 +1,78 @@
 //! A tile map of the nation: one square per province, near its geographic position, and one for votes abroad.
 //!
-//! All squares have the same size and show counting progress, never the leader. A province without a tile still appears
-//! in the table.
+//! All squares have the same size. Each has the leader's ballot number and colour, and the progress of the count. A
+//! province without a tile still appears in the table.
+
+use std::ops::Range;
 
 use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultsPage};
 use api_contract::dto::text::grouped;
 
-use super::number::Share;
+use super::canvas::is_dark;
+use super::headline::ABROAD;
+use super::number::{Share, percent};
+use super::options::{List, leaders};
 
-/// Side of a square, in SVG units. With 13 columns, each is 24 pixels on the narrowest phone.
-const SIDE: u32 = 24;
-/// Side of the visible part, without the gap.
-const INNER: u32 = SIDE - 2;
-/// Size of the grid.
-const COLUMNS: u32 = 13;
-const ROWS: u32 = 7;
+/// Side of a square and of its visible part, in SVG units.
+const SIDE: u32 = 48;
+const INNER: u64 = 46;
+/// The columns and the number of rows of the west and the east. A phone shows one below the other, so names stay legible.
+const HALVES: [(Range<u32>, u32); 2] = [(0..7, 7), (7..13, 6)];
+/// A line of a name with more letters is squeezed into its square.
+const LETTERS_MAX: usize = 7;
 
-/// Province code, abbreviation (ISO 3166-2:ID; LN for abroad), column and row.
+/// Province code, name in the press, column and row.
 const PLACES: [(&str, &str, u32, u32); 39] = [
-    ("11", "AC", 0, 0),
-    ("12", "SU", 1, 1),
-    ("14", "RI", 2, 1),
-    ("21", "KR", 3, 1),
-    ("13", "SB", 1, 2),
-    ("15", "JA", 2, 2),
-    ("17", "BE", 1, 3),
-    ("16", "SS", 2, 3),
-    ("19", "BB", 3, 3),
-    ("18", "LA", 2, 4),
-    ("31", "JK", 4, 4),
-    ("36", "BT", 3, 5),
-    ("32", "JB", 4, 5),
-    ("33", "JT", 5, 5),
-    ("35", "JI", 6, 5),
-    ("34", "YO", 5, 6),
-    ("51", "BA", 7, 5),
-    ("52", "NB", 8, 5),
-    ("53", "NT", 9, 5),
-    ("65", "KU", 6, 0),
-    ("61", "KB", 5, 1),
-    ("64", "KI", 6, 1),
-    ("62", "KT", 5, 2),
-    ("63", "KS", 6, 2),
-    ("75", "GO", 8, 1),
-    ("71", "SA", 9, 1),
-    ("72", "ST", 8, 2),
-    ("76", "SR", 7, 3),
-    ("73", "SN", 8, 3),
-    ("74", "SG", 9, 3),
-    ("82", "MU", 10, 0),
-    ("81", "MA", 10, 3),
-    ("96", "PD", 11, 1),
-    ("92", "PB", 11, 2),
-    ("91", "PA", 12, 2),
-    ("94", "PT", 11, 4),
-    ("95", "PE", 12, 3),
-    ("93", "PS", 12, 4),
-    ("99", "LN", 0, 6),
+    ("11", "Aceh", 0, 0),
+    ("12", "Sumut", 1, 1),
+    ("14", "Riau", 2, 1),
+    ("21", "Kepri", 3, 1),
+    ("13", "Sumbar", 1, 2),
+    ("15", "Jambi", 2, 2),
+    ("17", "Bengkulu", 1, 3),
+    ("16", "Sumsel", 2, 3),
+    ("19", "Babel", 3, 3),
+    ("18", "Lampung", 2, 4),
+    ("31", "Jakarta", 4, 4),
+    ("36", "Banten", 3, 5),
+    ("32", "Jabar", 4, 5),
+    ("33", "Jateng", 5, 5),
+    ("35", "Jatim", 6, 5),
+    ("34", "DIY", 5, 6),
+    ("51", "Bali", 7, 5),
+    ("52", "NTB", 8, 5),
+    ("53", "NTT", 9, 5),
+    ("65", "Kaltara", 6, 0),
+    ("61", "Kalbar", 5, 1),
+    ("64", "Kaltim", 6, 1),
+    ("62", "Kalteng", 5, 2),
+    ("63", "Kalsel", 6, 2),
+    ("75", "Gorontalo", 8, 1),
+    ("71", "Sulut", 9, 1),
+    ("72", "Sulteng", 8, 2),
+    ("76", "Sulbar", 7, 3),
+    ("73", "Sulsel", 8, 3),
+    ("74", "Sultra", 9, 3),
+    ("82", "Malut", 10, 0),
+    ("81", "Maluku", 10, 3),
+    ("96", "Papua Barat Daya", 11, 1),
+    ("92", "Papua Barat", 11, 2),
+    ("91", "Papua", 12, 2),
+    ("94", "Papua Tengah", 11, 4),
+    ("95", "Papua Pegunungan", 12, 3),
+    ("93", "Papua Selatan", 12, 4),
+    ("99", "Luar negeri", 0, 6),
 ];
 
 /// The map.
 pub(super) struct TileMap {
+    pub(super) halves: Vec<Half>,
+    /// Whether it has the view of who leads.
+    pub(super) has_leaders: bool,
+    pub(super) legend: Vec<LegendLine>,
+}
+
+pub(super) struct Half {
     pub(super) width: u32,
     pub(super) height: u32,
     pub(super) tiles: Vec<Tile>,
@@ -69,53 +81,103 @@ pub(super) struct TileMap {
 /// One province.
 pub(super) struct Tile {
     pub(super) address: String,
-    pub(super) letters: &'static str,
-    /// Name and progress in words.
+    /// Each line of its name: the text, its baseline, and whether it is squeezed.
+    pub(super) name: Vec<(&'static str, u32, bool)>,
+    /// Name, progress and leader in words.
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
-    /// Top and height of the filled part, which shows the share reported.
-    pub(super) filled_top: u32,
-    pub(super) filled: u32,
-    pub(super) complete: bool,
+    /// Height of the filled part, which shows the share reported, and that share in whole percent.
+    pub(super) filled: u64,
+    pub(super) progress: u64,
+    /// The leader's ballot number, or a word for a tie.
+    pub(super) mark: String,
+    pub(super) color: Option<String>,
+    pub(super) is_dark: bool,
 }
 
-/// The map for a page whose children are provinces. `None` if fewer than two have a tile.
-pub(super) fn map(page: &ResultsPage) -> Option<TileMap> {
-    let tiles: Vec<Tile> = page.children.iter().filter_map(|child| tile(page, child)).collect();
-    (tiles.len() > 1).then_some(TileMap {
-        width: COLUMNS.saturating_mul(SIDE),
-        height: ROWS.saturating_mul(SIDE),
-        tiles,
+/// A contestant that leads somewhere.
+pub(super) struct LegendLine {
+    pub(super) number: String,
+    pub(super) name: String,
+    pub(super) color: String,
+    pub(super) places: String,
+}
+
+/// The map for a page whose children are provinces; `None` if fewer than two have a tile. Without lists it shows only
+/// the progress.
+pub(super) fn map(page: &ResultsPage, lists: &[List<'_>]) -> Option<TileMap> {
+    let placed = page.children.iter().filter_map(|child| {
+        let ResultChild::Region(line) = child else { return None };
+        Some((line, PLACES.iter().find(|(code, ..)| *code == line.code)?))
+    });
+    let provinces: Vec<_> = placed.collect();
+    let half = |(columns, rows): &(Range<u32>, u32)| {
+        let own = provinces.iter().filter(|(_, (_, _, column, _))| columns.contains(column));
+        let tiles = own.map(|(line, (_, name, column, row))| Tile {
+            address: format!("/{}/{}", page.contest, line.code),
+            left: (column - columns.start) * SIDE,
+            top: row * SIDE,
+            ..tile(line, name, lists)
+        });
+        Half { width: (columns.end - columns.start) * SIDE, height: rows * SIDE, tiles: tiles.collect() }
+    };
+    let sole_leaders: Vec<(&str, usize)> = (provinces.iter())
+        .filter_map(|(line, _)| match leaders(lists, &line.totals)[..] {
+            [only] => Some((line.code.as_str(), only.head.position)),
+            _ => None,
+        })
+        .collect();
+    (provinces.len() > 1).then(|| TileMap {
+        halves: HALVES.iter().map(half).filter(|half| !half.tiles.is_empty()).collect(),
+        has_leaders: !lists.is_empty(),
+        legend: lists.iter().filter_map(|list| legend_line(list, &sole_leaders)).collect(),
     })
 }
 
-fn tile(page: &ResultsPage, child: &ResultChild) -> Option<Tile> {
-    let ResultChild::Region(line) = child else { return None };
-    let (_, letters, column, row) = PLACES.into_iter().find(|(code, ..)| *code == line.code)?;
-    let progress = &line.progress;
-    let filled =
-        u64::from(INNER).saturating_mul(progress.reported).checked_div(progress.stations).unwrap_or(0);
-    let filled = u32::try_from(filled).unwrap_or(INNER).min(INNER);
-    let (left, top) = (column.saturating_mul(SIDE), row.saturating_mul(SIDE));
-    Some(Tile {
-        address: format!("/{}/{}", page.contest, line.code),
-        letters,
-        title: title(line),
-        left,
-        top,
-        filled_top: top.saturating_add(1).saturating_add(INNER.saturating_sub(filled)),
-        filled,
-        complete: progress.stations > 0 && progress.reported == progress.stations,
-    })
+fn legend_line(list: &List<'_>, sole_leaders: &[(&str, usize)]) -> Option<LegendLine> {
+    let led = sole_leaders.iter().filter(|(_, position)| *position == list.head.position);
+    let (abroad, home): (Vec<_>, Vec<_>) = led.map(|(code, _)| *code).partition(|code| *code == ABROAD);
+    let places = match (home.len(), abroad.is_empty()) {
+        (0, true) => return None,
+        (0, false) => "luar negeri".to_owned(),
+        (count, true) => format!("{count} provinsi"),
+        (count, false) => format!("{count} provinsi dan luar negeri"),
+    };
+    let (name, color) = (list.label.short_name.clone(), list.label.color.clone());
+    Some(LegendLine { number: list.head.number(), name, color, places })
 }
 
-fn title(line: &ResultRegionLine) -> String {
-    let progress = &line.progress;
-    let share = Share::of_progress(progress.reported, progress.stations);
-    let percent = share.map_or_else(|| "0\u{a0}%".to_owned(), Share::text);
-    let (reported, stations) = (grouped(progress.reported), grouped(progress.stations));
-    format!("{}: {percent}, {reported} dari {stations} TPS masuk", line.name)
+/// A tile without its place.
+fn tile(line: &ResultRegionLine, name: &'static str, lists: &[List<'_>]) -> Tile {
+    let (reported, stations) = (line.progress.reported, line.progress.stations);
+    let part_of = |whole: u64| (whole * reported).checked_div(stations).unwrap_or(0).min(whole);
+    let done = Share::of_progress(reported, stations).map_or_else(|| "0%".to_owned(), Share::text);
+    let mut title =
+        format!("{}: {done}, {} dari {} TPS masuk", line.name, grouped(reported), grouped(stations));
+    let (mark, color) = match leaders(lists, &line.totals)[..] {
+        [] => ("\u{2013}".to_owned(), None),
+        [only] => {
+            let share = percent(only.votes(&line.totals), line.totals.counted().sum());
+            title = format!("{title}; nomor {} unggul dengan {share}", only.head.number());
+            (only.head.number(), Some(only.label.color.clone()))
+        }
+        _ => ("seri".to_owned(), None),
+    };
+    let lines =
+        name.split_once(' ').map_or_else(|| vec![(name, 37)], |(one, two)| vec![(one, 31), (two, 41)]);
+    Tile {
+        address: String::new(),
+        name: lines.into_iter().map(|(text, baseline)| (text, baseline, text.len() > LETTERS_MAX)).collect(),
+        title,
+        left: 0,
+        top: 0,
+        filled: part_of(INNER),
+        progress: part_of(100),
+        mark,
+        is_dark: color.as_deref().is_some_and(is_dark),
+        color,
+    }
 }
 
 #[cfg(test)]
@@ -127,9 +189,10 @@ mod tests {
     #[test]
     fn every_province_of_2024_has_one_place_of_its_own() {
         let codes: BTreeSet<&str> = PLACES.iter().map(|(code, ..)| *code).collect();
-        let letters: BTreeSet<&str> = PLACES.iter().map(|(_, letters, ..)| *letters).collect();
+        let names: BTreeSet<&str> = PLACES.iter().map(|(_, names, ..)| *names).collect();
         let places: BTreeSet<(u32, u32)> = PLACES.iter().map(|(_, _, column, row)| (*column, *row)).collect();
-        assert_eq!((codes.len(), letters.len(), places.len()), (39, 39, 39));
-        assert!(places.iter().all(|(column, row)| *column < COLUMNS && *row < ROWS));
+        assert_eq!((codes.len(), names.len(), places.len()), (39, 39, 39));
+        assert!(places.iter().all(|(column, row)| *column < HALVES[1].0.end
+            && *row < HALVES[usize::from(*column >= HALVES[1].0.start)].1));
     }
 }

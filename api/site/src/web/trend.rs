@@ -1,11 +1,10 @@
 //! The page of the count over time: shares, the lead and the progress as SVG, and the same as a table.
 
 use api_contract::dto::text::grouped;
-use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 use tally::contest::Contest;
-use tally::ids::{ContestId, LogTime};
+use tally::ids::LogTime;
 use tally::region::RegionCode;
 
 use super::frame::{Conditions, Frame};
@@ -23,6 +22,7 @@ const WHOLE: i64 = 10_000;
 /// Steps between the grid's lines, in hundredths of a percent.
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];
 const GRID_LINES_MAX: i64 = 6;
+const TICKS_MAX: u64 = 4;
 
 #[derive(Template)]
 #[template(path = "trend.html")]
@@ -30,8 +30,10 @@ pub(super) struct TrendPage {
     frame: Frame,
     region: RegionPage,
     address: String,
-    /// Ballot numbers and names, in the order of the ballot.
-    legend: Vec<(String, String)>,
+    /// In the order of the ballot.
+    legend: Vec<Contender>,
+    /// The time axis: distance from the left, and label.
+    ticks: Vec<(String, String)>,
     lead: Option<String>,
     charts: Vec<Chart>,
     first_time: String,
@@ -51,6 +53,8 @@ struct Line {
     /// Distance of its end from the top.
     end: String,
     label: String,
+    /// `None` for a line that is of no contender.
+    color: Option<String>,
 }
 
 struct TableRow {
@@ -64,6 +68,7 @@ struct TableRow {
 struct Contender {
     number: String,
     name: String,
+    color: String,
     positions: Vec<usize>,
 }
 
@@ -91,15 +96,6 @@ pub(super) fn address(view: &dyn StateView, contest: &Contest, region: RegionCod
     trend::is_kept(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
 }
 
-/// The contest of that name, if it has a series in the region.
-pub(super) fn find(
-    view: &dyn StateView,
-    (id, region): (ContestId, RegionCode),
-) -> Result<Option<std::sync::Arc<Contest>>, ReadError> {
-    let contest = elections::find(view, &id)?;
-    Ok(contest.filter(|contest| trend::subject(view, contest).id == id && trend::is_kept(contest, region)))
-}
-
 /// Renders the page; `None` where there is no such region.
 pub(super) fn render(
     view: &dyn StateView,
@@ -117,15 +113,14 @@ pub(super) fn render(
     let pair = ranked.first().copied().zip(ranked.get(1).copied());
     let lead = |point: &Point| pair.map_or(0, |(one, two)| one.share(point).saturating_sub(two.share(point)));
     let progress = |point: &Point| Share::of_progress(point.stations, region.stations);
-    let line =
-        |label: &str, value: &dyn Fn(&Point) -> i64| (label.to_owned(), points.iter().map(value).collect());
-    let shares = plotted.iter().map(|one| line(&one.number, &|point| one.share(point))).collect();
+    let line = |of, value: &dyn Fn(&Point) -> i64| (of, points.iter().map(value).collect());
+    let shares = plotted.iter().map(|one| line(Some(one), &|point| one.share(point))).collect();
     let mut charts = vec![chart("Perolehan suara (%)".to_owned(), &points, shares)];
     charts.extend(pair.map(|(one, two)| {
-        let heading = format!("Selisih nomor {} atas nomor {} (poin persen)", one.number, two.number);
-        chart(heading, &points, vec![line("", &lead)])
+        let heading = format!("Selisih {} dari {} (poin persen)", one.name, two.name);
+        chart(heading, &points, vec![line(None, &lead)])
     }));
-    let counted = line("", &|point| progress(point).map_or(0, Share::basis_points));
+    let counted = line(None, &|point| progress(point).map_or(0, Share::basis_points));
     charts.push(chart("TPS yang dijumlahkan (%)".to_owned(), &points, vec![counted]));
     let time = |at: LogTime| moment::written(at, Zone::of(code));
     let row = |point: &Point| TableRow {
@@ -136,15 +131,19 @@ pub(super) fn render(
     };
     let rows = points.iter().rev().step_by(points.len().div_ceil(TABLE_ROWS_MAX).max(1)).map(row).collect();
     let title = format!("Tren: {}", region.frame.title);
+    let data_address = Some(format!("/api/v1/trend/{}/{code}", contest.id));
+    let span = (points.first().map_or(LogTime(0), |point| point.at), newest.at);
+    let ticks = moment::ticks(span, Zone::of(code), TICKS_MAX, '.').into_iter();
     Ok(Some(TrendPage {
-        frame: Frame { title, next_poll_ms: 0, ..region.frame.clone() },
+        ticks: ticks.map(|(at, label)| (length(place_in_time(at, span)), label)).collect(),
+        frame: Frame { title, next_poll_ms: 0, data_address, ..region.frame.clone() },
         address: format!("/{}/{code}", contest.id),
-        legend: plotted.iter().map(|one| (one.number.clone(), one.name.clone())).collect(),
         lead: pair.map(|pair| lead_sentence(pair, &newest)),
         charts,
-        first_time: time(points.first().map_or(LogTime(0), |point| point.at)),
+        first_time: time(span.0),
         last_time: time(newest.at),
         rows,
+        legend: plotted,
         region,
     }))
 }
@@ -153,17 +152,18 @@ pub(super) fn render(
 fn contenders(contest: &Contest, newest: &Point) -> Vec<Contender> {
     let all = options::lists(contest).into_iter().map(|list| Contender {
         number: list.head.number(),
-        name: list.head.option.name.clone(),
+        name: list.label.short_name.clone(),
+        color: list.label.color.clone(),
         positions: list.positions().collect(),
     });
     options::strongest(all.collect(), LINES_MAX, |contender| contender.votes(newest))
 }
 
 fn lead_sentence((one, two): (&Contender, &Contender), point: &Point) -> String {
-    let (first, second) = (&one.number, &two.number);
+    let (first, second) = (&one.name, &two.name);
     match one.votes(point).saturating_sub(two.votes(point)) {
-        0 => format!("Nomor {first} dan nomor {second} sama kuat."),
-        votes => format!("Nomor {first} unggul {} suara atas nomor {second}.", grouped(votes)),
+        0 => format!("{first} dan {second} sama kuat."),
+        votes => format!("{first} unggul {} suara dari {second}.", grouped(votes)),
     }
 }
 
@@ -172,8 +172,18 @@ fn scaled(part: i64, whole: i64) -> i64 {
     part.saturating_mul(WHOLE).checked_div(whole).unwrap_or(WHOLE)
 }
 
+fn place_in_time(at: LogTime, (begin, end): (LogTime, LogTime)) -> i64 {
+    let since_begin = |time: LogTime| i64::try_from(time.0.saturating_sub(begin.0)).unwrap_or(0);
+    scaled(since_begin(at), since_begin(end))
+}
+
+/// A chart coordinate as an SVG length.
+fn length(place: i64) -> String {
+    format!("{}.{:02}%", place / 100, place % 100)
+}
+
 /// Draws labelled values, in hundredths of a percent, over time. The axis always includes zero.
-fn chart(heading: String, points: &[Point], lines: Vec<(String, Vec<i64>)>) -> Chart {
+fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<i64>)>) -> Chart {
     let values = || lines.iter().flat_map(|(_, values)| values).copied();
     let (least, most) = (values().fold(0, i64::min), values().fold(1, i64::max));
     let fits = |step: &i64| most.saturating_sub(least) < step.saturating_mul(GRID_LINES_MAX);
@@ -182,18 +192,15 @@ fn chart(heading: String, points: &[Point], lines: Vec<(String, Vec<i64>)>) -> C
     let (lowest, highest) = (steps_below(least), steps_below(most.saturating_neg()).saturating_neg());
     let (top, height) = (highest.saturating_mul(step), highest.saturating_sub(lowest).saturating_mul(step));
     let y = |value: i64| scaled(top.saturating_sub(value), height);
-    let length = |place: i64| format!("{}.{:02}%", place / 100, place % 100);
-    let times = points.iter().map(|point| i64::try_from(point.at.0).unwrap_or(0));
-    let (begin, end) = (times.clone().next().unwrap_or(0), times.clone().next_back().unwrap_or(0));
-    let xs: Vec<i64> =
-        times.map(|time| scaled(time.saturating_sub(begin), end.saturating_sub(begin))).collect();
+    let span = points.first().zip(points.last()).map(|(first, last)| (first.at, last.at)).unwrap_or_default();
+    let xs: Vec<i64> = points.iter().map(|point| place_in_time(point.at, span)).collect();
     let label = |value: i64| {
         points_between(value).trim_start_matches('+').trim_end_matches('0').trim_end_matches(',').to_owned()
     };
     let grid = (lowest..=highest)
         .map(|steps| steps.saturating_mul(step))
         .map(|value| (length(y(value)), label(value)));
-    let line = |(label, values): (String, Vec<i64>)| Line {
+    let line = |(of, values): (Option<&Contender>, Vec<i64>)| Line {
         points: xs
             .iter()
             .zip(&values)
@@ -201,7 +208,8 @@ fn chart(heading: String, points: &[Point], lines: Vec<(String, Vec<i64>)>) -> C
             .collect::<Vec<_>>()
             .join(" "),
         end: length(y(values.last().copied().unwrap_or(0))),
-        label,
+        label: of.map(|contender| contender.number.clone()).unwrap_or_default(),
+        color: of.map(|contender| contender.color.clone()),
     };
     Chart { heading, grid: grid.collect(), lines: lines.into_iter().map(line).collect() }
 }
@@ -213,7 +221,7 @@ mod tests {
     #[test]
     fn a_lead_that_changes_sides_crosses_zero() {
         let points = [1_000, 2_000, 5_000].map(|time| Point { at: LogTime(time), ..Point::default() });
-        let chart = chart(String::new(), &points, vec![(String::new(), vec![-1_000, 0, 3_000])]);
+        let chart = chart(String::new(), &points, vec![(None, vec![-1_000, 0, 3_000])]);
         assert_eq!(chart.lines[0].points, "0,10000 2500,7500 10000,0");
         let labels: Vec<&str> = chart.grid.iter().map(|(_, label)| label.as_str()).collect();
         assert_eq!(labels, ["\u{2212}10", "0", "10", "20", "30"]);

@@ -106,6 +106,6 @@ pub(super) fn member_role(role: NodeRole) -> &'static str {
     match role {
         NodeRole::Voter => "Anggota penuh",
         NodeRole::Learner => "Calon anggota",
-        NodeRole::Edge => "Simpul publik",
+        NodeRole::Edge => "Server publik",
     }
 }

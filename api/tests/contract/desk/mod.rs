@@ -2,6 +2,7 @@
 
 mod browser;
 mod complaints;
+mod offers;
 mod people;
 mod sms;
 mod work;
@@ -88,6 +89,10 @@ async fn every_page_is_there_for_whom_it_is_for_and_closed_in_itself() {
             let allowed = for_whom.is_empty() || for_whom.contains(&username);
             if username == "pembaca" && path.ends_with(STATION) {
                 assert_eq!(reply.header("location"), format!("{path}/baca"), "a reviewer reads blind first");
+                continue;
+            }
+            if !["admin", "pembaca"].contains(&username) && path.ends_with("/baca") {
+                assert!(reply.header("location").ends_with("?pesan=terbaca"), "{username} cannot read");
                 continue;
             }
             let expected = if allowed { 200 } else { 403 };

@@ -45,7 +45,7 @@ async fn a_code_is_shown_once_and_an_account_is_changed_reset_and_signed_out() {
 
     let change = [("peran", "auditor"), ("lingkup", "3175"), ("aktif", "false")];
     assert_eq!(admin.fill(one, (one, "ubah"), &change).await.status, 303);
-    assert!(admin.get(one).await.text.contains(">3175<"));
+    assert!(admin.get(one).await.text.contains(">JAKARTA TIMUR<"));
     let reset = admin.fill(one, (one, "atur-ulang"), &[]).await;
     assert_ne!(between(&reset.text, "<p class=\"secret\"><code>", "<"), code);
     let nobody = admin.get("/meja/akun/tiada").await;

@@ -113,7 +113,7 @@ async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
     let differs = confirmed(&mut second, &other).await;
     assert!(differs.header("location").ends_with("pesan=berbeda"), "{differs:?}");
     let page = second.get(&format!("/meja/formulir/ppwp/{STATION}")).await;
-    assert!(page.text.contains("Dua bacaan berbeda pada: 1. Paslon 1"), "{}", page.text);
+    assert!(page.text.contains("Dua bacaan tidak sesuai pada: 1. Paslon 1"), "{}", page.text);
 
     let mut third = signed_in(&world, "pembaca-tiga").await;
     let decides = confirmed(&mut third, &other).await;

@@ -5,7 +5,7 @@
 use crate::text;
 
 /// Every settings key, in the order of the file. Its variable is `RAKIT_` and the name in capitals with `_` for `.`.
-pub const KEYS: [&str; 47] = [
+pub const KEYS: [&str; 48] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -49,6 +49,7 @@ pub const KEYS: [&str; 47] = [
     "scanner.deadline_ms",
     "scanner.scans_max",
     "sms.numbers",
+    "site.leader_map",
     "telemetry.format",
     "telemetry.filter",
     "telemetry.otlp_endpoint",

@@ -124,8 +124,12 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
                 .iter()
                 .any(|section| change.key.starts_with(section));
             let number = numeric.then(|| change.value.parse::<i64>().ok()).flatten().map(Value::Integer);
-            let answer =
-                ["tls.public", "listeners.public.proxy_protocol", "listeners.officer.proxy_protocol"];
+            let answer = [
+                "tls.public",
+                "site.leader_map",
+                "listeners.public.proxy_protocol",
+                "listeners.officer.proxy_protocol",
+            ];
             let answer = answer
                 .contains(&change.key.as_str())
                 .then(|| change.value.parse::<bool>().ok())

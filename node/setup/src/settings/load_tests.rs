@@ -56,10 +56,10 @@ fn written_settings_omit_default_values() {
 }
 
 #[test]
-fn the_list_of_keys_is_the_shape_of_the_file() {
-    fn leaves(prefix: &str, value: &Value, found: &mut Vec<String>) {
+fn every_key_of_the_file_is_listed_and_can_be_overridden() {
+    fn leaves(prefix: &str, value: &Value, found: &mut Vec<Override>) {
         let Value::Table(table) = value else {
-            found.push(prefix.to_owned());
+            found.push(changed(prefix, &value.as_str().map_or_else(|| value.to_string(), str::to_owned)));
             return;
         };
         for (key, value) in table {
@@ -73,11 +73,15 @@ fn the_list_of_keys_is_the_shape_of_the_file() {
     let limits = KEYS.iter().filter(|key| key.starts_with("limits.") && key.contains("_per_"));
     let limits: Vec<Override> = limits.map(|key| changed(key, "7")).collect();
     let content = format!(
-        "{content}\n[telemetry]\notlp_endpoint = \"http://127.0.0.1:4318\"\notlp_percent = 5\n[sms]\nnumbers = '9168'\n"
+        "{content}\n[telemetry]\notlp_endpoint = \"http://127.0.0.1:4318\"\notlp_percent = 5\n[sms]\nnumbers = '9168'\n[site]\nleader_map = false\n"
     );
     let settings = parse(&content, "rakit.toml", &limits).expect("valid");
     let mut found = Vec::new();
-    leaves("", &Value::try_from(settings).expect("serialises"), &mut found);
+    let values = Value::try_from(settings).expect("serialises");
+    leaves("", &values, &mut found);
+    let overridden = parse(&content, "rakit.toml", &found).expect("each value has its key's type");
+    assert_eq!(Value::try_from(overridden).expect("serialises"), values);
+    let mut found: Vec<String> = found.into_iter().map(|change| change.key).collect();
     let mut known: Vec<String> = KEYS.iter().map(|key| (*key).to_owned()).collect();
     found.sort();
     known.sort();

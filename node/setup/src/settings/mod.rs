@@ -15,5 +15,5 @@ pub use keys::{KEYS, misspelt_variables};
 pub use load::{Override, load, parse};
 pub use sections::{
     Attachments, Limits, Listener, Listeners, Log, Node, Peer, ProxiedListener, Scanner, Scrub, Settings,
-    Sms, Telemetry, Timers, Tls,
+    Site, Sms, Telemetry, Timers, Tls,
 };

@@ -39,6 +39,9 @@ pub struct Settings {
     /// `[sms]`. Left out while unset, because earlier releases refuse it.
     #[serde(default, skip_serializing_if = "Sms::is_unset")]
     pub sms: Sms,
+    /// `[site]`. Left out while unchanged, for the same reason.
+    #[serde(default, skip_serializing_if = "Site::is_default")]
+    pub site: Site,
     /// `[telemetry]`
     #[serde(default)]
     pub telemetry: Telemetry,
@@ -48,8 +51,8 @@ impl Settings {
     /// The settings of a file that has only the required sections.
     #[must_use]
     pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
-        let (timers, limits, log, scrub, attachments, scanner, sms, telemetry) = Default::default();
-        Self { node, listeners, tls, timers, limits, log, scrub, attachments, scanner, sms, telemetry }
+        let (timers, limits, log, scrub, attachments, scanner, sms, site, telemetry) = Default::default();
+        Self { node, listeners, tls, timers, limits, log, scrub, attachments, scanner, sms, site, telemetry }
     }
 }
 
@@ -336,6 +339,26 @@ impl Sms {
     pub fn numbers(&self) -> Vec<String> {
         let numbers = self.numbers.split([',', ';']).map(|number| number.replace([' ', '-'], ""));
         numbers.filter(|number| !number.is_empty()).collect()
+    }
+}
+
+/// The public pages.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Site {
+    /// Whether the nation's map shows who leads in each province.
+    pub leader_map: bool,
+}
+
+impl Site {
+    const fn is_default(&self) -> bool {
+        self.leader_map
+    }
+}
+
+impl Default for Site {
+    fn default() -> Self {
+        Self { leader_map: true }
     }
 }
 

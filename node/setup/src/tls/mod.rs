@@ -160,7 +160,7 @@ pub fn present(files: &settings::Tls) -> Result<(), Failure> {
         return Ok(());
     };
     let fault = text!(
-        "tidak ada; pasang cakramnya, atau perbaiki [tls] di pengaturan",
+        "tidak ada; pasang diskanya, atau perbaiki [tls] di pengaturan",
         "is missing; mount its disk, or correct [tls] in the settings"
     );
     Err(wrong(missing, &fault))

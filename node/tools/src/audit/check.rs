@@ -22,6 +22,7 @@ use super::replay::{RegionLog, Replay};
 use super::sirekap;
 use super::site::{Presence, Site};
 use super::walk::{Collection, Reason, Selection, SirekapMismatch, Visits, Walk};
+use indicatif::ProgressBar;
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub(crate) const RECHECK_PAUSE: Duration = Duration::from_secs(3);
@@ -79,7 +80,7 @@ impl<'c> SiteCheck<'c> {
     }
 
     /// Fetches the list of contests and the pages.
-    pub(crate) async fn collect(&mut self, progress: impl Fn()) -> Result<(), AuditError> {
+    pub(crate) async fn collect(&mut self, progress: &ProgressBar) -> Result<(), AuditError> {
         self.ballots.refresh(self.site).await?;
         let mut visits = Visits::default();
         let elections =
@@ -192,7 +193,7 @@ impl<'c> SiteCheck<'c> {
                 visits.add((*id, RegionCode::NATION), Reason::Guess);
             }
         }
-        self.walk().run(visits, || ()).await?;
+        self.walk().run(visits, &ProgressBar::hidden()).await?;
         let Self { collection: Collection { pages, .. }, ballots, findings, .. } = self;
         for page in pages.extract_if(.., |page| is_outdated(page, &ballots.catalog, replay)) {
             let path = page.path();

@@ -9,17 +9,31 @@ use std::collections::BTreeMap;
 pub(crate) const ROW: &str = "\ntr";
 pub(crate) const CELL: &str = "\ntd";
 
-const ELEMENTS: &str = "a body button caption circle dd defs div dl dt footer form h1 h2 head header html input label \
-    li link main meta nav ol p path pattern rect script section small span strong svg table tbody td text th thead \
+const ELEMENTS: &str = "a body button caption circle dd defs div dl dt footer form g h1 h2 head header html input label \
+    li line link main meta nav ol p path pattern rect script section small span strong svg table tbody td text th thead \
     title tr ul";
 const VOID_ELEMENTS: [&str; 3] = ["input", "link", "meta"];
 /// Those that begin with `aria-` or `data-` are accepted too.
-const ATTRIBUTES: &str = "action autocomplete charset class content cx cy d defer download enterkeyhint fill for \
-    height href id lang maxlength method name patternUnits property r rel reversed role rx scope src tabindex title \
-    type viewBox width x y";
+const ATTRIBUTES: &str = "action autocomplete charset checked class content cx cy d defer download enterkeyhint fill for \
+    height href id lang lengthAdjust maxlength method name patternUnits property r rel reversed role rx scope src tabindex \
+    textLength title transform type viewBox width x x1 x2 y y1 y2";
 /// The `id` of each element whose texts are kept as one block.
-const BLOCKS: [&str; 11] =
-    ["asal", "banding", "baris", "calon", "data-induk", "jumlah", "per", "petak", "pita", "progres", "suara"];
+const BLOCKS: [&str; 14] = [
+    "asal",
+    "banding",
+    "baris",
+    "calon",
+    "data-induk",
+    "garis",
+    "jumlah",
+    "legenda",
+    "per",
+    "petak",
+    "pita",
+    "progres",
+    "ringkas",
+    "suara",
+];
 /// Outside blocks, these elements hold names, which may have digits.
 const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
 /// What may be inside those.
@@ -27,14 +41,18 @@ const IN_NAMES: &str = "a li ol rect small span svg ul";
 /// What may be around a block. A browser shows the content of these as it is.
 const CONTAINERS: &str = "body div footer header html main section table";
 const NAMES: &str = "names";
-const ENTITIES: [(&str, &str); 5] =
-    [("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
+/// Release 0.3.0 writes a space before a percent sign.
+const SPACED_PERCENT: (&str, &str) = ("\u{a0}%", "%");
+const ENTITIES: [(&str, &str); 6] =
+    [SPACED_PERCENT, ("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
 
 /// The texts of a page.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct PageText {
     /// The log index that the page names.
     pub(crate) index: u64,
+    /// Whether it has a place for the sentence on who leads. Pages of release 0.3.0 have none, and another layout.
+    pub(crate) has_headline: bool,
     blocks: BTreeMap<&'static str, Vec<String>>,
 }
 
@@ -83,6 +101,12 @@ impl<'h> Tag<'h> {
     fn fits(&self, open: &[(&str, Option<&'static str>)]) -> bool {
         let is_shown = || open.iter().all(|(name, _)| is_among(CONTAINERS, name));
         match open.last() {
+            // Only the squares of the map are moved. Anywhere else this could stretch a bar.
+            inside if self.attributes.contains_key("transform") => {
+                self.name == "a"
+                    && inside == Some(&("svg", Some("petak")))
+                    && !BLOCKS.contains(&self.get("id"))
+            }
             // A browser reads the content of these as text.
             Some(("script" | "title", _)) => false,
             Some((_, Some(NAMES))) if !is_among(IN_NAMES, self.name) => false,
@@ -134,17 +158,27 @@ impl PageText {
 
     /// Keeps what a tag itself shows: a cell, the length of a bar, the region of a row, the shares of a link preview.
     fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
+        self.has_headline |= tag.get("id") == "ringkas";
         match (tag.name, block) {
             ("tr", Some(block)) | ("li", Some(block @ "suara")) => self.add(block, ROW),
             ("td" | "th", Some(block)) => self.add(block, CELL),
-            ("rect", Some(block @ ("progres" | "suara"))) => self.add(block, tag.get("width")),
-            ("a", Some(block @ ("baris" | "petak"))) => self.add(block, tag.get("href")),
+            ("rect", Some(block @ ("baris" | "progres" | "suara"))) => self.add(block, tag.get("width")),
+            ("rect", Some(block @ "petak")) if !tag.get("fill").is_empty() && self.has_headline => {
+                self.add(block, tag.get("fill"));
+            }
+            ("line", Some(block)) => ["x1", "x2"].into_iter().for_each(|end| self.add(block, tag.get(end))),
+            ("a", Some(block @ "baris")) => self.add(block, tag.get("href")),
+            ("a", Some(block @ "petak")) => {
+                self.add(block, ROW);
+                self.add(block, tag.get("href"));
+            }
             ("body", _) if !tag.get("data-index").is_empty() => {
                 self.index = tag.get("data-index").parse().ok()?;
             }
             ("meta", _) => {
-                let words = tag.get("content").split(' ').map(|word| word.trim_end_matches('.'));
-                for share in words.filter(|word| word.ends_with("\u{a0}%")) {
+                let content = tag.get("content").replace(SPACED_PERCENT.0, SPACED_PERCENT.1);
+                let words = content.split(' ').map(|word| word.trim_end_matches('.'));
+                for share in words.filter(|word| word.ends_with('%') && word.contains(',')) {
                     self.add("meta", share);
                 }
             }
@@ -180,6 +214,7 @@ mod tests {
         for body in [
             "<!-- <p> -->",
             "<p hidden></p>",
+            "<svg id=\"suara\"><rect transform=\"scale(2 1)\"/></svg>",
             "<p style=\"display:none\"></p>",
             "<p data-a\thidden></p>",
             "<p id=\"a\" id=\"suara\"></p>",

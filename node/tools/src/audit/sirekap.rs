@@ -53,7 +53,7 @@ fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
         for (key, value) in object {
             flatten(value, &[keys, &[key.as_str()]].concat(), values);
         }
-    } else if !(value.is_string() && matches!(keys, ["ts" | "mode"] | [.., "psu"])) {
+    } else if !(value.is_string() && matches!(keys, ["ts" | "mode" | "demo"] | [.., "psu"])) {
         insert(values, keys, &value.to_string());
     }
 }

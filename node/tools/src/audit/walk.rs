@@ -21,6 +21,7 @@ use super::markup::PageText;
 use super::pages::{Content, Page, Rows, check_page, json_path};
 use super::site::{IN_FLIGHT_MAX, Presence, Site};
 use super::{json, sirekap};
+use indicatif::ProgressBar;
 
 /// Most pages of one walk. A general election has less than a million.
 const PAGES_MAX: usize = 4_000_000;
@@ -153,10 +154,19 @@ pub(crate) struct Walk<'w> {
 
 impl Walk<'_> {
     /// Fetches the pages of these regions and of those below them.
-    pub(crate) async fn run(&mut self, mut visits: Visits, progress: impl Fn()) -> Result<(), AuditError> {
+    pub(crate) async fn run(&mut self, mut visits: Visits, progress: &ProgressBar) -> Result<(), AuditError> {
         let (site, ballots, selection) = (self.site, self.ballots, self.selection);
         for level in Level::ALL.into_iter().filter(|level| selection.reaches(*level)) {
             let wave: Vec<_> = visits.0.extract_if(.., |(_, region), _| region.level() == level).collect();
+            // The rows of one level name the pages of the next, so only the current level's total is known.
+            progress.reset();
+            progress.set_length(tally::units::to_u64(wave.len()));
+            let (step, last) = (
+                level.number() + 1,
+                Level::ALL.into_iter().filter(|level| selection.reaches(*level)).count(),
+            );
+            progress
+                .set_message(text!("halaman tingkat {step} dari {last}", "pages of level {step} of {last}"));
             let visit = async |(place, reason)| (place, reason, fetch(site, ballots, place, reason).await);
             let mut responses = stream::iter(wave).map(visit).buffered(IN_FLIGHT_MAX);
             let mut below = Vec::new();
@@ -170,7 +180,7 @@ impl Walk<'_> {
                     );
                     return Err(Finding::new(FindingKind::Total, site.name(), text).into());
                 }
-                progress();
+                progress.inc(1);
             }
             selection.select(&mut below);
             for place in below {

@@ -85,7 +85,7 @@ pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
     };
     let nodes: Vec<_> = answers.members().into_iter().map(|line| NodeHealth::of(line, &answers)).collect();
     let (unhealthy, advice) = (nodes.iter().filter(|node| !node.healthy).count(), answers.advice());
-    let leader = cluster.leader.filter(|_| words::has_majority(cluster));
+    let leader = cluster.leader.filter(|_| api_contract::advice::has_majority(cluster));
     let healthy = unhealthy == 0 && leader.is_some();
     let available = level::available(&answers);
     let answer = json!({

@@ -65,6 +65,8 @@ pub struct Program {
     pub serve: fn(&serve::Arguments) -> Result<(), Failure>,
     /// For `rakit publish`.
     pub site: SiteFiles,
+    /// Draws a filled form, for the photos of the demo.
+    pub specimen: demo::Specimen,
 }
 
 #[derive(Debug, Subcommand)]
@@ -165,7 +167,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     }
     let output = Output::new(cli.json);
     let result = match cli.verb {
-        Verb::Demo(arguments) => demo::run(&arguments),
+        Verb::Demo(arguments) => demo::run(&arguments, program.specimen),
         Verb::Serve(arguments) => (program.serve)(&arguments),
         Verb::Init(arguments) => init::run(&arguments, &output),
         Verb::Join(arguments) => join::run(&arguments, &output),

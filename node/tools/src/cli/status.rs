@@ -21,6 +21,7 @@ use crate::operator::{Operator, block_on};
 use crate::output::Output;
 use crate::rollout::{Answers, NodePoller, words};
 use crate::upgrade::{self, Concern, RolloutError};
+use api_contract::dto::roles::{DiskState, NodeRole};
 
 /// Interval between the two samples that give the commit rate.
 const PACE_INTERVAL: Duration = Duration::from_millis(500);
@@ -160,7 +161,7 @@ impl Screen {
         let leader = self.leader.map_or_else(|| "-".to_owned(), |node| node.0.to_string());
         let pace = self.pace_per_second;
         let mut lines = vec![text!(
-            "{name}: pemimpin {leader}, masa {term}, tingkat {level}, {pace} entri per detik",
+            "{name}: pemimpin {leader}, periode {term}, tingkat {level}, {pace} entri per detik",
             "{name}: leader {leader}, term {term}, level {level}, {pace} entries a second"
         )];
         let mut table = Table::new();
@@ -198,12 +199,16 @@ impl Screen {
         let role = if self.leader == Some(NodeId(member.id)) {
             text!("pemimpin", "leader")
         } else {
-            member.role.name().to_owned()
+            match member.role {
+                NodeRole::Voter => text!("pemilik suara", "voter"),
+                NodeRole::Learner => text!("calon anggota", "learner"),
+                NodeRole::Edge => text!("tepi", "edge"),
+            }
         };
         let state = match own {
             None if self.unasked.contains(&NodeId(member.id)) => text!("tidak ditanya", "not asked"),
             None => text!("diam", "silent"),
-            Some(_) if member.draining => text!("dikosongkan", "draining"),
+            Some(_) if member.draining => text!("diistirahatkan", "draining"),
             Some(own) if own.not_ready.is_empty() => text!("siap", "ready"),
             Some(_) => text!("belum siap", "not ready"),
         };
@@ -215,7 +220,12 @@ impl Screen {
             known(member.levels.map(|levels| format!("{}-{}", levels.oldest, levels.newest))),
             number(own.map(|own| own.index).or(member.index)),
             number(own.map(|own| self.committed().saturating_sub(own.index)).or(member.lag)),
-            member.disk.name().to_owned(),
+            match member.disk {
+                DiskState::Plenty => text!("cukup", "plenty"),
+                DiskState::NoUploads => text!("tanpa foto baru", "no-uploads"),
+                DiskState::Scarce => text!("hampir penuh", "scarce"),
+                DiskState::Critical => text!("penuh", "critical"),
+            },
             known(own.and_then(soonest_days).map(|days| text!("{days} hari", "{days} days"))),
         ]
     }
@@ -230,12 +240,12 @@ fn header() -> Vec<String> {
     [
         text!("simpul", "node"),
         text!("peran", "role"),
-        text!("keadaan", "state"),
+        text!("status", "state"),
         text!("rilis", "release"),
         text!("tingkat", "levels"),
         text!("indeks", "index"),
         text!("tertinggal", "lag"),
-        text!("cakram", "disk"),
+        text!("diska", "disk"),
         text!("sertifikat", "certificates"),
     ]
     .to_vec()

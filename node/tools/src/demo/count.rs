@@ -136,11 +136,6 @@ impl<'register> ProvinceCount<'register> {
         count
     }
 
-    /// Stations of the province.
-    pub(super) fn stations(&self) -> u64 {
-        self.province.stations
-    }
-
     fn place(&self, position: u64) -> Option<RegisterStation> {
         let walked = position.wrapping_mul(self.step).wrapping_add(self.start);
         self.province.station(walked.checked_rem(self.province.stations)?)

@@ -9,6 +9,7 @@
 //! DIR/node-N/rakit.log   what it writes
 //! DIR/cluster.json       where to find everything; there once a leader answers
 //! DIR/progress.json      how far the play has come
+//! DIR/tps-N.png          a filled form for each open station
 //! ```
 //!
 //! Invariant: a directory that is not empty and has no marker file is never touched.
@@ -70,6 +71,8 @@ pub(super) struct Directory {
     pub(super) path: PathBuf,
     /// Contents of its marker file.
     pub(super) mark: Mark,
+    /// The scanner that nodes are started with, where it is not the one in their settings.
+    pub(super) scanner: Option<String>,
     /// Whether a release before 0.3.0 made it: its nodes are named from `node-0`.
     names_from_zero: bool,
     /// Held as long as the demo runs.
@@ -102,7 +105,7 @@ impl Directory {
             write_mark(&path, nodes.unwrap_or(3), base_port.unwrap_or(BASE_PORT_DEFAULT))?
         };
         let names_from_zero = path.join("node-0").exists();
-        Ok(Self { path, mark, names_from_zero, _lock: lock })
+        Ok(Self { path, mark, scanner: None, names_from_zero, _lock: lock })
     }
 
     /// Creates the authority and the nodes, unless they exist.
@@ -122,7 +125,7 @@ impl Directory {
         }
         let blueprint = Blueprint {
             directory: self.path.clone(),
-            name: "rakit-demo".to_owned(),
+            name: api_contract::demo::CLUSTER_NAME.to_owned(),
             nodes: usize::from(self.mark.nodes),
             hosts: vec!["127.0.0.1".to_owned()],
             base_port: self.mark.base_port,
@@ -140,6 +143,11 @@ impl Directory {
             "node-{}",
             place.try_into().unwrap_or_default().saturating_add(u64::from(!self.names_from_zero))
         )
+    }
+
+    /// The name of the node with this id.
+    pub(super) fn name_of_id(&self, id: u64) -> String {
+        self.name(id.saturating_sub(1))
     }
 
     /// The directory of a node.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use node_setup::failure::Failure;
 use tokio::time::{Instant, sleep};
 
 use super::official::Votes;
@@ -58,16 +59,24 @@ impl FinalComparison {
 }
 
 /// Polls until all nodes agree at one index. After a while an agreeing majority is enough. At the deadline it returns
-/// the responses it has.
-pub(super) async fn hear(remote: &Remote, expected: Option<&Votes>) -> FinalComparison {
+/// the responses it has. Where the nodes agree on another sum, `revise` may replace the expected one.
+pub(super) async fn hear(
+    remote: &Remote,
+    expected: &mut Option<Votes>,
+    mut revise: impl AsyncFnMut() -> Result<Votes, Failure>,
+) -> Result<FinalComparison, Failure> {
     let began = Instant::now();
     let mut heard: Vec<BTreeMap<u64, String>> = vec![BTreeMap::new(); remote.nodes()];
     loop {
+        let is_late = began.elapsed() >= AGREE_MAX;
         let verdict = once(remote, &mut heard).await;
+        if verdict.agrees(None) && !verdict.agrees(expected.as_ref()) {
+            *expected = Some(revise().await?);
+        }
         let complete = verdict.witnesses.iter().all(|witness| witness.hash.is_some());
         let enough = complete || began.elapsed() >= ALL_MAX;
-        if (enough && verdict.agrees(expected)) || began.elapsed() >= AGREE_MAX {
-            return verdict;
+        if (enough && verdict.agrees(expected.as_ref())) || is_late {
+            return Ok(verdict);
         }
         sleep(POLL_INTERVAL).await;
     }

@@ -1,4 +1,5 @@
 //! The four legislative ballots of the demo: real constituencies and parties, synthetic candidates and votes.
+//! The parties end near their national shares of 2024.
 //!
 //! Invariant: a station's forms differ from its presidential form only in how the valid votes are divided.
 
@@ -20,6 +21,31 @@ use crate::table_file::TableFile;
 /// Candidates of a party where the number of seats is not shipped, and of a province for the DPD.
 const LIST_LENGTH: u32 = 8;
 const DPD_CANDIDATES: u32 = 18;
+/// Thousands of votes for the DPR in 2024, by ballot number (decree KPU 360/2024).
+const PARTY_VOTES: [(u64, u64); 18] = [
+    (1, 16_116),
+    (2, 20_072),
+    (3, 25_387),
+    (4, 23_209),
+    (5, 14_661),
+    (6, 973),
+    (7, 1_282),
+    (8, 12_781),
+    (9, 327),
+    (10, 1_095),
+    (11, 407),
+    (12, 10_984),
+    (13, 484),
+    (14, 11_283),
+    (15, 4_260),
+    (16, 1_955),
+    (17, 5_879),
+    (24, 643),
+];
+/// The same for a local party of Aceh, which has no national figure.
+const LOCAL_PARTY_VOTES: u64 = 5_000;
+/// Smaller parties are equally popular everywhere, so that chance lifts none over the threshold.
+const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";
 /// Trees, so that no reader takes a candidate for a real person.
@@ -68,8 +94,11 @@ fn weights(code: u64, contest: &Contest) -> Vec<u64> {
     for (serial, option) in (0..).zip(&contest.options) {
         let (order, local) = (u64::from(option.order), draw_between(SEED, code, serial, (5, 15)));
         if option.is_party() {
-            party = draw_between(SEED, 0, order, (3, 12)).saturating_pow(2).saturating_mul(local);
+            let national = PARTY_VOTES.iter().find(|(number, _)| *number == order);
+            let national = national.map_or(LOCAL_PARTY_VOTES, |(_, votes)| *votes);
+            party = national.saturating_mul(if national < VARYING_VOTES_MIN { 10 } else { local });
         }
+        let local = if option.is_party() { 10 } else { local };
         let rank = if option.is_party() { 1 } else { order };
         sum = sum.saturating_add(party.saturating_mul(local).checked_div(rank).unwrap_or(0));
         sums.push(sum);

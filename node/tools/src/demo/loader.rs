@@ -12,7 +12,7 @@ use tally::region::Level;
 use tally::units;
 use tokio::task::JoinSet;
 
-use super::count::SEED;
+use super::count::{SEED, StationForm};
 use super::play::Play;
 use super::register::{BrokenAsset, Register};
 use super::remote::Remote;
@@ -103,7 +103,7 @@ pub(super) async fn regions(
             .regions
             .iter()
             .filter(|region| region.code.level() == level)
-            .map(|region| RegionEntry { code: region.code.to_string(), name: region.name.clone() })
+            .map(|region| RegionEntry { code: region.code.to_string(), name: mixed_case(&region.name) })
             .collect();
         for chunk in of_level.chunks(CHUNK) {
             loader.send(RegionsBody { regions: chunk.to_vec(), stations: Vec::new() }).await?;
@@ -111,6 +111,22 @@ pub(super) async fn regions(
         loader.all_done().await?;
     }
     remote.define(0, "contests", contest).await
+}
+
+/// The source writes provinces, regencies and places abroad in capitals, and the other regions in mixed case.
+fn mixed_case(name: &str) -> String {
+    const ACRONYMS: [&str; 7] = ["DKI", "KBRI", "KDEI", "KJRI", "KRI", "KSK", "TPSLN"];
+    let word = |word: &str| match word.split_at_checked(1) {
+        _ if word == "DAN " => word.to_lowercase(),
+        Some((first, rest)) if !ACRONYMS.contains(&word.trim_end()) => {
+            format!("{first}{}", rest.to_lowercase())
+        }
+        _ => word.to_owned(),
+    };
+    if name.contains(char::is_lowercase) {
+        return name.to_owned();
+    }
+    name.split_inclusive([' ', '-', '(']).map(word).collect()
 }
 
 /// Loads the contests of the legislative ballots.
@@ -130,7 +146,17 @@ pub(super) async fn legislature(remote: &Remote, screen: &Screen) -> Result<(), 
     Ok(())
 }
 
-/// Loads the stations `from..until` of the play. Their registered voters come from their forms.
+/// A station's definition. Its registered voters come from its form.
+pub(super) fn entry(station: &StationForm) -> StationEntry {
+    StationEntry {
+        code: station.place.code.to_string(),
+        kind: station.place.kind.name().to_owned(),
+        name: None,
+        registered: station.form.registered.map(|people| people.total),
+    }
+}
+
+/// Loads the stations `from..until` of the play.
 pub(super) async fn stations(
     remote: &Arc<Remote>,
     screen: &Screen,
@@ -141,12 +167,7 @@ pub(super) async fn stations(
         .map_err(|error: BrokenAsset| Failure::failed(error.to_string()))?
         .take(usize::try_from(until).unwrap_or(usize::MAX))
         .skip(usize::try_from(from).unwrap_or(usize::MAX))
-        .map(|station| StationEntry {
-            code: station.place.code.to_string(),
-            kind: station.place.kind.name().to_owned(),
-            name: None,
-            registered: station.form.registered.map(|people| people.total),
-        })
+        .map(|station| entry(&station))
         .collect();
     // Sort by code, so that a call touches the rows of few regions.
     entries.sort_by(|left, right| left.code.cmp(&right.code));
@@ -155,4 +176,16 @@ pub(super) async fn stations(
         loader.send(RegionsBody { regions: Vec::new(), stations: chunk.to_vec() }).await?;
     }
     loader.all_done().await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_in_capitals_get_mixed_case_and_keep_their_acronyms() {
+        let names = ["DKI JAKARTA", "KABUPATEN TOJO UNA-UNA", "PANGKAJENE DAN KEPULAUAN", "Sukamaju II"];
+        let mixed = ["DKI Jakarta", "Kabupaten Tojo Una-Una", "Pangkajene dan Kepulauan", "Sukamaju II"];
+        assert_eq!(names.map(mixed_case), mixed);
+    }
 }

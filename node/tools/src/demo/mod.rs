@@ -8,7 +8,10 @@ mod cluster_file;
 mod count;
 mod curve;
 mod directory;
+mod faults;
 mod final_check;
+mod incidents;
+mod leadership;
 mod legislature;
 mod loader;
 mod official;
@@ -19,17 +22,22 @@ mod playback;
 mod player;
 mod processes;
 mod progress;
+mod real_rows;
+mod recount;
 mod register;
 mod remote;
+mod scanner;
 mod screen;
 mod session;
 mod spread;
+mod tour;
 
 use std::path::PathBuf;
 
 use node_setup::failure::Failure;
 use node_setup::text;
 
+pub use incidents::Specimen;
 pub use remote::contest;
 
 /// Arguments of `rakit demo`.
@@ -52,6 +60,11 @@ pub struct Arguments {
     #[arg(long, conflicts_with_all = ["stations", "speed", "data"],
         help = text!("Hanya menyalakan klaster kosong", "Only start an empty cluster"))]
     pub no_play: bool,
+    /// Whether the demo kills and restarts nodes by itself.
+    #[arg(long, conflicts_with_all = ["no_play", "data"],
+        help = text!("Mematikan pemimpin, menyalakannya lagi, menyalakan ulang semua simpul bergiliran, lalu mencocokkan tanda terima",
+            "Kill the leader, bring it back, restart all nodes in turn, then check the receipts"))]
+    pub faults: bool,
     /// How many stations play.
     #[arg(long, value_name = "N", conflicts_with = "data", value_parser = clap::value_parser!(u64).range(1..),
         help = text!("Banyaknya TPS yang dimainkan, tersebar sebanding di semua provinsi; bawaan: {STATIONS_DEFAULT}, semua: 823366",
@@ -96,7 +109,7 @@ fn parse_ballots(text: &str) -> Result<u8, String> {
 }
 
 /// Runs the demo until it receives a stop signal.
-pub fn run(arguments: &Arguments) -> Result<(), Failure> {
+pub fn run(arguments: &Arguments, specimen: Specimen) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-    runtime.map_err(|error| Failure::failed(error.to_string()))?.block_on(session::run(arguments))
+    runtime.map_err(|error| Failure::failed(error.to_string()))?.block_on(session::run(arguments, specimen))
 }

@@ -2,7 +2,7 @@
 //!
 //! Invariant: all stations have one fixed order, and a sample is a prefix of it. So samples nest, and any prefix is
 //! representative. The order interleaves the provinces by the Sainte-Lague rule: the j-th form of a province with n
-//! stations is due at (2j - 1) / 2n of the whole.
+//! stations is due at (2j - 1) / 2n of the whole. A sample then arrives staggered: each province in a period of its own.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -10,9 +10,16 @@ use std::collections::BinaryHeap;
 use super::count::{ProvinceCount, StationForm};
 use super::official;
 use super::register::{BrokenAsset, Register};
+use super::spread::draw_between;
 
 /// Fixed point of the merge: times are compared as fractions of 2^32.
 const UNIT: u64 = 1 << 32;
+/// Aceh, West Sumatra and Jakarta report first. Their sum has another leader than the nation's, so the lead changes.
+const FIRST_PROVINCES: [u64; 3] = [11, 13, 31];
+const FIRST_PERIOD: (u64, u64) = (0, 30);
+/// When the other provinces begin and end, in percent of the play.
+const BEGIN_PERCENT: (u64, u64) = (15, 45);
+const END_PERCENT: (u64, u64) = (70, 100);
 
 /// The forms of all stations in the order of their arrival.
 #[derive(Debug)]
@@ -25,18 +32,22 @@ pub(super) struct Play<'register> {
 #[derive(Debug)]
 struct Lane<'register> {
     count: ProvinceCount<'register>,
+    code: u64,
+    /// Its stations in this play.
+    stations: u64,
+    /// The period in which they arrive, in percent of the play.
+    period: (u64, u64),
     played: u64,
 }
 
 impl Lane<'_> {
     /// When the next form is due, as a fraction of the whole play.
     fn due(&self) -> Option<u64> {
-        let stations = self.count.stations();
-        if self.played >= stations {
-            return None;
-        }
         let half_steps = self.played.saturating_mul(2).saturating_add(1);
-        half_steps.saturating_mul(UNIT).checked_div(stations.saturating_mul(2))
+        let within = half_steps.saturating_mul(UNIT).checked_div(self.stations.saturating_mul(2))?;
+        let (begin, end) = self.period;
+        let due = begin.saturating_mul(UNIT).saturating_add(within.saturating_mul(end.saturating_sub(begin)));
+        (self.played < self.stations).then_some(due)
     }
 }
 
@@ -44,14 +55,44 @@ impl<'register> Play<'register> {
     /// The play of a register.
     pub(super) fn new(register: &'register Register, seed: u64) -> Result<Self, BrokenAsset> {
         let official = official::per_province(register)?;
-        let mut provinces = Vec::new();
-        let mut due = BinaryHeap::new();
-        for (lane, (province, totals)) in register.provinces.iter().zip(official).enumerate() {
-            let new = Lane { count: ProvinceCount::new(province, totals, seed), played: 0 };
-            due.extend(new.due().map(|time| Reverse((time, lane))));
-            provinces.push(new);
+        let lanes = register.provinces.iter().zip(official).map(|(province, totals)| Lane {
+            count: ProvinceCount::new(province, totals, seed),
+            code: province.code,
+            stations: province.stations,
+            period: (0, 100),
+            played: 0,
+        });
+        Ok(Self::of(lanes.collect()))
+    }
+
+    fn of(provinces: Vec<Lane<'register>>) -> Self {
+        let due = provinces.iter().enumerate().filter_map(|(lane, own)| Some(Reverse((own.due()?, lane))));
+        Self { due: due.collect(), provinces }
+    }
+
+    /// The first `stations` of a play that has not begun, in the order of their arrival.
+    pub(super) fn staggered(mut self, stations: u64, seed: u64) -> Self {
+        for _ in 0..stations {
+            self.advance();
         }
-        Ok(Self { provinces, due })
+        for lane in &mut self.provinces {
+            let drawn = (
+                draw_between(seed, lane.code, 0, BEGIN_PERCENT),
+                draw_between(seed, lane.code, 1, END_PERCENT),
+            );
+            lane.period = if FIRST_PROVINCES.contains(&lane.code) { FIRST_PERIOD } else { drawn };
+            (lane.stations, lane.played) = (lane.played, 0);
+        }
+        Self::of(self.provinces)
+    }
+
+    /// The province whose form is due next.
+    fn advance(&mut self) -> Option<&mut Lane<'register>> {
+        let Reverse((_, lane)) = self.due.pop()?;
+        let province = self.provinces.get_mut(lane)?;
+        province.played = province.played.saturating_add(1);
+        self.due.extend(province.due().map(|time| Reverse((time, lane))));
+        Some(province)
     }
 }
 
@@ -59,11 +100,6 @@ impl Iterator for Play<'_> {
     type Item = StationForm;
 
     fn next(&mut self) -> Option<StationForm> {
-        let Reverse((_, lane)) = self.due.pop()?;
-        let province = self.provinces.get_mut(lane)?;
-        let form = province.count.next()?;
-        province.played = province.played.saturating_add(1);
-        self.due.extend(province.due().map(|time| Reverse((time, lane))));
-        Some(form)
+        self.advance()?.count.next()
     }
 }

@@ -133,6 +133,24 @@ fn provinces_arrive_mixed() {
 }
 
 #[test]
+fn a_staggered_sample_has_the_same_forms_and_its_lead_changes() {
+    let register = Register::shipped().unwrap();
+    let play = || Play::new(&register, SEED).unwrap();
+    let arriving: Vec<StationForm> = play().staggered(2_000, SEED).collect();
+    let leader = |forms: &[StationForm]| {
+        let mut sum = [0; 3];
+        for station in forms {
+            official::add(&mut sum, &station.form.votes);
+        }
+        (0..3).max_by_key(|option| sum[*option])
+    };
+    assert_eq!((leader(&arriving[..20]), leader(&arriving)), (Some(0), Some(1)));
+    let by_code = |station: StationForm| (station.place.code, station.form);
+    let sample: BTreeMap<_, _> = play().take(2_000).map(by_code).collect();
+    assert_eq!((arriving.len(), arriving.into_iter().map(by_code).collect()), (2_000, sample));
+}
+
+#[test]
 fn the_whole_play_is_every_station_once() {
     let register = Register::shipped().unwrap();
     let codes: BTreeSet<StationCode> =

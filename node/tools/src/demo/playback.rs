@@ -1,170 +1,226 @@
 //! Plays the count into the running cluster: synthetic forms with real sums, or real rows.
 //!
-//! Invariant: at the end, every node's result is compared with the submitted forms.
+//! Invariant: at the end, every node's result is compared with the submitted forms and those of visitors.
 
-use std::path::{Path, PathBuf};
-use std::process::Stdio;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use node_setup::durable::{self, Access};
-use node_setup::failure::Failure;
+use node_setup::failure::{Exit, Failure};
 use node_setup::text;
+use tally::units;
 use tokio::sync::watch;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::sleep;
 
 use super::count::SEED;
 use super::curve::Curve;
-use super::directory::{Directory, unusable, write_json};
+use super::directory::{Directory, unusable};
 use super::final_check::{FinalComparison, hear};
+use super::incidents::{self, Specimen};
+use super::leadership::Leader;
 use super::legislature::constituencies_table;
 use super::official::Votes;
 use super::play::Play;
 use super::player::{ArrivalSchedule, PlayProgress, Player};
 use super::progress::Progress;
+use super::recount::{Balance, Recount};
 use super::register::{BrokenAsset, Register};
 use super::remote::{Remote, contest};
+use super::scanner::AllowList;
 use super::screen::{Screen, figure};
-use super::session::{place_of, require_file};
-use super::{Arguments, SPEED_DEFAULT, STATIONS_DEFAULT, loader};
+use super::tour::Tour;
+use super::{Arguments, SPEED_DEFAULT, STATIONS_DEFAULT, faults, loader, real_rows};
 
-/// Interval for polling the leader's id.
-const LEADER_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Files of a directory of real rows.
-const REGIONS_FILE: &str = "wilayah_2024.csv.gz";
-const TALLIES_FILE: &str = "ppwp2024_tps.csv.gz";
-const ABROAD_FILE: &str = "tps_luar_negeri_2024.csv.gz";
+/// Incidents that get a picture.
+const PICTURES_MAX: usize = 20;
+/// Time between two rounds of corrections, for which misread forms stay held.
+const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
+/// Pause before the last corrections are tried again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Checks that the data directory has the required files, before anything starts.
-pub(super) fn check_data(data: &Path) -> Result<(), Failure> {
-    [REGIONS_FILE, TALLIES_FILE].into_iter().try_for_each(|name| require_file(&data.join(name)))
+/// The running cluster, and what a play needs of the demo.
+pub(super) struct Playback<'a> {
+    pub(super) arguments: &'a Arguments,
+    pub(super) directory: &'a Directory,
+    pub(super) screen: &'a Screen,
+    pub(super) remote: &'a Arc<Remote>,
+    pub(super) leader: &'a Leader,
+    pub(super) specimen: Specimen,
+    pub(super) pictures: &'a AllowList,
 }
 
-/// Plays what the arguments ask for, and compares the nodes at the end.
-pub(super) async fn play(
-    arguments: &Arguments,
-    directory: &Directory,
-    screen: &Screen,
-    remote: &Arc<Remote>,
-    mut stopping: watch::Receiver<bool>,
-) -> Result<(), Failure> {
-    let mut progress = Progress::read(&directory.path)?.with_ballots(arguments.ballots)?;
-    let data = match &arguments.data {
-        Some(data) => Some(std::path::absolute(data).map_err(|error| unusable(data, &error))?),
-        None => None,
-    };
-    let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
-    let expected = if let Some(data) = data {
-        tokio::select! {
-            played = real_rows(directory, screen, &data, &mut progress) => played?,
-            _ = stopping.wait_for(|stop| *stop) => return Ok(()),
-        }
-        None
-    } else {
-        let speed = arguments.speed.unwrap_or(SPEED_DEFAULT);
-        let Some(votes) =
-            synthetic(directory, screen, remote, &mut progress, (wanted, speed), stopping.clone()).await?
-        else {
-            return Ok(());
+fn broken(error: &BrokenAsset) -> Failure {
+    Failure::failed(error.to_string())
+}
+
+impl Playback<'_> {
+    /// Plays what the arguments ask for, and compares the nodes at the end. It may be dropped at any time.
+    pub(super) async fn play(&self) -> Result<(), Failure> {
+        let Self { arguments, directory, screen, remote, .. } = *self;
+        let mut progress = Progress::read(&directory.path)?.with_ballots(arguments.ballots)?;
+        let data = match &arguments.data {
+            Some(data) => Some(std::path::absolute(data).map_err(|error| unusable(data, &error))?),
+            None => None,
         };
-        Some(votes)
-    };
-    let verdict = tokio::select! {
-        verdict = hear(remote, expected.as_ref()) => verdict,
-        _ = stopping.wait_for(|stop| *stop) => return Ok(()),
-    };
-    conclude(directory, screen, &verdict, expected.as_ref())
-}
-
-/// Plays the synthetic forms. Returns their sum, or `None` if the demo was stopped early.
-async fn synthetic(
-    directory: &Directory,
-    screen: &Screen,
-    remote: &Arc<Remote>,
-    progress: &mut Progress,
-    (wanted, speed): (u64, u64),
-    mut stopping: watch::Receiver<bool>,
-) -> Result<Option<Votes>, Failure> {
-    let broken = |error: BrokenAsset| Failure::failed(error.to_string());
-    let register = Register::shipped().map_err(broken)?;
-    let whole = wanted.min(register.stations());
-    tokio::select! {
-        loaded = load(directory, screen, remote, &register, progress, whole) => loaded?,
-        _ = stopping.wait_for(|stop| *stop) => return Ok(None),
+        let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
+        let receipts = || remote.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        if arguments.faults {
+            // A finished demo sends its forms again, so that there are writes to disturb and receipts to check.
+            (*receipts(), progress.played) = (Some(Vec::new()), 0);
+        }
+        let mut expected = match data {
+            Some(data) => real_rows::play(directory, screen, &data, &mut progress).await.map(|()| None)?,
+            None => Some(self.synthetic(&mut progress, wanted).await?),
+        };
+        let mut recount = Recount::new(receipts().take().unwrap_or_default());
+        let mut visitors = 0;
+        let with_visitors = async || {
+            remote.read_feed(&mut recount).await?;
+            let register = Register::shipped().map_err(|error| broken(&error))?;
+            let play = Play::new(&register, SEED).map_err(|error| broken(&error))?;
+            let sent = play.take(usize::try_from(progress.stations).unwrap_or(usize::MAX));
+            let sum;
+            (sum, visitors) = recount.sum(sent.map(|station| remote.final_form(station)));
+            Ok(sum)
+        };
+        let verdict = hear(remote, &mut expected, with_visitors).await?;
+        if visitors > 0 {
+            screen.line(&text!(
+                "formulir yang bukan dari demo: {visitors}",
+                "forms that are not the demo's: {visitors}"
+            ));
+        }
+        let agreement = conclude(directory, screen, &verdict, expected.as_ref());
+        if arguments.faults {
+            remote.read_feed(&mut recount).await?;
+            report_receipts(screen, &recount.balance())?;
+        }
+        agreement
     }
-    let forms = Play::new(&register, SEED).map_err(broken)?;
-    let forms = forms.take(usize::try_from(whole).unwrap_or(usize::MAX));
-    let pace = ArrivalSchedule { curve: Curve::shipped().map_err(broken)?, speed };
-    let leader = follow_leader(Arc::clone(remote), stopping.clone());
-    let shown = figure(whole);
-    screen.line(&text!("memainkan {shown} TPS", "playing {shown} stations"));
-    let player = Player::new(Arc::clone(remote), forms, pace, (whole, progress.played));
-    let mut unwritten = None;
-    let standing = player
-        .play(stopping, |standing| {
-            let leader =
-                leader.borrow().map_or_else(|| "?".to_owned(), |leader| directory.name(place_of(leader)));
-            screen.progress(standing.played, standing.whole, &pace_line(standing, &leader));
-            progress.played = standing.frontier;
-            if let Err(failure) = progress.write(&directory.path) {
-                unwritten.get_or_insert(failure);
+
+    /// Plays the synthetic forms. Returns their sum.
+    async fn synthetic(&self, progress: &mut Progress, wanted: u64) -> Result<Votes, Failure> {
+        let Self { arguments, directory, screen, remote, leader, .. } = *self;
+        let register = Register::shipped().map_err(|error| broken(&error))?;
+        let whole = wanted.min(register.stations());
+        self.load(&register, progress, whole).await?;
+        let play = || Play::new(&register, SEED).map_err(|error| broken(&error));
+        let tour = Tour::prepare(directory, remote, play()?, self.specimen).await?;
+        let mut planned = incidents::plan(play()?.staggered(whole, SEED));
+        self.upload_pictures(&mut planned).await;
+        tour.print(directory, screen, *leader.borrow(), planned.first().map(|(station, _)| *station))?;
+        remote.incidents.get_or_init(|| planned.into_iter().collect());
+        let curve = Curve::shipped().map_err(|error| broken(&error))?;
+        let pace = ArrivalSchedule { curve, speed: arguments.speed.unwrap_or(SPEED_DEFAULT) };
+        let shown = figure(whole);
+        screen.line(&text!("memainkan {shown} TPS", "playing {shown} stations"));
+        let player =
+            Player::new(Arc::clone(remote), play()?.staggered(whole, SEED), pace, (whole, progress.played));
+        let (sent, mut playing) = watch::channel(0);
+        let forms = async {
+            // The sender is dropped at the end, which tells the other two that all forms are in.
+            let sent = sent;
+            let report = |standing: &PlayProgress| {
+                let leader = leader.borrow().map_or_else(|| "?".to_owned(), |id| directory.name_of_id(id));
+                screen.progress(standing.played, standing.whole, &pace_line(standing, &leader));
+                sent.send_replace(standing.played);
+                progress.played = standing.frontier;
+                progress.write(&directory.path)
+            };
+            let standing = player.play(report).await?;
+            screen.clear();
+            match (standing.refused, standing.refusal.unwrap_or_default()) {
+                (0, _) => Ok(standing.votes),
+                (refused, first) => Err(Failure::failed(text!(
+                    "{refused} formulir ditolak, yang pertama {first}",
+                    "{refused} forms were refused, the first {first}"
+                ))),
             }
-        })
-        .await;
-    screen.clear();
-    if let Some(failure) = unwritten {
-        return Err(failure);
+        };
+        let corrections = self.correct(playing.clone());
+        let faults = async {
+            if !arguments.faults {
+                return Ok(());
+            }
+            drop(playing.wait_for(|count| count.saturating_mul(20) >= whole).await);
+            faults::cause(directory, screen, remote, leader.clone()).await
+        };
+        Ok(tokio::try_join!(forms, corrections, faults)?.0)
     }
-    let (refused, first) = (standing.refused, standing.refusal.unwrap_or_default());
-    if refused > 0 {
-        return Err(Failure::failed(text!(
-            "{refused} formulir ditolak, yang pertama {first}",
-            "{refused} forms were refused, the first {first}"
-        )));
+
+    async fn load(&self, register: &Register, progress: &mut Progress, whole: u64) -> Result<(), Failure> {
+        let Self { directory, screen, remote, .. } = *self;
+        if !progress.loaded {
+            loader::regions(remote, screen, register, &contest(false)?.0).await?;
+            screen.clear();
+            if progress.five_ballots {
+                loader::legislature(remote, screen).await?;
+                let table = directory.path.join("dapil.csv");
+                durable::write(&table, &constituencies_table()?, Access::Owner)
+                    .map_err(|error| unusable(&table, &error))?;
+                real_rows::import(directory, screen, (&["seats"], &table), &[], || false).await?;
+            }
+            progress.loaded = true;
+            progress.write(&directory.path)?;
+        }
+        if progress.stations < whole {
+            loader::stations(remote, screen, register, (progress.stations, whole)).await?;
+            progress.stations = whole;
+            progress.write(&directory.path)?;
+        }
+        screen.clear();
+        Ok(())
     }
-    Ok((standing.frontier >= standing.whole).then_some(standing.votes))
+
+    /// The play goes on without pictures if the machine's virus scanner fails.
+    async fn upload_pictures(&self, planned: &mut [(tally::region::StationCode, incidents::Incident)]) {
+        for (station, incident) in planned.iter_mut().take(PICTURES_MAX) {
+            let drawn = (self.specimen)(&format!("TPS {station}"), &incident.paper, &self.remote.contest);
+            let Some(picture) = drawn else { continue };
+            self.pictures.allow(&picture);
+            match self.remote.upload(picture).await {
+                Ok(sha256) => incident.picture = Some(sha256),
+                Err(failure) => {
+                    return self.screen.line(&text!("tanpa foto: {failure}", "no photos: {failure}"));
+                }
+            }
+        }
+    }
+
+    /// Corrects the misread forms in rounds, and the last ones when the play has ended.
+    async fn correct(&self, mut playing: watch::Receiver<u64>) -> Result<(), Failure> {
+        let incidents = self.remote.incidents.get().into_iter().flatten();
+        let mut left: Vec<_> = incidents.filter(|(_, incident)| incident.misread.is_some()).collect();
+        while !left.is_empty() {
+            tokio::select! {
+                () = sleep(CORRECTION_INTERVAL) => {}
+                _ = playing.wait_for(|_| false) => {}
+            }
+            sleep(RETRY_INTERVAL).await;
+            for (station, incident) in std::mem::take(&mut left) {
+                match self.remote.correct(*station, incident).await {
+                    Ok(false) => {}
+                    Ok(true) | Err(Failure { exit: Exit::Unavailable, .. }) => left.push((station, incident)),
+                    Err(failure) => return Err(failure),
+                }
+            }
+        }
+        Ok(())
+    }
 }
 
-async fn load(
-    directory: &Directory,
-    screen: &Screen,
-    remote: &Arc<Remote>,
-    register: &Register,
-    progress: &mut Progress,
-    whole: u64,
-) -> Result<(), Failure> {
-    if !progress.loaded {
-        loader::regions(remote, screen, register, &contest(false)?.0).await?;
-        if progress.five_ballots {
-            loader::legislature(remote, screen).await?;
-            let table = directory.path.join("dapil.csv");
-            durable::write(&table, &constituencies_table()?, Access::Owner)
-                .map_err(|error| unusable(&table, &error))?;
-        }
-        progress.loaded = true;
-        progress.write(&directory.path)?;
+fn report_receipts(screen: &Screen, balance: &Balance) -> Result<(), Failure> {
+    let [acknowledged, lost, doubled] =
+        [balance.acknowledged, balance.lost, balance.doubled].map(|count| figure(units::to_u64(count)));
+    let line = text!(
+        "menurut tanda terima: {acknowledged} formulir diterima, {lost} hilang, {doubled} ganda",
+        "by the receipts: {acknowledged} forms acknowledged, {lost} lost, {doubled} doubled"
+    );
+    if balance.lost > 0 || balance.doubled > 0 {
+        return Err(Failure::unhealthy(line));
     }
-    if progress.stations < whole {
-        loader::stations(remote, screen, register, (progress.stations, whole)).await?;
-        progress.stations = whole;
-        progress.write(&directory.path)?;
-    }
-    screen.clear();
+    screen.line(&line);
     Ok(())
-}
-
-/// Polls the leader's id in the background.
-fn follow_leader(remote: Arc<Remote>, stopping: watch::Receiver<bool>) -> watch::Receiver<Option<u64>> {
-    let (sender, receiver) = watch::channel(None);
-    drop(tokio::spawn(async move {
-        let mut ticks = interval(LEADER_POLL_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        while !sender.is_closed() && !*stopping.borrow() {
-            ticks.tick().await;
-            sender.send_replace(remote.leader().await);
-        }
-    }));
-    receiver
 }
 
 fn pace_line(standing: &PlayProgress, leader: &str) -> String {
@@ -172,8 +228,8 @@ fn pace_line(standing: &PlayProgress, leader: &str) -> String {
     let percent = standing.played.saturating_mul(100).checked_div(standing.whole).unwrap_or(100);
     let (clock, rate) = (night_clock(standing.night_ms), figure(standing.per_second));
     text!(
-        "{clock} | {played}/{whole} TPS masuk ({percent} %) | {rate} TPS/dtk | pemimpin {leader}",
-        "{clock} | {played}/{whole} stations in ({percent} %) | {rate} stations/s | leader {leader}"
+        "{clock} | {played}/{whole} TPS masuk ({percent}%) | {rate} TPS/dtk | pemimpin {leader}",
+        "{clock} | {played}/{whole} stations in ({percent}%) | {rate} stations/s | leader {leader}"
     )
 }
 
@@ -182,67 +238,6 @@ fn night_clock(night_ms: u64) -> String {
     let minutes = (night_ms / 60_000).saturating_add(12 * 60);
     let (day, hour, minute) = (14_u64.saturating_add(minutes / 1440), minutes / 60 % 24, minutes % 60);
     format!("{day} Feb {hour:02}.{minute:02} WIB")
-}
-
-/// Plays the real rows of a directory through `rakit import`.
-async fn real_rows(
-    directory: &Directory,
-    screen: &Screen,
-    data: &Path,
-    progress: &mut Progress,
-) -> Result<(), Failure> {
-    if !progress.loaded {
-        // Write this first: even a partial import means that the cluster holds real rows.
-        progress.write(&directory.path)?;
-        let ballot = directory.path.join("contest-ppwp.json");
-        write_json(&ballot, &contest(true)?.0)?;
-        import(directory, screen, (&["regions"], &data.join(REGIONS_FILE)), &[], || false).await?;
-        import(directory, screen, (&["contests"], &ballot), &[], || false).await?;
-        progress.loaded = true;
-        progress.write(&directory.path)?;
-    }
-    let abroad = data.join(ABROAD_FILE);
-    let rejects = directory.path.join("rejects.csv");
-    // The file's presence distinguishes refused rows from a failed import.
-    drop(std::fs::remove_file(&rejects));
-    let mut more: Vec<PathBuf> =
-        ["--confirm", "--add-stations", "abroad", "--rejects"].map(PathBuf::from).into();
-    more.push(rejects.clone());
-    if abroad.is_file() {
-        more.extend([PathBuf::from("--register"), abroad]);
-    }
-    let (verb, file) = (["tallies", "--contest", "ppwp"], data.join(TALLIES_FILE));
-    // The real data has some rows that nodes refuse.
-    import(directory, screen, (&verb, &file), &more, || rejects.is_file()).await
-}
-
-/// Runs one `rakit import` and waits for its end; it dies with this demo.
-async fn import(
-    directory: &Directory,
-    screen: &Screen,
-    (verb, file): (&[&str], &Path),
-    more: &[PathBuf],
-    has_rejects: impl Fn() -> bool,
-) -> Result<(), Failure> {
-    let program = std::env::current_exe().map_err(|error| unusable(Path::new("rakit"), &error))?;
-    let shown = file.display();
-    screen.line(&text!("memuat {shown}", "loading {shown}"));
-    let status = tokio::process::Command::new(&program)
-        .arg("import")
-        .args(verb)
-        .arg(file)
-        .arg("--cluster")
-        .arg(directory.cluster_file())
-        .args(more)
-        .stdin(Stdio::null())
-        .kill_on_drop(true)
-        .status()
-        .await
-        .map_err(|error| unusable(&program, &error))?;
-    if status.success() || status.code() == Some(1) && has_rejects() {
-        return Ok(());
-    }
-    Err(Failure::failed(text!("{shown}: tidak termuat ({status})", "{shown}: was not loaded ({status})")))
 }
 
 /// Prints every node's result. Fails if they differ or the sum is wrong.

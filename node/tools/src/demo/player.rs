@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tally::units;
-use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
@@ -131,12 +130,11 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         Some(form)
     }
 
-    /// Plays until all forms are done or `stop` is set. Calls `report` every two seconds and at the end.
-    pub(super) async fn play(
+    /// Plays until all forms are done. Calls `report` every two seconds and at the end.
+    pub(super) async fn play<E>(
         mut self,
-        mut stop: watch::Receiver<bool>,
-        mut report: impl FnMut(&PlayProgress),
-    ) -> PlayProgress {
+        mut report: impl FnMut(&PlayProgress) -> Result<(), E>,
+    ) -> Result<PlayProgress, E> {
         let began = Instant::now();
         let night_began = self.pace.curve.time_ms(self.standing.whole, self.next);
         let mut ticks = interval(TICK);
@@ -151,7 +149,6 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
                     }
                 }
                 _ = ticks.tick() => {}
-                _ = stop.wait_for(|stop| *stop) => break,
             }
             let elapsed = units::millis(began.elapsed());
             self.standing.night_ms = night_began
@@ -164,11 +161,11 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
                 let millis = units::millis(since);
                 self.standing.per_second = fresh.checked_div(millis).unwrap_or(0);
                 (reported, played_then) = (Instant::now(), self.standing.played);
-                report(&self.standing);
+                report(&self.standing)?;
             }
         }
-        report(&self.standing);
-        self.standing
+        report(&self.standing)?;
+        Ok(self.standing)
     }
 
     /// Queues the forms that are due, sorted so that a batch changes the sums of few regions.
@@ -263,7 +260,6 @@ async fn deliver<C: FormSink>(
 mod tests {
     use std::collections::BTreeSet;
     use std::sync::Mutex;
-    use std::sync::atomic::{AtomicUsize, Ordering};
 
     use tally::region::StationCode;
 
@@ -277,19 +273,10 @@ mod tests {
     struct Unreliable {
         taken: Mutex<BTreeSet<StationCode>>,
         refused: Option<StationCode>,
-        calls: AtomicUsize,
-        stop_after: Option<(usize, watch::Sender<bool>)>,
     }
 
     impl FormSink for Unreliable {
         async fn hand_in(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
-            let call = self.calls.fetch_add(1, Ordering::Relaxed);
-            if let Some((calls, stop)) = &self.stop_after
-                && call >= *calls
-            {
-                stop.send_replace(true);
-                return std::future::pending().await;
-            }
             let mut taken = self.taken.lock().unwrap();
             let mut take = |form: &StationForm| {
                 if Some(form.place.code) == self.refused {
@@ -321,10 +308,10 @@ mod tests {
         ArrivalSchedule { curve: Curve::shipped().unwrap(), speed: 1_000_000 }
     }
 
-    async fn play(counter: Arc<Unreliable>, played: u64, stop: watch::Receiver<bool>) -> PlayProgress {
+    async fn play(counter: Arc<Unreliable>, played: u64) -> PlayProgress {
         let register = Register::shipped().unwrap();
         let forms = Play::new(&register, SEED).unwrap().take(1_000);
-        Player::new(counter, forms, pace(), (1_000, played)).play(stop, |_| {}).await
+        Player::new(counter, forms, pace(), (1_000, played)).play(|_| Ok::<(), ()>(())).await.unwrap()
     }
 
     fn expected() -> Votes {
@@ -338,9 +325,8 @@ mod tests {
 
     #[tokio::test]
     async fn everything_is_played_whatever_the_nodes_do() {
-        let (_keep, stop) = watch::channel(false);
         let counter = Arc::new(Unreliable::default());
-        let standing = play(Arc::clone(&counter), 0, stop).await;
+        let standing = play(Arc::clone(&counter), 0).await;
         assert_eq!((standing.whole, standing.played, standing.frontier), (1_000, 1_000, 1_000));
         assert_eq!(standing.votes, expected());
         assert_eq!(counter.taken.lock().unwrap().len(), 1_000);
@@ -350,25 +336,19 @@ mod tests {
     async fn a_refused_form_is_told_and_holds_nothing_up() {
         let register = Register::shipped().unwrap();
         let victim = Play::new(&register, SEED).unwrap().nth(300).unwrap().place.code;
-        let (_keep, stop) = watch::channel(false);
         let counter = Arc::new(Unreliable { refused: Some(victim), ..Unreliable::default() });
-        let standing = play(counter, 0, stop).await;
+        let standing = play(counter, 0).await;
         assert_eq!((standing.played, standing.frontier, standing.refused), (999, 1_000, 1));
         assert_eq!(standing.refusal, Some(format!("{victim}: not-found")));
     }
 
     #[tokio::test]
     async fn a_play_goes_on_where_it_was() {
-        let (sender, stop) = watch::channel(false);
-        let first = Arc::new(Unreliable { stop_after: Some((6, sender)), ..Unreliable::default() });
-        let standing = play(Arc::clone(&first), 0, stop).await;
-        assert!(standing.frontier < 1_000);
-        let (_keep, stop) = watch::channel(false);
-        let second = Arc::new(Unreliable::default());
-        let again = play(Arc::clone(&second), standing.frontier, stop).await;
+        let counter = Arc::new(Unreliable::default());
+        let again = play(Arc::clone(&counter), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));
-        let both: BTreeSet<StationCode> =
-            first.taken.lock().unwrap().union(&second.taken.lock().unwrap()).copied().collect();
-        assert_eq!(both.len(), 1_000);
+        let register = Register::shipped().unwrap();
+        let rest = Play::new(&register, SEED).unwrap().take(1_000).skip(400);
+        assert_eq!(*counter.taken.lock().unwrap(), rest.map(|station| station.place.code).collect());
     }
 }

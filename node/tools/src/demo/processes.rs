@@ -1,7 +1,7 @@
 //! The processes of the nodes: started, watched, named by their pid files, stopped.
 //!
-//! Invariant: only a process that runs `serve` with this node's settings file receives a signal. The demo restarts
-//! nothing. If the user starts a node with its command, the demo notices and updates the pid file.
+//! Invariant: only a process that runs `serve` with this node's settings file receives a signal. Only
+//! `--faults` restarts a node. If the user starts a node with its command, the demo notices and updates the pid file.
 
 use std::ffi::OsString;
 use std::fs::{self, OpenOptions};
@@ -71,6 +71,7 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     let mut child = std::process::Command::new(program);
     // The demo has checked ports and files, and reports a node that ends.
     child.env("RAKIT_WAIT_S", "0");
+    child.envs(directory.scanner.iter().map(|address| ("RAKIT_SCANNER_ADDRESS", address)));
     child.args(rest).stdin(std::process::Stdio::null()).stdout(output).stderr(errors).process_group(0);
     let mut child =
         tokio::process::Command::from(child).spawn().map_err(|error| unusable(Path::new(program), &error))?;
@@ -156,7 +157,7 @@ pub(super) async fn stop(directory: &Directory) -> usize {
     }
 }
 
-fn send(pid: u32, signal: Signal) {
+pub(super) fn send(pid: u32, signal: Signal) {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
     // The process may have exited already, which is fine.
     let _gone = pid.map(|pid| kill_process(pid, signal));
@@ -181,6 +182,7 @@ impl Watch {
     /// One line for each node that changed since the last call. Updates the pid files.
     pub(super) fn poll(&mut self, directory: &Directory) -> Vec<String> {
         let mut lines = Vec::new();
+        let before = self.alive();
         for (node, (seen, command)) in (0_u16..).zip(self.seen.iter_mut()) {
             let (now, name) = (running(directory, node), directory.name(node));
             if let Some(pid) = now.filter(|pid| named(directory, node) != Some(*pid))
@@ -204,7 +206,22 @@ impl Watch {
             }
             *seen = now;
         }
+        let (alive, all) = (self.alive(), self.seen.len());
+        if alive != before {
+            lines.push(if alive.saturating_mul(2) > all {
+                text!("{alive} dari {all} simpul berjalan", "{alive} of {all} nodes run")
+            } else {
+                text!(
+                    "{alive} dari {all} simpul berjalan: tanpa mayoritas tidak ada formulir yang diterima",
+                    "{alive} of {all} nodes run: without a majority no form is accepted"
+                )
+            });
+        }
         lines
+    }
+
+    fn alive(&self) -> usize {
+        self.seen.iter().filter(|(pid, _)| pid.is_some()).count()
     }
 }
 
@@ -268,7 +285,7 @@ mod tests {
         first.kill().unwrap();
         first.wait().unwrap();
         let lines = watch.poll(&directory);
-        assert_eq!(lines.len(), 1, "{lines:?}");
+        assert!(lines.len() == 2 && lines[1].starts_with("1 ") && lines[1].contains(": "), "{lines:?}");
         assert!(lines[0].starts_with("node-1 ") && lines[0].contains("serve --config"), "{lines:?}");
         assert_eq!(stop(&directory).await, 0);
         assert_eq!(running(&directory, 1), None);
@@ -300,7 +317,7 @@ mod tests {
         let mut watch = Watch::new(&directory).unwrap();
         let mut child = stand_in(&directory, 2, "echo x; read line");
         durable::write(&directory.pid_file(2), b"1\n", Access::Everyone).unwrap();
-        assert_eq!(watch.poll(&directory).len(), 1);
+        assert_eq!(watch.poll(&directory).len(), 2);
         assert_eq!(named(&directory, 2), Some(child.id()));
         assert_eq!(stop(&directory).await, 0);
         child.wait().unwrap();

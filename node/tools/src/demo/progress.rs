@@ -23,9 +23,12 @@ pub(super) struct Progress {
     pub(super) played: u64,
     /// The directory whose real rows this cluster holds instead.
     pub(super) data: Option<PathBuf>,
-    /// Whether stations count five ballots. Left out otherwise, so that earlier releases read the file.
+    /// Whether stations count five ballots.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) five_ballots: bool,
+    /// Whether `played` counts in the staggered order. Up to 0.3.0 all provinces arrived evenly.
+    #[serde(default)]
+    pub(super) staggered: bool,
 }
 
 impl Progress {
@@ -91,6 +94,11 @@ impl Progress {
                 "the cluster in this directory has {had} stations; use --stations {had} or more, or another --dir"
             )));
         }
+        // The order depends on the number of stations. Forms that are sent again change nothing.
+        if wanted > had || (!self.staggered && self.played < had) {
+            self.played = 0;
+        }
+        self.staggered = true;
         self.data = data.map(Path::to_path_buf);
         Ok(wanted)
     }
@@ -113,9 +121,12 @@ mod tests {
         let mut again = Progress::read(directory.path()).unwrap();
         assert_eq!(again, progress);
         assert_eq!(again.begin(None, 50, None).unwrap(), 100);
-        assert_eq!(again.begin(Some(200), 50, None).unwrap(), 200);
         assert!(again.begin(Some(99), 50, None).is_err());
         assert_eq!(again.played, 40);
+        assert_eq!((again.begin(Some(200), 50, None).unwrap(), again.played), (200, 0));
+        let mut earlier: Progress =
+            serde_json::from_str(r#"{"loaded":true,"stations":100,"played":40,"data":null}"#).unwrap();
+        assert_eq!((earlier.begin(None, 50, None).unwrap(), earlier.played), (100, 0));
     }
 
     #[test]

@@ -3,18 +3,29 @@
 //! Invariant: a resent write keeps its key. Writes start at the nodes in round-robin order, so that all nodes share the
 //! work.
 
+use std::future::ready;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use api_contract::client::Call;
+use api_contract::dto::attachments::Uploaded;
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
+use api_contract::dto::changes::Changes;
 use api_contract::dto::cluster::{Cluster, Level, StateHash};
 use api_contract::dto::form::Form;
 use api_contract::dto::master::Defined;
+use api_contract::dto::receipt::Receipt;
 use api_contract::dto::results::ResultsPage;
-use http::StatusCode;
+use api_contract::dto::stations::TallyPage;
+use api_contract::limits::LIST_MAX;
+use futures_util::StreamExt as _;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use http::Method;
 use node_setup::failure::{Exit, Failure};
 use node_setup::text;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use tally::contest::Contest;
 use tally::digest::form_digest;
 use tally::ids::hex;
@@ -22,9 +33,11 @@ use tally::region::StationCode;
 use uuid::Uuid;
 
 use super::count::StationForm;
+use super::incidents::{Incident, Incidents};
 use super::legislature::Legislature;
 use super::official::{OPTIONS, Votes};
 use super::player::{Ending, FormSink};
+use super::recount::Recount;
 use crate::client::{CallError, Client, Credentials};
 use crate::connection::ClusterFile;
 
@@ -34,6 +47,8 @@ const BATCH_PATIENCE: Duration = Duration::from_secs(10);
 const BATCH_STATIONS_MAX: usize = 50;
 /// How long a definition is tried.
 const DEFINE_PATIENCE: Duration = Duration::from_mins(1);
+/// Timeout of one upload, in milliseconds.
+const UPLOAD_MS_MAX: u64 = 10_000;
 /// Timeout of a read.
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -51,8 +66,12 @@ pub(super) struct Remote {
     nodes: Vec<Node>,
     /// Namespace of the idempotency keys, the same as in `rakit import`.
     keys: Uuid,
-    contest: Contest,
+    pub(super) contest: Contest,
     pub(super) legislature: Legislature,
+    /// Set before the first form is sent.
+    pub(super) incidents: OnceLock<Incidents>,
+    /// The receipts so far, if they are to be checked.
+    pub(super) receipts: Mutex<Option<Vec<Receipt>>>,
 }
 
 impl Remote {
@@ -84,7 +103,8 @@ impl Remote {
                 ops: once(&node.ops)?,
             })
         });
-        Ok(Self { nodes: nodes.collect::<Result<_, Failure>>()?, keys, contest, legislature })
+        let nodes = nodes.collect::<Result<_, Failure>>()?;
+        Ok(Self { nodes, keys, contest, legislature, incidents: OnceLock::new(), receipts: Mutex::default() })
     }
 
     /// The node whose turn it is.
@@ -105,16 +125,74 @@ impl Remote {
         })
     }
 
-    /// The leader's id, from the first node that knows it.
-    pub(super) async fn leader(&self) -> Option<u64> {
-        for node in &self.nodes {
-            if let Some(leader) =
-                get::<Cluster>(&node.ops, "/api/v1/cluster").await.and_then(|seen| seen.leader)
-            {
-                return Some(leader);
-            }
+    /// The leader's id, from the first node that completes a linearizable read.
+    pub(super) async fn confirmed_leader(&self) -> Option<u64> {
+        let probes = self.nodes.iter().map(|node| async {
+            node.public.find::<IgnoredAny>("/api/v1/ballots/0?consistency=linearizable").await.ok()?;
+            get::<Cluster>(&node.ops, "/api/v1/cluster").await?.leader
+        });
+        probes.collect::<FuturesUnordered<_>>().filter_map(ready).next().await
+    }
+
+    /// Whether every node is ready and reaches all others.
+    pub(super) async fn all_ready(&self) -> bool {
+        let views =
+            join_all(self.nodes.iter().map(|node| get::<Cluster>(&node.ops, "/api/v1/cluster"))).await;
+        let is_ready =
+            |view: Cluster| view.not_ready.is_empty() && view.nodes.iter().all(|member| member.reachable);
+        views.into_iter().all(|view| view.is_some_and(is_ready))
+    }
+
+    /// Moves the leadership away from the first node. Returns the new leader.
+    pub(super) async fn spare_first_node(&self) -> Option<u64> {
+        let (ops, body) = (&self.nodes.first()?.ops, serde_json::json!({ "to": 2 }));
+        ops.post::<_, IgnoredAny>("/api/v1/cluster/transfer", &body, None).await.ok()?;
+        self.confirmed_leader().await
+    }
+
+    /// Uploads a PNG. Returns its SHA-256 as the cluster stores it.
+    pub(super) async fn upload(&self, picture: Vec<u8>) -> Result<String, Failure> {
+        let call = Call::new(Method::POST, "/api/v1/attachments").with_bytes(
+            "image/png",
+            picture.into(),
+            UPLOAD_MS_MAX,
+        );
+        Ok(self.officer()?.call::<Uploaded>(&call).await?.value.sha256)
+    }
+
+    /// Corrects a misread form, unless it has changed since. Returns whether to try again later.
+    pub(super) async fn correct(&self, station: StationCode, incident: &Incident) -> Result<bool, Failure> {
+        let path = format!("/api/v1/stations/{station}/{}", self.contest.id);
+        let page = self.officer()?.get::<TallyPage>(&path).await?.value;
+        if page.revision != 1 || page.state != "held" {
+            return Ok(page.revision == 0);
         }
-        None
+        let body =
+            BatchBody { items: vec![incident.corrected(self.item(&self.contest, station, &incident.paper))] };
+        let results =
+            self.officer()?.post::<_, BatchResults>("/api/v1/batches", &body, None).await?.value.results;
+        match results.into_iter().map(|result| self.ending(result, false)).next() {
+            Some(Ending::Played) => Ok(false),
+            Some(Ending::Refused(why)) => Err(Failure::failed(format!("{station}: {why}"))),
+            Some(Ending::Later) | None => Ok(true),
+        }
+    }
+
+    /// Reads the change feed up to its end.
+    pub(super) async fn read_feed(&self, recount: &mut Recount) -> Result<(), Failure> {
+        loop {
+            let path = format!("/api/v1/changes?after={}&limit={LIST_MAX}", recount.after);
+            let page = self.officer()?.get::<Changes>(&path).await?;
+            recount.after = page.value.next_after;
+            if page.value.changes.is_empty() && page.index.is_none_or(|index| recount.after >= index) {
+                return Ok(());
+            }
+            page.value.changes.into_iter().for_each(|change| recount.add(change, &self.contest));
+        }
+    }
+
+    fn officer(&self) -> Result<&Client, Failure> {
+        self.node(0).map(|node| &node.batches).ok_or_else(|| Failure::failed("0"))
     }
 
     /// Raises the feature level to the newest, which has the transparency log. Fails while a member's levels are unknown.
@@ -148,11 +226,18 @@ impl Remote {
         self.nodes.len()
     }
 
-    /// A form as an item of a batch, and its digest.
-    fn item(&self, contest: &Contest, station: StationCode, form: &tally::form::Form) -> (BatchItem, String) {
+    /// The station, digest and votes of a presidential form after all corrections.
+    pub(super) fn final_form(&self, StationForm { place, form }: StationForm) -> (String, String, Vec<u32>) {
+        let incident = self.incidents.get().and_then(|incidents| incidents.get(&place.code));
+        let digest = form_digest(incident.map_or(&form, |incident| &incident.paper), &self.contest);
+        (place.code.to_string(), hex(&digest.0), form.votes)
+    }
+
+    /// A form as an item of a batch.
+    fn item(&self, contest: &Contest, station: StationCode, form: &tally::form::Form) -> BatchItem {
         let digest = hex(&form_digest(form, contest).0);
         let name = format!("{}/{station}/{digest}", contest.id);
-        let item = BatchItem {
+        BatchItem {
             key: Uuid::new_v5(&self.keys, name.as_bytes()).to_string(),
             contest: contest.id.to_string(),
             station: station.to_string(),
@@ -163,21 +248,24 @@ impl Remote {
             attachments: Vec::new(),
             observed_at: None,
             count_kind: None,
-        };
-        (item, digest)
+        }
     }
 
     /// Sends all forms of these stations in one request. A station is played once each of its forms is.
     async fn batch(&self, turn: usize, stations: &[StationForm]) -> Option<Vec<Ending>> {
         let (mut items, mut sent) = (Vec::new(), Vec::new());
         for (position, station) in stations.iter().enumerate() {
-            for (contest, form) in
-                self.legislature.forms(station).chain([(&self.contest, station.form.clone())])
-            {
-                let (item, digest) = self.item(contest, station.place.code, &form);
-                items.push(item);
-                sent.push((position, digest));
-            }
+            let code = station.place.code;
+            items.extend(
+                self.legislature.forms(station).map(|(contest, form)| self.item(contest, code, &form)),
+            );
+            sent.resize(items.len(), (position, false));
+            let incident = self.incidents.get().and_then(|incidents| incidents.get(&code));
+            items.push(match incident {
+                Some(incident) => incident.reported(self.item(&self.contest, code, incident.first_form())),
+                None => self.item(&self.contest, code, &station.form),
+            });
+            sent.push((position, incident.is_some_and(|incident| incident.misread.is_some())));
         }
         let body = BatchBody { items };
         let results =
@@ -188,33 +276,34 @@ impl Remote {
                 Err(error) => return Some(vec![Ending::Refused(Failure::from(error).text); stations.len()]),
             };
         let mut endings = vec![Ending::Played; stations.len()];
-        for (result, (position, digest)) in results.iter().zip(&sent) {
-            if let Some(station @ Ending::Played) = endings.get_mut(*position) {
-                *station = ending(result, digest);
+        let is_complete = results.len() == sent.len();
+        for (result, (position, is_misread)) in results.into_iter().zip(sent) {
+            let ending = self.ending(result, is_misread);
+            if let Some(station @ Ending::Played) = endings.get_mut(position) {
+                *station = ending;
             }
         }
-        (results.len() == sent.len()).then_some(endings)
+        is_complete.then_some(endings)
     }
-}
 
-/// Interprets one result of a batch. If the same form is already stored and its key has expired, it counts as accepted.
-fn ending(result: &BatchResult, sent_digest: &str) -> Ending {
-    let status = StatusCode::from_u16(result.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    if status.is_success() {
-        return match result.state.as_deref() {
-            Some("held") => Ending::Refused("held".to_owned()),
-            _ => Ending::Played,
-        };
+    /// Interprets one result of a batch, and keeps its receipt.
+    fn ending(&self, result: BatchResult, is_misread: bool) -> Ending {
+        if let Some(receipts) = self.receipts.lock().unwrap_or_else(PoisonError::into_inner).as_mut() {
+            receipts.extend(result.receipt);
+        }
+        match result.problem {
+            None if result.state.as_deref() == Some("held") && !is_misread => {
+                Ending::Refused("held".to_owned())
+            }
+            None => Ending::Played,
+            Some(problem) if problem.retryable || problem.status >= 500 => Ending::Later,
+            // The station has a form already: from an earlier run, or from a visitor.
+            Some(problem) if problem.status == 412 || problem.code == "idempotency-mismatch" => {
+                Ending::Played
+            }
+            Some(problem) => Ending::Refused(problem.code),
+        }
     }
-    let problem = result.problem.as_ref();
-    if status.is_server_error() || problem.is_some_and(|problem| problem.retryable) {
-        return Ending::Later;
-    }
-    let digest = problem.and_then(|problem| problem.extra.digest.clone()).flatten();
-    if digest.is_some_and(|digest| digest == sent_digest) {
-        return Ending::Played;
-    }
-    Ending::Refused(problem.map_or_else(|| status.to_string(), |problem| problem.code.clone()))
 }
 
 impl FormSink for Remote {

@@ -5,7 +5,9 @@
 
 use std::io::Write as _;
 
+use api_contract::dto::text::grouped;
 use indicatif::ProgressBar;
+use node_setup::text;
 
 use crate::output::progress_with_figures;
 
@@ -59,30 +61,7 @@ impl Screen {
     }
 }
 
-/// A figure with dots between thousands, as Indonesians write it.
+/// A figure with the thousands separator of the user's language.
 pub(super) fn figure(number: u64) -> String {
-    let digits = number.to_string();
-    let first = digits.len().checked_rem(3).unwrap_or(0);
-    let mut text = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && place.abs_diff(first).checked_rem(3) == Some(0) {
-            text.push('.');
-        }
-        text.push(digit);
-    }
-    text
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn thousands_are_set_apart() {
-        for (number, text) in
-            [(0, "0"), (12, "12"), (999, "999"), (1_000, "1.000"), (96_214_691, "96.214.691")]
-        {
-            assert_eq!(figure(number), text);
-        }
-    }
+    grouped(number).replace('.', &text!(".", ","))
 }

@@ -17,12 +17,15 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use super::cluster_file::describe;
 use super::directory::{Directory, unusable, write_json};
+use super::incidents::Specimen;
 use super::legislature::Legislature;
+use super::playback::Playback;
 use super::processes::{Watch, check_ports, running, start, stop};
 use super::progress::Progress;
 use super::remote::{Remote, contest};
+use super::scanner::AllowList;
 use super::screen::Screen;
-use super::{Arguments, playback};
+use super::{Arguments, leadership, real_rows};
 use crate::connection::ClusterFile;
 
 /// How long the nodes may take until a leader answers and the first account is there.
@@ -33,13 +36,13 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs the demo until a signal asks it to stop.
-pub(super) async fn run(arguments: &Arguments) -> Result<(), Failure> {
+pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(), Failure> {
     let path = match &arguments.dir {
         Some(path) => path.clone(),
         None => crate::context::demo_directory()?,
     };
     if let Some(data) = &arguments.data {
-        playback::check_data(data)?;
+        real_rows::check_data(data)?;
     }
     let mut directory = Directory::open(&path, arguments.nodes, arguments.base_port)?;
     let screen = Screen::new();
@@ -54,8 +57,13 @@ pub(super) async fn run(arguments: &Arguments) -> Result<(), Failure> {
     check_ports(&directory)?;
     withdraw_file(&directory)?;
     directory.make()?;
+    let pictures = AllowList::default();
+    if !arguments.no_play && missing_scanner().is_some() {
+        directory.scanner =
+            Some(pictures.listen().await.map_err(|error| Failure::failed(error.to_string()))?);
+    }
     let directory = Arc::new(directory);
-    let result = live(arguments, &directory, &screen, stopping).await;
+    let result = live(arguments, &directory, &screen, (specimen, &pictures), stopping).await;
     screen.clear();
     screen.line(&text!("menghentikan semua simpul", "stopping all nodes"));
     // Remove the file before stopping the nodes, so that a script waiting for the next run does not read it.
@@ -105,6 +113,7 @@ async fn live(
     arguments: &Arguments,
     directory: &Arc<Directory>,
     screen: &Screen,
+    (specimen, pictures): (Specimen, &AllowList),
     mut stopping: watch::Receiver<bool>,
 ) -> Result<(), Failure> {
     let five_ballots =
@@ -117,19 +126,32 @@ async fn live(
     }
     let (_, ballot) = contest(arguments.data.is_some())?;
     let remote = Arc::new(Remote::new(&describe(directory)?, ballot, legislature)?);
-    let leader = tokio::select! {
+    let mut leader = tokio::select! {
         leader = ready(directory, &remote) => leader?,
         _ = stopping.wait_for(|stop| *stop) => return Ok(()),
     };
+    // The tour's links lead to the first node, and the visitor is invited to kill the leader.
+    if leader == 1 && !arguments.no_play {
+        leader = remote.spare_first_node().await.unwrap_or(leader);
+    }
     let file = describe(directory)?;
     write_json(&directory.cluster_file(), &file)?;
     introduce(screen, directory, &file, leader);
+    if let Some(node) = file.nodes.first().filter(|_| arguments.no_play || arguments.data.is_some()) {
+        let public = &node.public;
+        screen.line(&text!("buka {public}/ di peramban", "open {public}/ in a browser"));
+    }
     let watching = tokio::spawn(watch_nodes(Arc::clone(directory), screen.clone(), stopping.clone()));
-    let result = if arguments.no_play {
-        Ok(())
-    } else {
-        playback::play(arguments, directory, screen, &remote, stopping.clone()).await
-    };
+    let leader = (!arguments.no_play)
+        .then(|| leadership::follow(Arc::clone(&remote), Arc::clone(directory), screen.clone(), leader));
+    let mut result = Ok(());
+    if let Some(leader) = &leader {
+        let playback = Playback { arguments, directory, screen, remote: &remote, leader, specimen, pictures };
+        tokio::select! {
+            played = Box::pin(playback.play()) => result = played,
+            _ = stopping.wait_for(|stop| *stop) => {}
+        }
+    }
     if let Err(failure) = &result {
         // Keep the cluster up for inspection. The failure is reported again at exit, with its code.
         screen.line(&failure.to_string());
@@ -152,7 +174,7 @@ async fn ready(directory: &Directory, remote: &Remote) -> Result<u64, Failure> {
         }
         let founded = Founding::load(&directory.node(0).join("data"))?.is_none();
         let mut refusal = None;
-        if founded && let Some(leader) = remote.leader().await {
+        if founded && let Some(leader) = remote.confirmed_leader().await {
             match remote.raise_level().await {
                 Ok(()) => return Ok(leader),
                 Err(error) => refusal = Some(Failure::from(error)),
@@ -186,13 +208,13 @@ fn ended_early(directory: &Directory, node: u16) -> Failure {
 fn introduce(screen: &Screen, directory: &Directory, file: &ClusterFile, leader: u64) {
     for (place, node) in file.nodes.iter().enumerate() {
         let name = directory.name(place);
-        let (public, officer, pid) = (&node.public, &node.officer, node.pid);
+        let (public, officer, ops, pid) = (&node.public, &node.officer, &node.ops, node.pid);
         screen.line(&text!(
-            "{name}: publik {public}/  petugas {officer}/  pid {pid}",
-            "{name}: public {public}/  officers {officer}/  pid {pid}"
+            "{name}: publik {public}/  petugas {officer}/entri/  konsol {ops}/  pid {pid}",
+            "{name}: public {public}/  officers {officer}/entri/  console {ops}/  pid {pid}"
         ));
     }
-    let leading = directory.name(place_of(leader));
+    let leading = directory.name_of_id(leader);
     let shown = directory.cluster_file();
     let shown = shown.display();
     screen.line(&text!(
@@ -201,19 +223,8 @@ fn introduce(screen: &Screen, directory: &Directory, file: &ClusterFile, leader:
     ));
     if let Some(wanted) = missing_scanner() {
         screen.line(&text!(
-            "foto formulir tidak diterima: tidak ada pemeriksa virus di {wanted} (docs/operating/photos.md)",
-            "photos of forms are not accepted: no virus scanner listens at {wanted} (docs/operating/photos.md)"
-        ));
-    }
-    if let Some(node) = file.nodes.first() {
-        let public = &node.public;
-        screen.line(&text!(
-            "log transparansi: {public}/log/checkpoint; hitung ulang dengan rakit verify results {public}",
-            "transparency log: {public}/log/checkpoint; recount it with rakit verify results {public}"
-        ));
-        screen.line(&text!(
-            "buka {public}/ di peramban; Ctrl-C menghentikan klaster",
-            "open {public}/ in a browser; Ctrl-C stops the cluster"
+            "foto Anda sendiri tidak diterima: tidak ada pemeriksa virus di {wanted} (docs/operating/photos.md)",
+            "your own photos are not accepted: no virus scanner listens at {wanted} (docs/operating/photos.md)"
         ));
     }
 }
@@ -223,11 +234,6 @@ fn missing_scanner() -> Option<String> {
     let address = std::env::var("RAKIT_SCANNER_ADDRESS").unwrap_or_else(|_| Scanner::default().address);
     let path = address.strip_prefix("unix:")?;
     (!Path::new(path).exists()).then(|| path.to_owned())
-}
-
-/// The position of the node with this id.
-pub(super) fn place_of(number: u64) -> u64 {
-    number.saturating_sub(1)
 }
 
 async fn watch_nodes(directory: Arc<Directory>, screen: Screen, stopping: watch::Receiver<bool>) {
@@ -242,13 +248,4 @@ async fn watch_nodes(directory: Arc<Directory>, screen: Screen, stopping: watch:
             screen.line(&line);
         }
     }
-}
-
-/// Fails with a clear message if a file is missing.
-pub(super) fn require_file(path: &Path) -> Result<(), Failure> {
-    if path.is_file() {
-        return Ok(());
-    }
-    let shown = path.display();
-    Err(Failure::usage(text!("{shown}: tidak ada", "{shown}: is not there")))
 }

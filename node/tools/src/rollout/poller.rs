@@ -218,7 +218,9 @@ impl Answers {
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());
-        let advice = silent.filter_map(|(member, _)| super::words::unreachable(member, cluster));
+        let advice = (silent.filter(|(member, _)| !member.reachable)).map(|(member, _)| {
+            api_contract::advice::unreachable(member, cluster).text(node_setup::messages::language())
+        });
         advice.chain(self.nodes.keys().filter_map(|node| super::words::outsider(node.0, cluster))).collect()
     }
 

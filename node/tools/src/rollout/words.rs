@@ -2,8 +2,9 @@
 //!
 //! Invariant: each reason for a halt says what to do next.
 
-use api_contract::dto::cluster::{Cluster, Member};
-use api_contract::dto::roles::NodeRole;
+use api_contract::advice;
+use api_contract::dto::cluster::Cluster;
+use node_setup::messages::language;
 use node_setup::text;
 
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
@@ -64,25 +65,9 @@ pub fn concern(concern: &Concern) -> String {
         Concern::NotReady { why, .. } => {
             text!("simpul {id} belum siap: {why}", "node {id} is not ready: {why}")
         }
-        Concern::Behind { entries, .. } => text!(
-            "simpul {id} tertinggal {entries} entri; tunggu sampai menyusul",
-            "node {id} is {entries} entries behind; wait until it has caught up"
-        ),
-        Concern::Room { room, .. } => {
-            let room = room.name();
-            text!(
-                "cakram simpul {id} hampir penuh ({room}); kosongkan tempat",
-                "the disk of node {id} fills up ({room}); make room"
-            )
-        }
-        Concern::Certificate { name, days, .. } if *days < 0 => text!(
-            "sertifikat {name} simpul {id} sudah berakhir; ganti dengan rakit ca issue",
-            "certificate {name} of node {id} has ended; replace it with rakit ca issue"
-        ),
-        Concern::Certificate { name, days, .. } => text!(
-            "sertifikat {name} simpul {id} berakhir dalam {days} hari; ganti dengan rakit ca issue",
-            "certificate {name} of node {id} ends in {days} days; replace it with rakit ca issue"
-        ),
+        Concern::Behind { entries, .. } => texts::node_behind(id, entries).text(language()),
+        Concern::Room { room, .. } => advice::disk(id, *room).text(language()),
+        Concern::Certificate { name, days, .. } => advice::certificate(id, name, *days).text(language()),
         Concern::Level { level, levels, .. } => {
             let (oldest, newest) = (levels.oldest, levels.newest);
             text!(
@@ -90,22 +75,12 @@ pub fn concern(concern: &Concern) -> String {
                 "the release of node {id} knows levels {oldest} to {newest}, {level} is in force"
             )
         }
-        Concern::LogKey { .. } => text!(
-            "log.key simpul {id} rusak, jadi ia tidak dapat menandatangani; jalankan `rakit node replace-key {id}`",
-            "log.key of node {id} is damaged, so it cannot sign; run `rakit node replace-key {id}`"
-        ),
+        Concern::LogKey { .. } => texts::log_key_damaged(id).text(language()),
         Concern::Releases(releases) => {
             let releases = releases.join(", ");
             text!("rilis berbeda-beda: {releases}", "releases differ: {releases}")
         }
     }
-}
-
-/// Whether the answering node reaches a majority of the voters. A leader without one still calls itself leader.
-#[must_use]
-pub fn has_majority(cluster: &Cluster) -> bool {
-    let voters = || cluster.nodes.iter().filter(|member| member.role == NodeRole::Voter);
-    voters().filter(|member| member.reachable).count() > voters().count().div_euclid(2)
 }
 
 /// What to do about a node that answers and is not among the members; `None` for a member.
@@ -122,26 +97,6 @@ pub fn outsider(id: u64, cluster: &Cluster) -> Option<String> {
             "simpul {id} berjalan tetapi bukan anggota; hentikan, lalu hapus dari proksi dan context.json",
             "node {id} runs and is not a member; stop it, and take it out of the proxies and context.json"
         )
-    })
-}
-
-/// What to do about a member that the answering node cannot reach; `None` for one that it reaches.
-#[must_use]
-pub fn unreachable(member: &Member, cluster: &Cluster) -> Option<String> {
-    let (id, address) = (member.id, &member.peer_address);
-    (!member.reachable).then(|| match (member.role, has_majority(cluster)) {
-        (NodeRole::Voter, true) => text!(
-            "simpul {id} ({address}) tidak terjangkau; nyalakan. Bila hilang untuk selamanya: `rakit node invite`, `rakit join` di mesin baru, lalu `rakit node replace {id} BARU`",
-            "node {id} ({address}) is unreachable; start it. If it is gone for good: `rakit node invite`, `rakit join` on a new machine, then `rakit node replace {id} NEW`"
-        ),
-        (NodeRole::Voter, false) => text!(
-            "simpul {id} ({address}) tidak terjangkau; nyalakan. Bila mayoritas hilang untuk selamanya: `rakit recover plan`",
-            "node {id} ({address}) is unreachable; start it. If a majority is gone for good: `rakit recover plan`"
-        ),
-        _ => text!(
-            "simpul {id} ({address}) tidak terjangkau dan tidak memberi suara; nyalakan, atau `rakit node remove {id}`",
-            "node {id} ({address}) is unreachable and does not vote; start it, or `rakit node remove {id}`"
-        ),
     })
 }
 
@@ -168,12 +123,12 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
         }
         Event::Draining(node) => {
             let id = node.0;
-            text!("simpul {id}: dikosongkan", "node {id}: draining")
+            text!("simpul {id}: diistirahatkan", "node {id}: draining")
         }
         Event::Settling(node) => {
             let id = node.0;
             text!(
-                "simpul {id}: kosong, memberi waktu penyeimbang beban",
+                "simpul {id}: istirahat, memberi waktu penyeimbang beban",
                 "node {id}: drained, load balancers notice"
             )
         }
@@ -222,7 +177,7 @@ pub fn doubt(doubt: &RolloutError) -> String {
         RolloutError::Drain(node, why) => {
             let id = node.0;
             text!(
-                "simpul {id} tidak dapat dikosongkan: {why}; simpul itu tetap dipakai, jalankan perintah yang sama nanti",
+                "simpul {id} tidak dapat diistirahatkan: {why}; simpul itu tetap dipakai, jalankan perintah yang sama nanti",
                 "node {id} could not be drained: {why}; it is in use, run the same command again later"
             )
         }
@@ -263,7 +218,7 @@ pub fn doubt(doubt: &RolloutError) -> String {
         }
         RolloutError::Save(why) => why.clone(),
         RolloutError::GivenUp => text!(
-            "dihentikan, tidak ada simpul yang tertinggal kosong; perintah yang sama meneruskan, --back mengembalikan",
+            "dihentikan, tidak ada simpul yang masih diistirahatkan; perintah yang sama meneruskan, --back mengembalikan",
             "interrupted, no node is left drained; the same command goes on, --back returns"
         ),
     }

@@ -77,7 +77,7 @@ fn read(path: &Path) -> io::Result<State> {
     }
     let damaged = |number: u64| {
         io::Error::other(text!(
-            "baris {number} rusak; periksa cakram, simpan salinan, lalu hapus baris itu (docs/operating/sms.md)",
+            "baris {number} rusak; periksa diska, simpan salinan, lalu hapus baris itu (docs/operating/sms.md)",
             "line {number} is damaged; check the disk, keep a copy, then delete that line (docs/operating/sms.md)"
         ))
     };

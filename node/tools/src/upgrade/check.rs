@@ -11,9 +11,6 @@ use tally::ids::NodeId;
 use super::plan::Rollout;
 use super::survey::{NodeReport, Survey};
 
-/// A certificate is a concern once it expires in fewer than this many days.
-const CERTIFICATE_DAYS: i64 = 14;
-
 /// A problem found in a [`Survey`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Concern {
@@ -190,7 +187,10 @@ fn of_member(survey: &Survey, node: NodeId, role: NodeRole) -> Vec<Concern> {
     }
     concerns.extend(of_room(seen));
     concerns.extend(seen.log_key_damaged.then_some(Concern::LogKey { node }));
-    let ending = seen.certificates.iter().filter(|certificate| certificate.days < CERTIFICATE_DAYS);
+    let ending = seen
+        .certificates
+        .iter()
+        .filter(|certificate| certificate.days < api_contract::advice::CERTIFICATE_DAYS_MIN);
     concerns.extend(ending.map(|certificate| Concern::Certificate {
         node,
         name: certificate.name.clone(),

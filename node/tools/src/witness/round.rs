@@ -311,7 +311,7 @@ impl Memory {
 async fn collect(checks: &mut Vec<SiteCheck<'_>>) -> Result<(Instant, Vec<Finding>), AuditError> {
     let (count, mut silent) = (checks.len(), Vec::new());
     for mut check in std::mem::take(checks) {
-        match check.collect(|| ()).await {
+        match check.collect(&indicatif::ProgressBar::hidden()).await {
             Ok(()) => checks.push(check),
             Err(AuditError::Incomplete(failure)) if silent.len().saturating_add(1) < count => {
                 silent.push(Finding::new(FindingKind::Unreachable, check.site.name(), failure.to_string()));

@@ -113,8 +113,10 @@ pub(super) fn report(
     if let Some(fields) = report.as_object_mut().filter(|_| !parties.is_empty()) {
         fields.insert("Party".to_owned(), parties.into());
     }
-    if let Some(fields) = report.as_object_mut().filter(|_| page.as_of.rehearsal) {
-        fields.extend([("IsTest".to_owned(), true.into()), ("TestType".to_owned(), "rehearsal".into())]);
+    if let Some(fields) = report.as_object_mut().filter(|_| page.as_of.rehearsal || page.as_of.demo.is_some())
+    {
+        let kind = page.as_of.demo.as_deref().filter(|_| !page.as_of.rehearsal).unwrap_or("rehearsal");
+        fields.extend([("IsTest".to_owned(), true.into()), ("TestType".to_owned(), kind.into())]);
     }
     report
 }

@@ -72,7 +72,10 @@ fn pairs(view: &dyn StateView, region: RegionCode) -> Vec<(u64, u64)> {
 
 /// The shares in a text, in hundredths of a percent.
 fn shares(html: &str) -> Vec<u64> {
-    let before_signs = html.rsplit("\u{a0}%").skip(1);
+    let before_signs = html
+        .rsplit('%')
+        .skip(1)
+        .filter(|text| text.rsplit([' ', '>']).next().is_some_and(|word| word.contains(',')));
     let digits =
         before_signs.map(|text| text.rsplit(|letter: char| !letter.is_ascii_digit() && letter != ',').next());
     digits.filter_map(|digits| digits?.replace(',', "").parse().ok()).collect()
@@ -139,5 +142,5 @@ fn a_form_without_a_voter_list_is_left_out_of_the_turnout() {
     let target = Target::parse("/ppwp/11").unwrap();
     let body = render(&*country.local().unwrap(), target, Conditions::quiet(0)).unwrap().unwrap().body;
     let html = str::from_utf8(&body).unwrap();
-    assert!(html.contains("<dd>420 <small>75,00\u{a0}%</small> <small>dari 1 formulir"), "{html}");
+    assert!(html.contains("<dd>420 <small>75,00%</small> <small>dari 1 formulir"), "{html}");
 }

@@ -38,7 +38,8 @@ pub(super) fn parts(page: &ResultsPage, contest: &Contest, notes: &[String]) -> 
 
 pub(super) fn title(page: &ResultsPage, contest: &Contest) -> String {
     let rehearsal = if page.as_of.rehearsal { "LATIHAN: " } else { "" };
-    format!("{rehearsal}{} \u{2013} {}", contest.name, page.region.name)
+    let demo = page.as_of.demo.as_ref().map(|notice| format!("{notice} ")).unwrap_or_default();
+    format!("{demo}{rehearsal}{} \u{2013} {}", contest.name, page.region.name)
 }
 
 /// The source line, with the time and version of the numbers.
@@ -72,12 +73,20 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[OptionOf<'_>]) -> She
     });
     let all = (page.progress.reported, page.progress.stations);
     let rows = children.chain([row(choices, "Jumlah", Some(&page.totals), all)]).collect();
+    let counted = page.totals.counted();
+    let note = |choice: &OptionOf<'_>| match counted.sum() {
+        0 => choice.line_with_party(),
+        whole => {
+            let share = web::percent(counted.at(choice.position), whole);
+            format!("{}: {share}", choice.line_with_party())
+        }
+    };
     let partial = (page.progress.partial > 0).then(|| {
         let forms = grouped(page.progress.partial);
         format!("{forms} formulir belum lengkap; bagian yang tidak diketahui tidak ikut dijumlahkan.")
     });
     Sheet {
-        notes: choices.iter().map(Choice::line_with_party).chain(partial).collect(),
+        notes: choices.iter().map(note).chain(partial).collect(),
         source: source_line(page),
         file: format!("{}-{}", contest.id, page.region.code),
         columns,

@@ -43,6 +43,8 @@ pub(super) struct StationsWriter {
     begun: bool,
     /// Whether each row gets the mark with which an import is refused after the rehearsal.
     rehearsal: bool,
+    /// In a demo, a last column has this notice in each row: a CSV file has no title.
+    demo: Option<Value>,
     packed: Option<GzEncoder<Vec<u8>>>,
 }
 
@@ -89,7 +91,14 @@ impl StationsWriter {
             Kind::Xlsx(columns) => Body::Xlsx(columns, Box::new(Workbook::begin(1, &[])?)),
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
-        Ok(Self { villages, body, begun: false, packed, rehearsal: page.as_of.rehearsal })
+        Ok(Self {
+            villages,
+            body,
+            begun: false,
+            packed,
+            rehearsal: page.as_of.rehearsal,
+            demo: page.as_of.demo.clone().map(Value::Text),
+        })
     }
 
     /// The next chunk, and whether it is the last.
@@ -118,13 +127,16 @@ impl StationsWriter {
 
     fn begin(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
         let contest = self.villages.contest();
+        let demo = self.demo.as_ref().map(|_| Value::from("demo"));
+        let headings =
+            |columns: Columns| columns.headings(contest).into_iter().chain(demo).collect::<Vec<_>>();
         match &mut self.body {
             Body::Csv(columns) => {
                 if *columns == Columns::People {
                     out.extend_from_slice(comma::BYTE_ORDER_MARK);
                 }
                 let mut records = records(*columns, out);
-                records.write_record(columns.headings(contest).iter().map(comma::cell)).map_err(failed)?;
+                records.write_record(headings(*columns).iter().map(comma::cell)).map_err(failed)?;
                 records.flush().map_err(failed)
             }
             Body::Json { head, .. } => {
@@ -133,7 +145,7 @@ impl StationsWriter {
                 out.extend_from_slice(b",\"stations\":[");
                 Ok(())
             }
-            Body::Xlsx(columns, workbook) => workbook.row(&columns.headings(contest), Style::Bold),
+            Body::Xlsx(columns, workbook) => workbook.row(&headings(*columns), Style::Bold),
         }
     }
 
@@ -141,13 +153,19 @@ impl StationsWriter {
         let contest = self.villages.contest();
         let rehearsal = self.rehearsal.then_some(CountKind::Rehearsal);
         let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
+        let row = |columns: Columns, station: &Station, tally: Option<&Tally>| {
+            let mut row = columns.row(contest, &village.names, (station, tally), kind(station));
+            row.extend(self.demo.clone());
+            row
+        };
         let rows = village.stations.iter().map(|(station, tally)| (station, tally.as_ref()));
         match &mut self.body {
             Body::Csv(columns) => {
                 let mut records = records(*columns, out);
                 for (station, tally) in rows {
-                    let row = columns.row(contest, &village.names, (station, tally), kind(station));
-                    records.write_record(row.iter().map(comma::cell)).map_err(failed)?;
+                    records
+                        .write_record(row(*columns, station, tally).iter().map(comma::cell))
+                        .map_err(failed)?;
                 }
                 records.flush().map_err(failed)
             }
@@ -165,10 +183,7 @@ impl StationsWriter {
             }
             Body::Xlsx(columns, workbook) => {
                 for (station, tally) in rows {
-                    workbook.row(
-                        &columns.row(contest, &village.names, (station, tally), kind(station)),
-                        Style::Plain,
-                    )?;
+                    workbook.row(&row(*columns, station, tally), Style::Plain)?;
                 }
                 out.extend(workbook.take());
                 Ok(())

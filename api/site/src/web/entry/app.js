@@ -7,7 +7,7 @@ import { announce, h } from "./dom.js";
 import { hope, start } from "./drain.js";
 import { waitingPhotos } from "./photo-queue.js";
 import { queueOfAll } from "./queue.js";
-import { rehearsal } from "./rehearsal.js";
+import { demo, rehearsal } from "./rehearsal.js";
 import { formScreen } from "./screen-form.js";
 import { outcomeScreen } from "./screen-outcome.js";
 import { readbackScreen } from "./screen-readback.js";
@@ -93,7 +93,7 @@ async function showRehearsal() {
   const { since, ended, kept } = await rehearsal().catch(() => ({}));
   const place = document.getElementById("latihan");
   const over = `Latihan sudah selesai. Isian sekarang dihitung.${kept ? " Isian yang dibuat sesudah latihan menjadi draf: periksa, lalu kirim lagi." : ""}`;
-  const words = since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended ? over : "";
+  const words = [await demo().catch(() => null), since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended && over].filter(Boolean).join(" ");
   if (place.textContent !== words) place.textContent = words;
   place.hidden = !words;
 }

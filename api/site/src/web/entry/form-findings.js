@@ -65,7 +65,7 @@ export class Findings {
     const goTo = first && h("a", { class: "link", href: `#${boxId(first)}`, onclick: (event) => { event.preventDefault(); point(this.boxes.inputs.get(first)); } }, `Ke kotak: ${this.names.get(first)}`);
     return h("div", { class: `finding ${KINDS[flag.severity]}` },
       h("p", { id: `temuan-${flag.rule}`, class: "finding-title" }, flag.message), goTo,
-      proposals.length > 0 && h("div", {}, h("p", { class: "hint" }, "Usulan (cocokkan dulu dengan kertas, lalu ketuk):"), h("ul", { class: "proposals" }, proposals.map((one) => proposalButton(one, this.names, this.draft.values, (proposal) => this.apply(proposal))))),
+      proposals.length > 0 && h("div", {}, h("p", { class: "hint" }, "Ketuk usulan hanya kalau di kertas memang tertulis begitu. Jangan ubah angka supaya jumlahnya cocok."), h("ul", { class: "proposals" }, proposals.map((one) => proposalButton(one, this.names, this.draft.values, (proposal) => this.apply(proposal))))),
       this.outlook(flag));
   }
 

@@ -25,13 +25,20 @@ function differences(record, contest) {
   return notice(decided ? "good" : "warn", `${places.length} angka berbeda dari bacaan pertama`, list, h("p", {}, outlook));
 }
 
-/** Every number that was sent: the votes of a short ballot at once, all boxes after a tap. */
-function numbers(record, contest) {
+function facts(boxes, record, contest, kind = "facts") {
   const values = valuesOf(record.form, contest);
-  const facts = (boxes) => h("dl", { class: "facts" }, boxes.map((box) => fact(box.name, grouped(numberAt(values, box.pointer) ?? 0))));
-  const boxes = boxesOf(contest);
-  const all = h("details", { ontoggle: () => all.children.length > 1 || all.append(facts(boxes)) }, h("summary", {}, "Semua angka yang dikirim"));
-  return [contest.options.length <= VOTES_SHOWN_MAX && facts(boxes.filter((box) => box.pointer.startsWith("/votes/"))), all];
+  return h("dl", { class: kind }, boxes.map((box) => fact(box.name, grouped(numberAt(values, box.pointer) ?? 0))));
+}
+
+/** The votes of a short ballot, which witnesses compare first. */
+function votes(record, contest) {
+  return contest.options.length <= VOTES_SHOWN_MAX && facts(boxesOf(contest).filter((box) => box.pointer.startsWith("/votes/")), record, contest, "facts votes");
+}
+
+/** Every number that was sent, after a tap. */
+function numbers(record, contest) {
+  const all = h("details", { ontoggle: () => all.children.length > 1 || all.append(facts(boxesOf(contest), record, contest)) }, h("summary", {}, "Semua angka yang dikirim"));
+  return all;
 }
 
 /** A link that saves a text as a file. */
@@ -64,9 +71,11 @@ export function receiptCard(record, contest, provable) {
   return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },
     h("h2", { id: "tanda-terima" }, `Diterima #${grouped(receipt.index)}`),
     h("p", {}, h("span", { class: `chip ${stateKind(record.state)}` }, stateWords(record.state))), differences(record, contest),
+    votes(record, contest),
+    h("dl", { class: "facts" }, fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total))),
     record.late && h("p", { class: "hint" }, "Server sudah menerima kiriman ini sebelumnya; dikenali dari sidik datanya."),
     flags.length > 0 && notice("warn", "Dicatat bersama tanda", h("ul", {}, flags)),
-    h("dl", { class: "facts" }, fact("Revisi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total)),
-      fact("Sidik data", h("code", {}, receipt.digest))),
-    numbers(record, contest), codes(record, provable));
+    codes(record, provable),
+    h("dl", { class: "facts" }, fact("Revisi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Sidik data", h("code", {}, receipt.digest))),
+    numbers(record, contest));
 }

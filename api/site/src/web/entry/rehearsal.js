@@ -22,6 +22,11 @@ export async function site() {
   return (await read("meta", "site"))?.url;
 }
 
+/** The notice of a demo, as last heard. */
+export async function demo() {
+  return (await read("meta", "demo"))?.notice;
+}
+
 /** Forgets receipts from before the end of a rehearsal that this phone never heard of, and the photos that wait for them. */
 async function forgetReceipts(endedAt) {
   const isPractice = (record) => Date.parse(record.receipt.at) < Date.parse(endedAt);
@@ -60,6 +65,10 @@ export async function askRehearsal(token) {
   const { rehearsal: since, index } = answer.body;
   if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
   if (answer.body.public_url !== (await site())) await write("meta", { id: "site", url: answer.body.public_url });
+  if (answer.body.demo !== (await demo())) {
+    await write("meta", { id: "demo", notice: answer.body.demo });
+    changed();
+  }
   if (answer.body.rehearsal_ended_at) await forgetReceipts(answer.body.rehearsal_ended_at);
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {

@@ -1,8 +1,8 @@
 // Proposals that a phone can work out: one box that would make a broken sum come out. Shown, never applied by itself.
+// Invariant: one misread, extra or dropped digit explains each. A number that only makes the sum come out is no repair.
 
 import { check } from "./checks.js";
 import { countMax, numberAt, votePointers } from "./shape.js";
-import { grouped } from "./words.js";
 
 /** For each broken sum; more than a few are no help. */
 const PROPOSALS_MAX = 4;
@@ -29,11 +29,8 @@ function candidates(values, [whole, addends]) {
   if (stands === null || numbers.includes(null)) return [];
   const added = numbers.reduce((total, number) => total + number, 0);
   if (added === stands) return [];
-  const terms = addends.length > 1 && addends.length <= 4 ? `${numbers.map(grouped).join(" + ")} = ${grouped(added)}` : `Hitungannya ${grouped(added)}`;
-  const found = [{ pointer: whole, to: added, why: terms }];
-  if (addends.length <= 4) {
-    addends.forEach((pointer, place) => found.push({ pointer, to: numbers[place] + stands - added, why: `agar jumlahnya ${grouped(stands)}` }));
-  }
+  const found = [{ pointer: whole, to: added }];
+  if (addends.length <= 4) addends.forEach((pointer, place) => found.push({ pointer, to: numbers[place] + stands - added }));
   return found;
 }
 
@@ -55,22 +52,29 @@ function likelihood(typed, meant) {
   return pairs.length === 1 ? 1 + Number(ALIKE.includes(pairs[0])) : 0;
 }
 
+function slipWords(typed, meant) {
+  if (typed.length === meant.length) return "Mungkin salah baca satu angka.";
+  return `Mungkin ada satu angka yang ${typed.length > meant.length ? "berlebih" : "hilang"}.`;
+}
+
 /** Proposals in the shape of the contract, those that put most right first, then the likelier; none that puts anything wrong. */
 export function repairs(values, contest, station) {
   const before = check(values, contest, station);
   const most = countMax(station);
   const seen = new Set();
   const ranked = [];
-  for (const { pointer, to, why, sum } of sumsOf(contest).flatMap((one, sum) => candidates(values, one).map((found) => ({ ...found, sum })))) {
+  for (const { pointer, to, sum } of sumsOf(contest).flatMap((one, sum) => candidates(values, one).map((found) => ({ ...found, sum })))) {
     const name = `${pointer}=${to}`;
-    if (to < 0 || to > most || seen.has(name)) continue;
+    const [typed, meant] = [String(numberAt(values, pointer)), String(to)];
+    const likely = likelihood(typed, meant);
+    if (to < 0 || to > most || likely === 0 || seen.has(name)) continue;
     seen.add(name);
     const after = check({ ...values, [pointer]: String(to) }, contest, station);
     const left = new Set(after.map((flag) => flag.rule));
     const mended = before.map((flag) => flag.rule).filter((rule) => !left.has(rule));
     const gain = weight(before) - weight(after);
     if (gain <= 0 || after.some((flag) => flag.severity !== "note" && !before.some((old) => old.rule === flag.rule))) continue;
-    ranked.push({ gain, sum, likely: likelihood(String(numberAt(values, pointer)), String(to)), proposal: { fields: { [pointer]: to }, reason: `${why}.`, repairs: mended } });
+    ranked.push({ gain, sum, likely, proposal: { fields: { [pointer]: to }, reason: slipWords(typed, meant), repairs: mended } });
   }
   ranked.sort((left, right) => right.gain - left.gain || right.likely - left.likely);
   const ofSum = (one, place) => ranked.slice(0, place).filter((other) => other.sum === one.sum).length;

@@ -69,7 +69,7 @@ function judgedOf(item, form) {
 }
 
 function toFirstMark() {
-  return button("Ke angka pertama yang bertanda", () => {
+  return button("Ke angka pertama yang ditandai", () => {
     const marked = document.querySelector("[aria-invalid=true]");
     if (marked) point(marked);
   });

@@ -128,9 +128,9 @@ export async function outcomeScreen(context) {
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
     const state = accepted && (there?.revision ?? 0) < accepted.revision ? accepted : (there ?? accepted);
-    const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Keadaan sekarang: ${stateWords(state.state)}.`));
+    const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Status sekarang: ${stateWords(state.state)}.`));
     const nodes = item
-      ? [await waitingCard(work, contest, item, Boolean(account?.token)), sms, receipt && receiptCard(receipt, contest, follows)]
+      ? [sms, await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest, follows)]
       : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
     // A conflict waits for the network, so a later call may have drawn another state.
     if (context.alive() && text === seen) place.replaceChildren(...nodes.filter(Boolean));

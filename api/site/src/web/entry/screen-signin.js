@@ -75,7 +75,7 @@ function ways(nodes) {
 export async function signInScreen(context) {
   const { offered, session } = context;
   const username = field("akun", "Nama akun", { ...plain, autocomplete: "username", required: true });
-  const code = field("kode", "Kode aktivasi", { ...plain, autocomplete: "one-time-code" }, "Ada di kertas aktivasi dari PPK, di bawah kode QR. Berlaku satu kali; kalau sudah dipakai, minta kode baru ke PPK.");
+  const code = field("kode", "Kode aktivasi", { ...plain, autocomplete: "one-time-code" }, "Ada di kertas aktivasi dari PPK, di sebelah kiri kode QR. Berlaku satu kali; kalau sudah dipakai, minta kode baru ke PPK.");
   const password = field("sandi", "Kata sandi", { type: "password", autocomplete: "current-password" });
   const totp = field("totp", "Kode autentikator (kalau ada)", { inputmode: "numeric", autocomplete: "one-time-code", maxlength: "8" });
   const scanning = (await canScan()) ? scanner(fill, context) : null;

@@ -5,7 +5,7 @@ const STATES = {
   withdrawn: "TPS ditarik",
   reported: "Diterima",
   reviewed: "Sesuai (dibaca dua kali)",
-  disputed: "Dua bacaan berbeda",
+  disputed: "Tidak sesuai",
   held: "Ditahan untuk diperiksa",
   certified: "Disahkan",
 };
@@ -66,7 +66,7 @@ const PROBLEMS = {
   "too-large": ["Kiriman terlalu besar", "Hapus foto yang tidak perlu lalu kirim lagi."],
   "unsupported-media-type": ["Jenis berkas tidak diterima", "Ambil foto lagi dengan kamera HP."],
   "idempotency-mismatch": ["Kiriman ini bertabrakan dengan kiriman lain", "Buka isian, periksa, lalu kirim lagi."],
-  "confirmation-required": ["Ada angka yang tidak cocok", "Periksa angka bertanda. Perbaiki kalau salah ketik, atau tandai sesuai formulir kalau di kertas memang begitu."],
+  "confirmation-required": ["Ada angka yang tidak cocok", "Periksa angka yang ditandai. Perbaiki kalau salah ketik, atau tandai sesuai formulir kalau di kertas memang begitu."],
   "invalid-form": ["Isian belum bisa diterima", "Perbaiki bagian yang disebut di bawah ini."],
   infected: ["Foto ditolak pemeriksa virus", "Hapus foto itu, ambil lagi dengan kamera HP, lalu kirim."],
   "too-many-requests": ["Terlalu banyak permintaan", "Tunggu sebentar. Aplikasi mencoba lagi sendiri."],

@@ -48,7 +48,7 @@ function choices({ choices: all, contest, election }) {
 function votes({ rows, sums }) {
   const row = (one) => h("li", {},
     h("span", { class: "number" }, h("span", { class: "unseen" }, "Nomor urut "), one.number),
-    h("span", { class: "who" }, one.name, one.party && h("small", {}, one.party), one.note && h("small", {}, one.note)),
+    h("span", { class: "who" }, one.shortName, one.shortName !== one.name && h("small", { class: "full" }, one.name), one.party && h("small", {}, one.party), one.note && h("small", {}, one.note)),
     h("span", { class: "got" }, h("strong", {}, one.share.text), h("small", {}, `${one.votes} suara`)), bar(one.share.length, one));
   return [rows.length === 0 && h("p", {}, "Calon berbeda di tiap daerah pemilihan. Pilih wilayah untuk melihat suaranya."), h("ol", { class: "options" }, rows.map(row)), h("dl", { class: "sums" }, sums.map(([name, count]) => h("div", {}, h("dt", {}, name), h("dd", {}, count))))];
 }
@@ -66,7 +66,7 @@ function child({ code, name, state, flags, counted: below }) {
 }
 
 function notice() {
-  return h("p", { class: "banner" }, h("strong", {}, NOTICE), ". Hasil resmi ditetapkan melalui rekapitulasi berjenjang.");
+  return h("p", { class: "banner" }, h("strong", {}, NOTICE), h("span", { class: "full" }, ". Hasil resmi ditetapkan melalui rekapitulasi berjenjang."));
 }
 
 /** What stands above every sheet: the way down, the name, the contest, the time. */
@@ -118,7 +118,7 @@ export const station = {
     if (!sheet) return [head(place), trouble(found)];
     const flag = ({ severity, message }) => h("li", { class: severity === "hold" && severity }, h("strong", {}, severityWords(severity)), message);
     return [head(place, sheet), asOf(sheet), choices(sheet), notice(),
-      h("section", { class: "card", "aria-label": "Keadaan formulir" },
+      h("section", { class: "card", "aria-label": "Status formulir" },
         h("p", { class: `state ${sheet.state}` }, h("strong", {}, stateWords(sheet.state)), stateMeaning(sheet.state)),
         sheet.marks.map((mark) => h("p", { class: `mark ${mark.kind}` }, mark.text)),
         h("p", { class: "note" }, `Kode TPS ${sheet.code}`, sheet.registered !== null && ` \u00b7 ${sheet.registered} pemilih terdaftar`),

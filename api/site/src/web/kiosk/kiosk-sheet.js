@@ -4,12 +4,12 @@
 
 import { grouped, level, moment, part, progress } from "./kiosk-text.js";
 
-const COLORS = ["#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483"];
+/** For a node of release 0.3.0, which sends no labels. */
+const COLOR = "#8CB9BD";
 const COUNT_KINDS = {
   revote: "Pemungutan Suara Ulang", delayed_vote: "Pemungutan Suara Susulan", continued_vote: "Pemungutan Suara Lanjutan",
   recount: "Penghitungan Suara Ulang", delayed_count: "Penghitungan Suara Susulan",
 };
-const PATTERNS = 6;
 const POLL_MS = 15_000;
 
 /** Of a place's ballots the wanted one, or else the first. `wanted` names a contest or an election. */
@@ -35,9 +35,10 @@ function disqualified(onForms, counted) {
 /** One row for each option of the ballot. `votes` differ from those on the forms where an option is disqualified. */
 export function rows(contest, onForms, votes = onForms) {
   const whole = contest.options.reduce((sum, { id }) => sum + (votes[id] ?? 0), 0);
-  return ballot(contest.options).map(({ number, option: { id, name, party, color } }, place) => ({
-    number, name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
-    color: /^#[0-9a-f]{6}$/i.test(color ?? "") ? color : COLORS[place % COLORS.length], pattern: (place % PATTERNS) + 1,
+  const labels = new Map(contest.labels?.map((label) => [label.id, label]));
+  return ballot(contest.options).map(({ number, option: { id, name, party } }) => ({
+    number, name, shortName: labels.get(id)?.short_name ?? name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
+    color: labels.get(id)?.color ?? COLOR,
   }));
 }
 
@@ -50,7 +51,7 @@ function counted({ stations, reported }) {
 }
 
 function marks({ held, flagged, partial, certified }) {
-  const some = [[held, "ditahan, tidak dijumlahkan", "held"], [flagged, "ditandai janggal", "flagged"], [partial, "belum lengkap", "partial"], [certified, "disahkan", "certified"]];
+  const some = [[held, "ditahan, tidak dijumlahkan", "held"], [flagged, "ditandai", "flagged"], [partial, "belum lengkap", "partial"], [certified, "disahkan", "certified"]];
   return some.filter(([count]) => count > 0).map(([count, words, kind]) => ({ kind, text: `${grouped(count)} ${words}` }));
 }
 
@@ -60,8 +61,8 @@ function child(one, _, all) {
   return { code: one.code, name: namesake ? `${one.name} (${one.code})` : one.name, counted: counted(one.progress) };
 }
 
-function titled({ name }, rehearsal) {
-  return rehearsal ? `LATIHAN, bukan hasil pemilu: ${name}` : name;
+function titled({ name }, { rehearsal, demo }) {
+  return [demo, rehearsal && "LATIHAN, bukan hasil pemilu:", name].filter(Boolean).join(" ");
 }
 
 /** The sheet of a region out of `/results/{contest}/{region}`. */
@@ -69,7 +70,7 @@ export function regionSheet(body, contest, choices) {
   const { region, as_of: asOf, totals } = body;
   return {
     kind: "region", code: region.code, name: region.name, level: level(region.code), path: region.path.filter(({ code }) => code !== region.code),
-    contest: contest.id, election: contest.election, contestName: titled(contest, asOf.rehearsal), choices, rows: rows(contest, totals.votes, totals.counted_votes),
+    contest: contest.id, election: contest.election, contestName: titled(contest, asOf), choices, rows: rows(contest, totals.votes, totals.counted_votes),
     sums: [...sums(totals), ["Pengguna hak pilih", grouped(totals.turnout)]], counted: counted(body.progress), marks: marks(body.progress),
     at: moment(asOf.at, region.code), changed: asOf.index, version: `versi ${grouped(asOf.version)}`, index: `indeks ${grouped(asOf.index)}`,
     children: body.children.map(child), address: `/${contest.id}/${region.code}`, pollMs: body.next_poll_ms || POLL_MS,
@@ -81,7 +82,7 @@ export function stationSheet(station, tally, contest, choices) {
   const latest = tally.history.at(-1);
   return {
     kind: "station", code: station.code, name: station.name, level: "TPS", path: station.path, registered: station.registered,
-    contest: contest.id, election: contest.election, contestName: titled(contest, tally.rehearsal), choices, state: tally.state, flags: tally.flags,
+    contest: contest.id, election: contest.election, contestName: titled(contest, tally), choices, state: tally.state, flags: tally.flags,
     marks: tally.count_kind ? [{ kind: "flagged", text: COUNT_KINDS[tally.count_kind] ?? tally.count_kind }] : [],
     rows: tally.form ? rows(contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? sums(tally.form) : [],
     at: moment(latest?.at, station.code), changed: latest?.index ?? 0, version: `revisi ${grouped(tally.revision)}`, index: latest ? `indeks ${grouped(latest.index)}` : "",

@@ -12,7 +12,7 @@ const TAIL_MM = 6;
 /** What staff print to see whether the paper fits. */
 export const TEST = {
   kind: "test", name: "Uji cetak", path: [], contestName: "Kios Rakit", address: "/kios", state: null, sums: [["Jumlah contoh", "2.469.134"]], version: "", index: "",
-  rows: ["1", "2"].map((number) => ({ number, name: "Baris contoh dengan nama yang panjang", votes: "1.234.567", share: { text: "50,00\u00a0%" } })),
+  rows: ["1", "2"].map((number) => ({ number, name: "Baris contoh dengan nama yang panjang", votes: "1.234.567", share: { text: "50,00%" } })),
 };
 
 function line(name, count) {
@@ -25,7 +25,7 @@ function slip(sheet) {
   const row = ({ number, name, note, votes, share }) => h("li", {}, h("span", {}, `${number}. ${name}`, note && ` (${note})`), h("b", {}, `${votes} suara`), h("b", {}, share.text));
   return h("section", { class: "slip", "data-paper": paper(), "aria-label": "Isi struk" },
     h("p", { class: "slip-brand" }, "RAKIT hitung suara"), h("p", {}, sheet.contestName), h("h2", {}, sheet.name), path && h("p", {}, path),
-    sheet.state && h("p", {}, `Keadaan: ${stateWords(sheet.state)}`), sheet.counted && h("p", {}, `TPS masuk ${sheet.counted.text} (${sheet.counted.share.text})`),
+    sheet.state && h("p", {}, `Status: ${stateWords(sheet.state)}`), sheet.counted && h("p", {}, `TPS masuk ${sheet.counted.text} (${sheet.counted.share.text})`),
     sheet.marks?.map(({ text }) => h("p", {}, text)),
     sheet.rows.length > 0 && [h("ol", {}, sheet.rows.map(row)), h("dl", {}, sheet.sums.map(([name, count]) => line(name, count)))],
     h("p", {}, sheet.at ? `Data per ${[sheet.at, sheet.version, sheet.index].filter(Boolean).join(", ")}` : sheet.kind !== "test" && "Belum ada formulir yang masuk"),

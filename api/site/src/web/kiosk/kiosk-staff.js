@@ -55,6 +55,6 @@ export const staff = {
     h("section", { class: "card", "aria-labelledby": "kertas" }, h("h2", { id: "kertas" }, "Kertas"),
       h("div", { class: "chips", role: "group", "aria-labelledby": "kertas" }, PAPERS.map((width) => h("button", { type: "button", class: "chip", "data-act": "paper", "data-width": width, "aria-pressed": String(width === paper()) }, `${width} mm`))),
       button("Uji cetak", "test-print")),
-    h("section", { class: "card", "aria-labelledby": "keadaan" }, h("h2", { id: "keadaan" }, "Keadaan"),
+    h("section", { class: "card", "aria-labelledby": "keadaan" }, h("h2", { id: "keadaan" }, "Status"),
       h("dl", { class: "facts" }, found && facts(found).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value)))), button("Muat ulang", "reload"))],
 };

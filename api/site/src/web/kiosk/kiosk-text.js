@@ -26,7 +26,7 @@ function progressShare(part, whole) {
 }
 
 function written(points) {
-  return points === null ? NOTHING : `${Math.floor(points / 100)},${String(points % 100).padStart(2, "0")}\u00a0%`;
+  return points === null ? NOTHING : `${Math.floor(points / 100)},${String(points % 100).padStart(2, "0")}%`;
 }
 
 function length(points) {

@@ -26,7 +26,7 @@ export function icon(name) {
 /** A bar that long, of its own colour and hatching where a row has them. */
 export function bar(length, row) {
   const rect = (more) => svg("rect", { height: "100%", rx: "4", ...more });
-  const done = row ? [rect({ width: length, fill: row.color }), rect({ class: "edge", width: length, fill: `url(#p${row.pattern})` })] : rect({ class: "done", width: length });
+  const done = row ? rect({ class: "edge", width: length, fill: row.color }) : rect({ class: "done", width: length });
   return svg("svg", { class: row ? "bar" : "meter", width: "100%", "aria-hidden": "true" }, rect({ class: "track", width: "100%" }), done);
 }
 

@@ -105,7 +105,7 @@ fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<String>, Failure
     let (intact, damaged): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| directory.is_intact(id));
     for id in damaged {
         complain(&text!(
-            "peringatan: daftar isi cadangan {id} rusak dan dilewati; periksa cakram ini",
+            "peringatan: daftar isi cadangan {id} rusak dan dilewati; periksa diska ini",
             "warning: the manifest of backup {id} is damaged and is skipped; check this disk"
         ));
     }

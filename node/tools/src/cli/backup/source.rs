@@ -85,7 +85,7 @@ fn kept(error: &store::StoreError) -> Failure {
     if matches!(error, store::StoreError::File { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)
     {
         return Failure::failed(text!(
-            "cakram tujuan penuh; kosongkan tempat, misalnya dengan `rakit backup prune`, lalu jalankan lagi; cadangan sebelumnya utuh",
+            "diska tujuan penuh; kosongkan tempat, misalnya dengan `rakit backup prune`, lalu jalankan lagi; cadangan sebelumnya utuh",
             "the target disk is full; free some space, such as with `rakit backup prune`, then run it again; earlier backups are whole"
         ));
     }

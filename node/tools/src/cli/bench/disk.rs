@@ -45,7 +45,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     output.answer(&json!({"flushes": flushes, "times": times.json(), "profile": profile}), || {
         let took = times.text();
         let summary_line = text!(
-            "{flushes} kali menulis 4 KiB sampai ke cakram: {took}",
+            "{flushes} kali menulis 4 KiB sampai ke diska: {took}",
             "4 KiB written and flushed {flushes} times: {took}"
         );
         let fits = match profile {
@@ -54,7 +54,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
                 "fast enough for timers.profile = \"{profile}\", as long as the other nodes are as near"
             ),
             None => text!(
-                "terlalu lambat untuk setiap timers.profile: pakai cakram lain",
+                "terlalu lambat untuk setiap timers.profile: pakai diska lain",
                 "too slow for every timers.profile: use another disk"
             ),
         };

@@ -45,15 +45,15 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
     ("Mengakhiri semua sesi sebuah akun di semua simpul", "End all sessions of an account, on every node"),
     ("Nama akun itu", "Name of the account"),
     (
-        "Mengukur cakram, atau klaster yang berjalan tanpa menyentuh hitungannya",
+        "Mengukur diska, atau klaster yang berjalan tanpa menyentuh hitungannya",
         "Measure a disk, or a running cluster without touching its count",
     ),
     (
-        "Mengukur lama cakram menulis sampai tuntas, dan profil waktu yang cocok",
+        "Mengukur lama diska menulis sampai tuntas, dan profil waktu yang cocok",
         "Measure how long a disk takes to flush, and which timer profile goes with it",
     ),
     (
-        "Direktori di cakram itu; di sana ditulis berkas tanpa nama",
+        "Direktori di diska itu; di sana ditulis berkas tanpa nama",
         "A directory on that disk; a file without a name is written there",
     ),
     ("Lama mengukur dalam detik", "Seconds to measure"),

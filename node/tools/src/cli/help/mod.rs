@@ -5,6 +5,7 @@
 mod amending;
 mod asking;
 mod operating;
+mod overview;
 mod proving;
 mod sms;
 mod upkeep;
@@ -36,7 +37,7 @@ fn translated(text: &str, wanted: Language) -> Option<&'static str> {
 
 /// The command with its help in the language of the environment.
 pub(super) fn localised(command: Command) -> Command {
-    into_language(command, language())
+    overview::with_overview(into_language(command, language()), language())
 }
 
 fn into_language(command: Command, wanted: Language) -> Command {
@@ -49,7 +50,7 @@ fn into_language(command: Command, wanted: Language) -> Command {
     if indonesian {
         let version = command.get_version().is_some();
         command = command
-            .help_template("{about-with-newline}\nPemakaian: {usage}\n\n{all-args}")
+            .help_template("{about-with-newline}\nPemakaian: {usage}\n\n{all-args}{after-help}")
             .subcommand_help_heading("Perintah")
             .disable_help_flag(true)
             .arg(own_flag("help", 'h', ArgAction::Help, "Menampilkan bantuan ini"));

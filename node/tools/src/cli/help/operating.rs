@@ -15,7 +15,7 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "A context.json or cluster.json; default: found automatically",
     ),
     (
-        "Lama menunggu saat menyala; bawaannya sehari untuk jam atau alamat, semenit untuk porta atau cakram",
+        "Lama menunggu saat menyala; bawaannya sehari untuk jam atau alamat, semenit untuk porta atau diska",
         "Longest wait at the start; by default a day for the clock or an address, a minute for a port or a disk",
     ),
     (

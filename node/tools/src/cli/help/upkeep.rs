@@ -58,7 +58,7 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Pause after this number of nodes, for a manual check",
     ),
     (
-        "Detik antara mengosongkan dan menyalakan ulang simpul, agar penyeimbang beban memperhatikan",
+        "Detik antara mengistirahatkan dan menyalakan ulang simpul, agar penyeimbang beban memperhatikan",
         "Seconds between draining a node and restarting it, for load balancers to notice",
     ),
     (

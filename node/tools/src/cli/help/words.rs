@@ -163,7 +163,7 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Mengosongkan simpul: menyerahkan kepemimpinan dan menyatakan diri tidak siap",
         "Drain a node: it transfers leadership and reports not ready",
     ),
-    ("Memakai lagi simpul yang dikosongkan", "Use a drained node again"),
+    ("Memakai lagi simpul yang diistirahatkan", "Use a drained node again"),
     ("Alamat bagi simpul lain (HOST:PORT)", "Where its peers reach it (HOST:PORT)"),
     ("Alamat bagi petugas", "Where officers reach it"),
     ("Alamat bagi publik", "Where the public reaches it"),

@@ -109,6 +109,8 @@ fn flatten(name: &str, value: &Value, lines: &mut Vec<String>) {
             let name = if name.is_empty() { key.clone() } else { format!("{name}.{key}") };
             flatten(&name, value, lines);
         }
+    } else if let Some(seconds) = value.as_f64().filter(|_| value.is_f64()) {
+        lines.push(format!("{name:<32} {seconds:.2}"));
     } else {
         lines.push(format!("{name:<32} {value}"));
     }

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use api_contract::advice;
 use comfy_table::{Table, presets};
 use node_setup::failure::Failure;
+use node_setup::messages::language;
 use node_setup::text;
 use serde_json::json;
 
 use crate::client::CallError;
 use crate::operator::{Operator, block_on};
 use crate::output::Output;
-use crate::rollout::words;
 
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 
@@ -36,7 +37,8 @@ pub(super) fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
                 member.public_url.clone(),
             ]);
         }
-        let advice = cluster.nodes.iter().filter_map(|member| words::unreachable(member, &cluster));
+        let advice = cluster.nodes.iter().filter(|member| !member.reachable);
+        let advice = advice.map(|member| advice::unreachable(member, &cluster).text(language()));
         std::iter::once(table.to_string()).chain(advice).collect::<Vec<_>>().join("\n")
     });
     Ok(())

@@ -128,7 +128,7 @@ fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_
         let (index, term, committed, applied) =
             (last.index, last.term, report.committed.index, report.applied.index);
         lines.push_str(&text!(
-            "{directory}: simpul {node}, terakhir {index} (masa {term}), disepakati {committed}, diterapkan {applied}\n",
+            "{directory}: simpul {node}, terakhir {index} (periode {term}), disepakati {committed}, diterapkan {applied}\n",
             "{directory}: node {node}, last {index} (term {term}), committed {committed}, applied {applied}\n"
         ));
         for fault in &report.faults {

@@ -67,7 +67,7 @@ async fn verified_view(site: &Site, keys: Option<&KeyList>) -> Result<LogView, A
 /// Checks the site once. Returns whether a second check must confirm the report.
 async fn recount(
     site: &Site,
-    arguments: &Arguments,
+    (arguments, depth): (&Arguments, Option<Level>),
     keys: Option<&KeyList>,
     report: &mut Report,
 ) -> Result<bool, AuditError> {
@@ -76,10 +76,9 @@ async fn recount(
     verified_view(site, keys).await?;
     let (mut ballots, mut replay) = (Ballots::default(), Replay::default());
     replay.deadline = site.deadline();
-    let depth = arguments.depth.map(Depth::level);
     let mut check = SiteCheck::new(site, &mut ballots, Selection::DownTo(depth.unwrap_or(Level::Village)));
-    let bar = progress(None).with_message(text!("halaman", "pages"));
-    check.collect(|| bar.inc(1)).await?;
+    let bar = progress(Some(0));
+    check.collect(&bar).await?;
     bar.finish_and_clear();
     let newest = check.awaited_index().unwrap_or(0);
     let (mut view, began) = (verified_view(site, keys).await?, Instant::now());
@@ -169,10 +168,16 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     };
     let keys = arguments.keys.as_deref().map(read_keys).transpose()?;
     let mut report = Report::default();
+    let depth = arguments.depth.map(Depth::level);
     let checks = async {
-        if Box::pin(recount(&site, arguments, keys.as_ref(), &mut report)).await? {
+        // All pages can take hours. A reader at a terminal first gets the recount and the nation's pages.
+        if !output.json() && depth != Some(Level::Nation) {
+            Box::pin(recount(&site, (arguments, Some(Level::Nation)), keys.as_ref(), &mut report)).await?;
+            output.note(&report.first_lines());
+        }
+        if Box::pin(recount(&site, (arguments, depth), keys.as_ref(), &mut report)).await? {
             tokio::time::sleep(RECHECK_PAUSE).await;
-            Box::pin(recount(&site, arguments, keys.as_ref(), &mut report)).await?;
+            Box::pin(recount(&site, (arguments, depth), keys.as_ref(), &mut report)).await?;
         }
         Ok::<_, AuditError>(())
     };

@@ -54,6 +54,21 @@ pub(super) struct Report {
 }
 
 impl Report {
+    /// What a check of only the nation's pages shows, before the other pages are fetched.
+    pub(super) fn first_lines(&self) -> String {
+        let (forms, pages) = (self.forms, self.compared + self.html_pages);
+        let is_clean = self.result().is_ok() && pages > 0;
+        let nation = if is_clean {
+            text!("{pages} halaman nasional cocok", "{pages} national pages match")
+        } else {
+            text!("halaman nasional belum terbukti cocok", "the national pages are not confirmed yet")
+        };
+        text!(
+            "hitung ulang: {forms} formulir cocok dengan log bertanda tangan; {nation}\nsekarang halaman di bawahnya, sampai --depth",
+            "recount: {forms} forms match the signed log; {nation}\nnow the pages below, down to --depth"
+        )
+    }
+
     pub(super) fn text(&self) -> String {
         let Self { origin, size, time, forms, keys, .. } = self;
         let mut lines = vec![text!(

@@ -22,9 +22,9 @@ const CARD_WIDTH: f32 = 269.5;
 const ROWS: (usize, f32) = (4, 196.5);
 const SMS_ROWS: (usize, f32) = (3, 262.0);
 /// Where the section for SMS begins, from a card's top.
-const SMS_TOP: f32 = 178.0;
+const SMS_TOP: f32 = 172.0;
 /// Phone numbers on one line.
-const NUMBERS_IN_LINE: usize = 3;
+const NUMBERS_IN_LINE: usize = 2;
 /// Side of the QR code, without its quiet zone.
 const SQUARE: f32 = 112.0;
 const PADDING: f32 = 12.0;
@@ -114,11 +114,11 @@ fn draw_sms(content: &mut Content, sms: &SmsSection, (left, top): (f32, f32)) {
     show(content, (BOLD, 8.0), (left, line), "Tanpa internet: kode SMS");
     show(content, (FIXED, 12.0), (left + 106.0, line), &sms.code);
     let mut write = |font: Name<'static>, text: &str| {
-        line -= 9.5;
-        show(content, (font, 8.0), (left, line), text);
+        line -= 10.5;
+        show(content, (font, 9.5), (left, line), text);
     };
-    write(PLAIN, "Ketik kode SMS, suara tiap calon menurut nomor urut, suara tidak");
-    write(PLAIN, "sah, lalu jumlah seluruh suara. Pisahkan dengan spasi. Contoh:");
+    write(PLAIN, "Ketik kode SMS, suara tiap calon menurut nomor urut,");
+    write(PLAIN, "suara tidak sah, lalu jumlah seluruh suara, dengan spasi:");
     write(BOLD, &sms.example);
     let openings = ["Kirim ke"].into_iter().chain(std::iter::repeat("atau"));
     for (opening, numbers) in openings.zip(sms.numbers.chunks(NUMBERS_IN_LINE)) {
@@ -148,7 +148,7 @@ fn draw(content: &mut Content, card: &Card, (left, top): (f32, f32)) -> io::Resu
     write(PLAIN, 8.0, 10.0, "Pindai kotak ini dengan kamera telepon, atau buka");
     write(BOLD, 8.0, 10.0, &card.app);
     write(PLAIN, 8.0, 10.0, "lalu ketik nama akun dan kode. Jangan difoto,");
-    write(PLAIN, 8.0, 10.0, "jangan dibagikan. Hilang: minta admin mengatur ulang.");
+    write(PLAIN, 8.0, 10.0, "jangan dibagikan. Hilang: minta kode baru ke PPK.");
     square(content, &card.address, (left + CARD_WIDTH - PADDING - SQUARE, top - PADDING - SQUARE))
 }
 

@@ -1,0 +1,215 @@
+//! The short name and the colour of each contestant.
+//!
+//! Invariant: a label depends only on its ballot, so it is the same on every page. One rule shortens all names of a
+//! ballot. If two of them would then be equal, or one is unclear, all keep their full names.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use tally::contest::{ContestOption, same_name};
+use utoipa::ToSchema;
+
+/// The parties of 2024: the short name in the press, a colour near that of the logo, and other names.
+const PARTIES: [(&str, &str, &[&str]); 24] = [
+    ("PKB", "#0B8457", &["Kebangkitan Bangsa"]),
+    ("Gerindra", "#B08A5A", &["Gerakan Indonesia Raya"]),
+    ("PDIP", "#D5281F", &["Demokrasi Indonesia Perjuangan", "PDI Perjuangan"]),
+    ("Golkar", "#F2CC0C", &["Golongan Karya"]),
+    ("NasDem", "#27367D", &["Nasional Demokrat"]),
+    ("Buruh", "#E2620F", &[]),
+    ("Gelora", "#3DBFE3", &["Gelombang Rakyat Indonesia"]),
+    ("PKS", "#FA8B3C", &["Keadilan Sejahtera"]),
+    ("PKN", "#A8323E", &["Kebangkitan Nusantara"]),
+    ("Hanura", "#E9A93A", &["Hati Nurani Rakyat"]),
+    ("Garuda", "#7A5C1E", &["Garda Republik Indonesia", "Garda Perubahan Indonesia"]),
+    ("PAN", "#6FA8F0", &["Amanat Nasional"]),
+    ("PBB", "#5A9367", &["Bulan Bintang"]),
+    ("Demokrat", "#2566C4", &[]),
+    ("PSI", "#EE5C74", &["Solidaritas Indonesia"]),
+    ("Perindo", "#5B5FA8", &["Persatuan Indonesia"]),
+    ("PPP", "#3FAE3F", &["Persatuan Pembangunan"]),
+    ("PNA", "#D9822B", &["Nanggroe Aceh"]),
+    ("Gabthat", "#8E5A8A", &["Generasi Atjeh Beusaboh Tha'at dan Taqwa"]),
+    ("PDA", "#2F6F62", &["Darul Aceh"]),
+    ("Partai Aceh", "#8C1515", &["Aceh"]),
+    ("PAS Aceh", "#88B04B", &["Adil Sejahtera Aceh"]),
+    ("SIRA", "#4A90A4", &["Soliditas Independen Rakyat Aceh"]),
+    ("Ummat", "#4A4A4A", &[]),
+];
+/// By ballot number, for contestants that name no colour. The first three are KPU's neutral ones.
+const COLORS: [&str; 12] = [
+    "#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483", "#5B7FA6", "#C98B9B", "#5F8F7B",
+    "#8A7B9E", "#9A9A5A", "#7D8B94",
+];
+/// What stands between the two people of a pair.
+const JOINERS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
+/// Titles and ranks that are written without a dot.
+const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \
+    letnan marsekal mayjen mayor pol polisi prof purn tni";
+/// First words that many people share. A short name has the next word too.
+const OPENINGS: &str = "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
+
+/// How pages show an option.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct OptionLabel {
+    /// Its key in `votes`.
+    pub id: String,
+    /// A party's acronym, the first names of a pair, or a name without titles.
+    pub short_name: String,
+    /// `#RRGGBB`. A candidate on a list has the colour of the party.
+    pub color: String,
+}
+
+/// One label for each option, in their order.
+pub fn labels(options: &[ContestOption]) -> Vec<OptionLabel> {
+    let parties: Vec<_> = options.iter().filter(|option| option.is_party()).collect();
+    let list_of = |option: &ContestOption| parties.iter().copied().find(|party| party.party == option.party);
+    let party_colors: Vec<String> = parties.iter().map(|party| color(party)).collect();
+    let label = |option: &ContestOption| {
+        let listed = parties.iter().zip(&party_colors).find(|(party, _)| party.party == option.party);
+        let short_name = match listed {
+            Some(_) if option.is_party() => party_name(&option.name).to_owned(),
+            Some(_) => option.name.clone(),
+            None => people_name(&option.name),
+        };
+        let color = listed.map_or_else(|| color(option), |(_, color)| color.clone());
+        OptionLabel { id: option.id.clone(), short_name, color }
+    };
+    let mut labels: Vec<OptionLabel> = options.iter().map(label).collect();
+    let mut seen = BTreeSet::new();
+    let mut heads = options.iter().zip(&labels).filter(|(one, _)| one.is_party() || list_of(one).is_none());
+    if !heads.all(|(_, label)| !label.short_name.is_empty() && seen.insert(label.short_name.to_lowercase())) {
+        for (label, option) in labels.iter_mut().zip(options) {
+            label.short_name.clone_from(&option.name);
+        }
+    }
+    labels
+}
+
+/// A party's acronym. An unknown party keeps its name.
+pub fn party_name(name: &str) -> &str {
+    known_party(name).map_or(name, |(short, _)| short)
+}
+
+fn known_party(name: &str) -> Option<(&'static str, &'static str)> {
+    let rest = name.split_once(' ').filter(|(first, _)| first.eq_ignore_ascii_case("partai"));
+    let name = rest.map_or(name, |(_, rest)| rest);
+    let is_known = |(short, _, others): &&(&str, &str, &[&str])| {
+        others.iter().chain([short]).any(|known| same_name(known, name))
+    };
+    PARTIES.iter().find(is_known).map(|(short, color, _)| (*short, *color))
+}
+
+fn color(option: &ContestOption) -> String {
+    let is_color = |color: &&str| {
+        color
+            .strip_prefix('#')
+            .is_some_and(|hex| hex.len() == 6 && hex.bytes().all(|d| d.is_ascii_hexdigit()))
+    };
+    let of_party = || option.is_party().then(|| known_party(&option.name))?.map(|(_, color)| color);
+    let by_number = || {
+        COLORS.get(usize::try_from(option.order).ok()?.saturating_sub(1).checked_rem(COLORS.len())?).copied()
+    };
+    option
+        .color
+        .as_deref()
+        .filter(is_color)
+        .or_else(of_party)
+        .or_else(by_number)
+        .unwrap_or_default()
+        .to_owned()
+}
+
+fn people_name(name: &str) -> String {
+    match JOINERS.iter().find_map(|joiner| name.split_once(joiner)) {
+        Some((head, deputy)) => match (first_name(head), first_name(deputy)) {
+            (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
+            (head, deputy) => format!("{head}\u{2013}{deputy}"),
+        },
+        // It may be a pair whose second person would be cut off with the degrees.
+        None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
+        None => without_titles(name).collect::<Vec<_>>().join(" "),
+    }
+}
+
+fn is_among(words: &str, word: &str) -> bool {
+    words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+}
+
+/// Degrees follow the first comma. Other titles and initials have a dot or brackets.
+fn without_titles(person: &str) -> impl Iterator<Item = &str> {
+    let words = person.split(',').next().unwrap_or_default().split_whitespace();
+    words.filter(|word| !word.contains(['.', '(', ')']) && !is_among(TITLES, word))
+}
+
+fn first_name(person: &str) -> String {
+    // A title may have no space after its dot, and an initial no dot.
+    let person = person.replace('.', ". ");
+    let words =
+        || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(OPENINGS, word));
+    let openings = words().take_while(|word| is_among(OPENINGS, word)).count();
+    words().take(openings.saturating_add(1)).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ballot(names: &[&str], are_parties: bool) -> Vec<OptionLabel> {
+        let option = |(order, name): (u32, &&str)| ContestOption {
+            id: order.to_string(),
+            name: (*name).to_owned(),
+            order,
+            color: None,
+            party: are_parties.then(|| (*name).to_owned()),
+        };
+        labels(&(1..).zip(names).map(option).collect::<Vec<_>>())
+    }
+
+    fn short(names: &[&str], are_parties: bool) -> Vec<String> {
+        ballot(names, are_parties)
+            .into_iter()
+            .map(|label| label.short_name.replace('\u{2013}', "-"))
+            .collect()
+    }
+
+    #[test]
+    fn every_pair_keeps_both_people() {
+        let pairs = [
+            "H. Anies Rasyid Baswedan, Ph.D. - Dr. (H.C.) H. A. Muhaimin Iskandar",
+            "H. Prabowo Subianto - Gibran Rakabuming Raka",
+            "H. Ganjar Pranowo, S.H., M.I.P. - Prof. Dr. H. M. Mahfud MD",
+            "Jenderal TNI (Purn.) BUDI SANTOSO DAN I NYOMAN GIRI, S.Sos.",
+            "Kotak Kosong",
+            "Mayor Jenderal H Dedi - Hj.Eka Putri",
+        ];
+        let expected = [
+            "Anies-Muhaimin",
+            "Prabowo-Gibran",
+            "Ganjar-Mahfud",
+            "BUDI-I NYOMAN",
+            "Kotak Kosong",
+            "Dedi-Eka",
+        ];
+        assert_eq!(short(&pairs, false), expected);
+    }
+
+    #[test]
+    fn names_that_would_be_equal_or_unclear_all_stay_whole() {
+        for names in [
+            ["Ani Satu - Budi Satu", "Ani Dua - Budi Dua"],
+            ["H. Ani - Budi", "Dr. X.Y. - Cici"],
+            ["Ani, Ph.D.-Budi", "Cici Satu - Dedi"],
+        ] {
+            assert_eq!(short(&names, false), names);
+        }
+    }
+
+    #[test]
+    fn a_party_has_one_acronym_and_colour_in_every_spelling() {
+        let names = ["PARTAI GERAKAN INDONESIA RAYA", "PDI-Perjuangan", "Partai Aceh", "Partai Contoh"];
+        assert_eq!(short(&names, true), ["Gerindra", "PDIP", "Partai Aceh", "Partai Contoh"]);
+        assert_eq!(ballot(&names, true)[0].color, ballot(&["Lain", "Partai Gerindra"], true)[1].color);
+        assert_eq!(PARTIES.iter().map(|(_, color, _)| color).collect::<BTreeSet<_>>().len(), PARTIES.len());
+    }
+}

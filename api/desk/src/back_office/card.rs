@@ -1,0 +1,62 @@
+//! The printable card with an account's new activation code, and an officer's SMS code.
+
+use api_contract::client::Call;
+use api_contract::dto::accounts::{AccountEntry, CodeIssued};
+use api_contract::words::role_words;
+use axum::response::Response;
+
+use super::address::escaped;
+use super::blocks::{Block, Link, Section};
+use super::frame::{self, Failure, Frame};
+use super::places::scope_name;
+use super::session::Visitor;
+use super::sms_codes;
+
+/// Makes a call that issues an activation code, and shows the card.
+pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
+    // A failure after the call would lose the code.
+    let numbers = sms_codes::numbers(visitor).await?;
+    let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
+    let note = match code {
+        Some(_) => Block::Text("Kode ini hanya ditampilkan sekali. Cetak kartunya, dan berikan langsung kepada pemiliknya.".to_owned()),
+        None => Block::Warning(
+            "Permintaan ini sudah dikerjakan tadi dan kodenya tidak ditampilkan lagi. Atur ulang akun untuk kode baru."
+                .to_owned(),
+        ),
+    };
+    let links = Block::Links(vec![
+        Link::new(format!("/meja/akun/{}", escaped(&account.username)), "Buka akun ini"),
+        Link::new("/meja/akun", "Daftar akun"),
+    ]);
+    let mut sections = vec![Section::new("", vec![note, links])];
+    if let Some(code) = code {
+        sections.push(card(visitor, &account, &code, &numbers).await);
+    }
+    let heading = format!("Kode aktivasi untuk {}", account.username);
+    Ok(frame::page_with_script(Frame::inside(&heading, visitor), &heading, sections))
+}
+
+async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
+    let (name, is_officer) = (&account.username, account.role == "officer");
+    let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
+    // The entry app signs in from the link. The back office has no script that could read it.
+    let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
+    let scope = scope_name(&visitor.client, &account.scope).await;
+    let pairs = [
+        ("Nama akun", name.as_str()),
+        ("Peran", role_words(&account.role)),
+        ("Lingkup", &scope),
+        ("Alamat", &address),
+    ];
+    let mut blocks =
+        vec![Block::Pairs(pairs.map(|(label, value)| (label.to_owned(), value.to_owned())).into())];
+    blocks.extend(Block::square(&link, "Kode QR untuk masuk"));
+    blocks.extend([Block::Text("Kode aktivasi, sekali pakai:".to_owned()), Block::Secret(code.to_owned())]);
+    if let Some(code) = sms_codes::of(account, code).filter(|_| !sms_numbers.is_empty()) {
+        let text =
+            format!("Kode SMS, untuk mengirim hasil tanpa internet ke {}:", sms_numbers.join(" atau "));
+        blocks.extend([Block::Text(text), Block::Secret(code)]);
+    }
+    blocks.push(Block::Print);
+    Section::new("Kartu akun Rakit", blocks)
+}

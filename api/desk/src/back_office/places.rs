@@ -1,0 +1,106 @@
+//! Places by name: the region that a page shows, the fields that choose it, and the names of scopes.
+
+use api_contract::client::Client;
+use api_contract::dto::regions::{RegionChild, RegionPage};
+use api_contract::dto::search::SearchPage;
+
+use super::address::escaped;
+use super::blocks::{Field, Kind};
+use super::frame::Failure;
+use super::session::Visitor;
+use super::transport::InProcessTransport;
+
+/// Places that a search offers.
+const FOUND_MAX: usize = 50;
+const NATION: &str = "Seluruh Indonesia";
+
+/// A code and its name.
+type Choice = (String, String);
+
+/// The region of a scope: that of a station is its village.
+pub(super) fn region_of(scope: &str) -> &str {
+    scope.get(..10).filter(|_| scope.len() > 10).unwrap_or(scope)
+}
+
+async fn region(client: &Client<InProcessTransport>, code: &str) -> Option<RegionPage> {
+    Some(client.read(format!("/api/v1/regions/{}?consistency=local", escaped(code))).await.ok()?.value)
+}
+
+/// The name of a region or station; its code if the name cannot be read.
+pub(super) async fn scope_name(client: &Client<InProcessTransport>, scope: &str) -> String {
+    if scope == "0" {
+        return NATION.to_owned();
+    }
+    match (region(client, region_of(scope)).await, scope.get(10..)) {
+        (None, _) => scope.to_owned(),
+        (Some(region), None | Some("")) => region.name,
+        (Some(village), Some(number)) => format!("TPS {number} {}", village.name),
+    }
+}
+
+/// The regions and stations that match a text, each named with the regions above it. The account's own come first.
+pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>, Failure> {
+    let path = format!("/api/v1/search?limit={FOUND_MAX}&q={}", escaped(text));
+    let mut found = visitor.client.read::<SearchPage>(path).await?.value.results;
+    found.sort_by_key(|place| !visitor.covers(&place.code));
+    let choices = found.into_iter().map(|place| {
+        let above = place.path.iter().rev().filter(|step| step.code != "0" && step.code != place.code);
+        let names: Vec<&str> =
+            [place.name.as_str()].into_iter().chain(above.map(|step| step.name.as_str())).collect();
+        (place.code.clone(), names.join(", "))
+    });
+    Ok(choices.collect())
+}
+
+/// The region that a page shows.
+pub(super) struct Place {
+    pub(super) code: String,
+    pub(super) name: String,
+    /// The regions above it, itself, those below it, and other matches of the search.
+    choices: Vec<Choice>,
+    is_not_found: bool,
+}
+
+impl Place {
+    /// The best match of the search, or else the chosen region, or else the account's own.
+    pub(super) async fn read(visitor: &Visitor) -> Result<Self, Failure> {
+        let text = visitor.query_value("cari").trim();
+        let mut found = if text.is_empty() { Vec::new() } else { search(visitor, text).await? };
+        let is_not_found = !text.is_empty() && found.is_empty();
+        let named = found.first().map_or(visitor.query_value("wilayah"), |(code, _)| code);
+        let code = region_of(if named.is_empty() { &visitor.account.scope } else { named }).to_owned();
+        let page = region(&visitor.client, &code).await;
+        let shown = |code: &str, name: &str| if code == "0" { NATION } else { name }.to_owned();
+        let name = shown(&code, page.as_ref().map_or(&code, |page| &page.name));
+        let above = page.iter().flat_map(|page| &page.path).filter(|step| step.code != code);
+        let mut choices: Vec<Choice> =
+            above.map(|step| (step.code.clone(), shown(&step.code, &step.name))).collect();
+        choices.push((code.clone(), name.clone()));
+        for child in page.into_iter().flat_map(|page| page.children) {
+            if let RegionChild::Region(child) = child {
+                choices.push((child.code, format!("\u{203a} {}", child.name)));
+            }
+        }
+        found.retain(|(other, _)| region_of(other) != code);
+        choices.extend(found);
+        Ok(Self { code, name, choices, is_not_found })
+    }
+
+    pub(super) fn fields(&self) -> [Field; 2] {
+        let hint = if self.is_not_found { "Tidak ditemukan. Coba nama lain." } else { "nama atau kode" };
+        [
+            Field::new("wilayah", "Wilayah", Kind::Choice(self.choices.clone())).holding(&self.code),
+            Field::new("cari", "Atau cari wilayah", Kind::Text).optional().with_hint(hint),
+        ]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_region_of_a_scope_is_the_village_of_a_station() {
+        assert_eq!(["3175091001087", "3175091001", "0"].map(region_of), ["3175091001", "3175091001", "0"]);
+    }
+}

@@ -1,0 +1,110 @@
+//! The steps that an account is offered on a form: only those that the cluster would accept.
+
+use api_contract::dto::catalog::ContestPage;
+use api_contract::dto::forms::Forms;
+use api_contract::dto::stations::TallyPage;
+use api_contract::limits::LIST_MAX;
+use api_site::web::level_words;
+use tally::region::{Level, RegionCode};
+use tally::rules::{PHOTOS_FOLLOW, Severity};
+
+use super::blocks::{Block, Field, Form, Kind, Link};
+use super::frame::Failure;
+use super::places::region_of;
+use super::session::Visitor;
+
+/// The levels at which the account can certify a form, with their labels, its own first.
+pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'static str, &'static str)> {
+    let own = RegionCode::parse(&visitor.account.scope).map_or(Level::District, RegionCode::level);
+    let higher = Level::ALL.into_iter().take_while(|level| Some(level.name()) != certified);
+    let allowed = higher.filter(|level| (own.min(Level::District)..=Level::District).contains(level));
+    allowed.map(|level| (level.name(), level_words(level.name()))).collect()
+}
+
+/// What an account may do with a form's revision.
+pub(super) struct Rights {
+    pub(super) reads: bool,
+    approves: bool,
+    /// Whether a required photo is missing, without which the form cannot be certified.
+    lacks_photo: bool,
+}
+
+impl Rights {
+    /// `None` if the contest or station is closed, or outside the account's scope.
+    pub(super) async fn read(visitor: &Visitor, tally: &TallyPage) -> Result<Option<Self>, Failure> {
+        let path = format!("/api/v1/contests/{}", tally.contest);
+        let ContestPage { contest, retired, .. } = visitor.client.read(path).await?.value;
+        if retired || tally.state == "withdrawn" || !visitor.covers(&tally.station) {
+            return Ok(None);
+        }
+        let lacks_photo = contest.photo_required
+            && tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
+            && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name());
+        let is_open = matches!(tally.state.as_str(), "reported" | "reviewed" | "disputed" | "held");
+        if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
+            return Ok(Some(Self { reads: false, approves: false, lacks_photo }));
+        }
+        // The public history names no accounts. The list says what this one has done.
+        let (contest, village, state) = (&tally.contest, region_of(&tally.station), &tally.state);
+        let path = format!("/api/v1/tallies/{contest}?region={village}&state={state}&limit={LIST_MAX}");
+        let forms = visitor.client.read::<Forms>(path).await?.value.forms;
+        let entry = forms.iter().find(|form| form.station == tally.station);
+        Ok(Some(Self {
+            reads: visitor.is(&["reviewer", "super_admin"]) && entry.is_none_or(|form| !form.seen),
+            approves: tally.approval_pending && entry.is_none_or(|form| !form.own),
+            lacks_photo,
+        }))
+    }
+
+    pub(super) fn steps(&self, visitor: &Visitor, tally: &TallyPage) -> Vec<Block> {
+        let address = format!("/meja/formulir/{}/{}", tally.contest, tally.station);
+        let mut blocks = Vec::new();
+        if visitor.is(&["officer", "super_admin"]) {
+            let mut links =
+                vec![Link::new(format!("{address}/ulang"), "Isi hasil pemungutan ulang atau susulan")];
+            let unmark = Link::new(format!("{address}/ulang?jenis=unmarked"), "Cabut tanda yang keliru");
+            links.extend(tally.count_kind.as_ref().map(|_| unmark));
+            blocks.push(Block::Links(links));
+        }
+        if tally.state == "absent" {
+            return blocks;
+        }
+        if visitor.is(&["reviewer", "super_admin"]) {
+            let mut links = vec![Link::new(format!("{address}/berikut"), "Formulir berikutnya")];
+            links.extend(
+                self.reads.then(|| Link::new(format!("{address}/baca"), "Baca kedua kali dari foto")),
+            );
+            blocks.push(Block::Links(links));
+        }
+        if !visitor.is(&["certifier", "super_admin"]) {
+            return blocks;
+        }
+        let step = |step: &str, button: &str, extra: Option<Field>| {
+            let mut fields = vec![
+                Field::hidden("langkah", step),
+                Field::hidden("revisi", tally.revision.to_string()),
+                Field::new("alasan", "Alasan", Kind::Lines),
+            ];
+            fields.extend(extra);
+            let form = Form::posting(format!("{address}/langkah"), button, fields);
+            Block::Form(Form { inline: true, grave: true, ..form })
+        };
+        blocks.extend(self.approves.then(|| step("approvals", "Setujui koreksi", None)));
+        let levels = levels(visitor, tally.certified_level.as_deref());
+        if matches!(tally.state.as_str(), "reviewed" | "certified")
+            && !tally.approval_pending
+            && !self.lacks_photo
+            && !levels.is_empty()
+        {
+            blocks.push(step(
+                "certifications",
+                "Sahkan",
+                Some(Field::choice("tingkat", "Tingkat", &levels, "")),
+            ));
+        }
+        let (name, button) =
+            if tally.state == "held" { ("releases", "Cabut penahanan") } else { ("holds", "Tahan") };
+        blocks.push(step(name, button, None));
+        blocks
+    }
+}

@@ -1,0 +1,148 @@
+//! The console's alarms, each with its cure.
+
+use api_contract::advice::{self, CERTIFICATE_DAYS_MIN};
+use api_contract::dto::roles::DiskState;
+
+use super::situation::{Situation, Tone};
+use super::standing::lag;
+use super::words::say;
+
+/// A member that lacks more entries raises an alarm, as in `rakit status`.
+pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
+
+/// One alarm.
+pub(super) struct Alarm {
+    pub(super) tone: Tone,
+    /// Text and commands alternate.
+    pub(super) parts: Vec<String>,
+    /// The words of another program, which cannot be translated.
+    pub(super) quoted: Option<String>,
+}
+
+impl Alarm {
+    fn new(tone: Tone, text: &str) -> Self {
+        let mut letters = text.chars();
+        let sentence: String =
+            letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect();
+        Self { tone, parts: (sentence + ".").split('`').map(str::to_owned).collect(), quoted: None }
+    }
+}
+
+/// All alarms, the most severe first.
+pub(super) fn alarms(situation: &Situation) -> Vec<Alarm> {
+    let mut alarms: Vec<Alarm> =
+        [of_members, of_state, of_this_node].iter().flat_map(|part| part(situation)).collect();
+    alarms.sort_by_key(|alarm| alarm.tone);
+    alarms
+}
+
+fn of_members(Situation { words, now, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
+    let mut alarms = Vec::new();
+    for member in &cluster.nodes {
+        let is_planned = memory.is_planned(member.id, *now);
+        let (id, mut raise) = (member.id, |tone, text: String| alarms.push(Alarm::new(tone, &text)));
+        if !member.reachable {
+            if !is_planned {
+                raise(Tone::Bad, advice::unreachable(member, cluster).text(words.0));
+            }
+            continue;
+        }
+        if member.disk > DiskState::Plenty {
+            let tone = if member.disk > DiskState::NoUploads { Tone::Bad } else { Tone::Warning };
+            raise(tone, advice::disk(id, member.disk).text(words.0));
+        }
+        if let Some(entries) =
+            lag(member, cluster).filter(|entries| *entries > LAG_ENTRIES_MAX && !is_planned)
+        {
+            raise(Tone::Warning, texts::node_behind(id, words.count(entries)).text(words.0));
+        }
+        if member.draining && !is_planned {
+            let text = say!(
+                words,
+                "simpul {id} diistirahatkan; pakai lagi dengan `rakit node resume {id}`",
+                "node {id} is drained; use it again with `rakit node resume {id}`"
+            );
+            raise(Tone::Warning, text);
+        }
+    }
+    alarms
+}
+
+fn of_state(Situation { words, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
+    let mut alarms = Vec::new();
+    if let Some(index) = cluster.equality.split.map(|index| words.count(index)) {
+        let text = say!(
+            words,
+            "data simpul berbeda pada indeks {index}, tanpa mayoritas; bandingkan dengan `rakit state-hash`",
+            "the states differ at index {index}, and none has a majority; compare them with `rakit state-hash`"
+        );
+        alarms.push(Alarm::new(Tone::Bad, &text));
+    }
+    for id in &cluster.equality.differing {
+        let text = say!(
+            words,
+            "data simpul {id} berbeda dari mayoritas; periksa dengan `rakit state-hash`, lalu ganti simpul itu",
+            "the state of node {id} differs from the majority; check with `rakit state-hash`, then replace the node"
+        );
+        alarms.push(Alarm::new(Tone::Bad, &text));
+    }
+    let open = memory.rollout.as_ref().filter(|rollout| !rollout.has_ended);
+    if let Some(reason) = open.and_then(|rollout| rollout.report.halted.clone()) {
+        let text = words.pick(
+            "pergantian berhenti; atasi sebabnya, lalu jalankan `rakit rollout` yang sama, atau kembali dengan `--back`",
+            "the rollout has stopped; remove the cause, then run the same `rakit rollout`, or return with `--back`",
+        );
+        alarms.push(Alarm { quoted: Some(reason), ..Alarm::new(Tone::Bad, text) });
+    }
+    alarms
+}
+
+fn of_this_node(Situation { words, now, cluster, summary, memory }: &Situation) -> Vec<Alarm> {
+    let (id, mut alarms) = (cluster.node, Vec::new());
+    let causes =
+        cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
+    for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
+        // The alarms of members and the first sentence already say these.
+        if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
+            || line.starts_with("leader:") && !advice::has_majority(cluster)
+        {
+            continue;
+        }
+        let why = cause.as_ref().map_or_else(
+            || words.pick("lihat lognya", "see its log").to_owned(),
+            |cause| cause.text(words.0),
+        );
+        let alarm = Alarm::new(
+            Tone::Bad,
+            &say!(words, "simpul {id} belum siap: {why}", "node {id} is not ready: {why}"),
+        );
+        alarms.push(Alarm { quoted: cause.is_none().then(|| line.clone()), ..alarm });
+    }
+    for one in cluster.certificates.iter().filter(|one| one.days < CERTIFICATE_DAYS_MIN) {
+        let tone = if one.days < 0 { Tone::Bad } else { Tone::Warning };
+        alarms.push(Alarm::new(
+            tone,
+            &advice::certificate(id, &format!("`{}`", one.name), one.days).text(words.0),
+        ));
+    }
+    alarms.extend(
+        cluster.log_key_damaged.then(|| Alarm::new(Tone::Bad, &texts::log_key_damaged(id).text(words.0))),
+    );
+    if let Some(cause) = &summary.scanner_failure {
+        let text = words.pick(
+            "pemeriksa virus tidak menjawab, jadi foto tertahan di HP petugas; periksa `clamd` dan `scanner.address`",
+            "the virus scanner does not answer, so photos wait on the phones; check `clamd` and `scanner.address`",
+        );
+        alarms.push(Alarm { quoted: Some(cause.clone()), ..Alarm::new(Tone::Bad, text) });
+    }
+    if summary.attachments_lost > 0 {
+        let lost = words.count(summary.attachments_lost);
+        let text = say!(
+            words,
+            "{lost} foto hilang dari semua simpul; lihat dengan `rakit attachments lost`",
+            "{lost} photos are lost on all nodes; list them with `rakit attachments lost`"
+        );
+        alarms.push(Alarm::new(Tone::Warning, &text));
+    }
+    alarms
+}

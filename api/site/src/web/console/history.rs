@@ -1,0 +1,248 @@
+//! What a node remembers for its console: samples for the charts, recent events, and the last rollout.
+//!
+//! Invariant: it is bounded and only in memory. Metrics and logs keep the long history.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use api_contract::dto::cluster::Cluster;
+use api_contract::dto::rollout::Rollout;
+use tally::ids::LogTime;
+
+use super::standing::{Standing, lag};
+
+/// Time between two samples, and the time that the charts show, in milliseconds.
+const SAMPLE_MS: u64 = 5_000;
+pub(super) const WINDOW_MS: u64 = 300_000;
+const EVENTS_MAX: usize = 30;
+/// A rollout that reports nothing for this many milliseconds excuses no missing node: its command may be gone.
+const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
+
+/// Counters that only grow.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Counters {
+    /// Forms and corrections that the cluster accepted.
+    pub forms: u64,
+    /// Write requests that this node's officer listener answered.
+    pub writes: u64,
+    /// The time that those took, in microseconds.
+    pub write_us: u64,
+}
+
+/// The figures of one interval.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sample {
+    pub(super) at: LogTime,
+    pub(super) forms_per_minute: u64,
+    /// `None` without a write.
+    pub(super) write_ms: Option<u64>,
+    pub(super) lag: u64,
+}
+
+/// A change that this node noticed.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Event {
+    Started,
+    Leader(u64),
+    Lost { node: u64, is_planned: bool },
+    Reached(u64),
+    Drained(u64),
+    Joined(u64),
+    Left(u64),
+    Level(u32),
+    Accepting(bool),
+    RolloutBegan,
+    RolloutHalted,
+    RolloutEnded,
+}
+
+/// The last report of a rollout.
+#[derive(Clone, Debug)]
+pub(super) struct RolloutRecord {
+    pub(super) report: Rollout,
+    pub(super) at: LogTime,
+    pub(super) has_ended: bool,
+}
+
+impl RolloutRecord {
+    pub(super) fn is_running(&self, now: LogTime) -> bool {
+        !self.has_ended
+            && self.report.halted.is_none()
+            && now.0.saturating_sub(self.at.0) < ROLLOUT_SILENCE_MS_MAX
+    }
+}
+
+/// Everything that is remembered, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Memory {
+    pub(super) samples: VecDeque<Sample>,
+    pub(super) events: VecDeque<(LogTime, Event)>,
+    pub(super) rollout: Option<RolloutRecord>,
+    counters: Option<(LogTime, Counters)>,
+    last: Option<(Cluster, bool)>,
+}
+
+impl Memory {
+    /// Whether a running rollout is at work on this node.
+    pub(super) fn is_planned(&self, node: u64, now: LogTime) -> bool {
+        self.rollout
+            .as_ref()
+            .is_some_and(|rollout| rollout.is_running(now) && rollout.report.current == Some(node))
+    }
+
+    /// Also true for the next node in line: a page can lose its node before a poll has seen the node's turn.
+    pub(super) fn is_due(&self, node: u64, now: LogTime) -> bool {
+        let is_next = |rollout: &RolloutRecord| {
+            rollout.is_running(now) && rollout.report.waiting.first() == Some(&node)
+        };
+        self.is_planned(node, now) || self.rollout.as_ref().is_some_and(is_next)
+    }
+
+    fn record(&mut self, at: LogTime, event: Event) {
+        if self.events.len() == EVENTS_MAX {
+            self.events.pop_front();
+        }
+        self.events.push_back((at, event));
+    }
+
+    fn changes(&self, before: &Cluster, after: &Cluster, now: LogTime) -> Vec<Event> {
+        let mut events = Vec::new();
+        for member in &after.nodes {
+            let node = member.id;
+            events.extend(match before.nodes.iter().find(|known| known.id == node) {
+                None => (!before.nodes.is_empty()).then_some(Event::Joined(node)),
+                Some(known) if known.reachable && !member.reachable => {
+                    Some(Event::Lost { node, is_planned: self.is_planned(node, now) })
+                }
+                Some(known) if !known.reachable && member.reachable => Some(Event::Reached(node)),
+                Some(known) => (!known.draining && member.draining).then_some(Event::Drained(node)),
+            });
+        }
+        let left = before.nodes.iter().filter(|known| after.nodes.iter().all(|member| member.id != known.id));
+        events.extend(left.map(|member| Event::Left(member.id)));
+        events.extend((before.level > 0 && before.level != after.level).then_some(Event::Level(after.level)));
+        events
+    }
+
+    fn sample(&mut self, now: LogTime, cluster: &Cluster, counters: Counters) {
+        if let Some((then, before)) = self.counters.replace((now, counters)) {
+            let writes = counters.writes.saturating_sub(before.writes);
+            let mean_us = counters.write_us.saturating_sub(before.write_us).checked_div(writes);
+            self.samples.push_back(Sample {
+                at: now,
+                forms_per_minute: counters.forms.saturating_sub(before.forms) * 60_000
+                    / now.0.abs_diff(then.0).max(1),
+                write_ms: mean_us.map(|us| us.div_ceil(1_000)),
+                lag: cluster.nodes.iter().filter_map(|member| lag(member, cluster)).max().unwrap_or(0),
+            });
+        }
+        // A clock that was set back leaves samples in the future.
+        self.samples.retain(|sample| sample.at <= now && now.0 - sample.at.0 <= WINDOW_MS);
+    }
+}
+
+/// One node's memory for its console.
+#[derive(Debug, Default)]
+pub struct History(Mutex<Memory>);
+
+impl History {
+    fn lock(&self) -> MutexGuard<'_, Memory> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn memory(&self) -> Memory {
+        self.lock().clone()
+    }
+
+    /// Compares the cluster with the last call. Call it once a second. `counters` is read only when a sample is due.
+    pub fn observe(
+        &self,
+        now: LogTime,
+        cluster: Cluster,
+        leader_age_ms: i64,
+        counters: impl FnOnce() -> Counters,
+    ) {
+        let (mut memory, accepts) = (self.lock(), Standing::of(&cluster, leader_age_ms).accepts());
+        let events = match &memory.last {
+            None => vec![Event::Started],
+            Some((before, accepted)) => {
+                let mut events = memory.changes(before, &cluster, now);
+                events.extend((*accepted != accepts).then_some(Event::Accepting(accepts)));
+                events
+            }
+        };
+        for event in events {
+            memory.record(now, event);
+        }
+        if memory.counters.is_none_or(|(then, _)| now.0.abs_diff(then.0) >= SAMPLE_MS) {
+            memory.sample(now, &cluster, counters());
+        }
+        memory.last = Some((cluster, accepts));
+    }
+
+    /// Keeps a rollout's report. `None` means that the rollout has ended.
+    pub fn note_rollout(&self, now: LogTime, report: Option<Rollout>) {
+        let mut memory = self.lock();
+        let open = memory.rollout.take_if(|known| !known.has_ended);
+        let was_running = open.as_ref().is_some_and(|known| known.report.halted.is_none());
+        let (event, record) = match (report, open) {
+            (None, None) => return,
+            (None, Some(known)) => {
+                (Some(Event::RolloutEnded), RolloutRecord { at: now, has_ended: true, ..known })
+            }
+            (Some(report), _) => {
+                let began = (!was_running).then_some(Event::RolloutBegan);
+                let event = report.halted.as_ref().map(|_| Event::RolloutHalted).or(began);
+                (event, RolloutRecord { report, at: now, has_ended: false })
+            }
+        };
+        memory.rollout = Some(record);
+        if let Some(event) = event {
+            memory.record(now, event);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use api_reads::fixture::cluster_status;
+
+    use super::*;
+
+    #[test]
+    fn only_the_current_node_of_a_live_rollout_is_lost_by_plan() {
+        let (history, mut cluster) = (History::default(), cluster_status());
+        let mut observe = |at_s: u64, reachable| {
+            cluster.nodes[2].reachable = reachable;
+            history.observe(LogTime(at_s * 1_000), cluster.clone(), 0, Counters::default);
+            history.memory().events.back().unwrap().1
+        };
+        let ((goal, step, done), waiting) = (Default::default(), vec![2, 1]);
+        assert_eq!(observe(1, true), Event::Started);
+        assert_eq!(observe(2, false), Event::Lost { node: 3, is_planned: false });
+        assert_eq!(observe(3, true), Event::Reached(3));
+        let report = Rollout { goal, done, current: Some(3), step, waiting, halted: None, at: None };
+        history.note_rollout(LogTime(4_000), Some(report));
+        assert_eq!(observe(5, false), Event::Lost { node: 3, is_planned: true });
+        let memory = history.memory();
+        assert!(!memory.is_planned(2, LogTime(5_000)) && !memory.is_planned(3, LogTime(400_000)));
+        assert_eq!([3, 2, 1].map(|node| memory.is_due(node, LogTime(5_000))), [true, true, false]);
+    }
+
+    #[test]
+    fn samples_are_rates_and_stay_within_the_window() {
+        let history = History::default();
+        for second in 1..2_000 {
+            let counters = || Counters { forms: 10 * second, writes: second, write_us: 2_500 * second };
+            history.observe(
+                LogTime(second * 1_000),
+                cluster_status(),
+                if second % 2 == 0 { 0 } else { -1 },
+                counters,
+            );
+        }
+        let Memory { samples, events, .. } = history.memory();
+        assert_eq!((samples.len(), events.len()), (61, EVENTS_MAX));
+        assert!(samples.iter().all(|sample| (sample.forms_per_minute, sample.write_ms) == (600, Some(3))));
+    }
+}

@@ -1,0 +1,201 @@
+//! The operators' console: whether forms are accepted, alarms, members, a rollout, charts and events.
+//!
+//! Invariant: it shows only what this node knows, says since when, and changes nothing. Each page is in one language.
+
+mod alarms;
+mod cards;
+mod history;
+mod situation;
+mod standing;
+mod timeline;
+mod words;
+
+use alarms::Alarm;
+use api_contract::dto::cluster::Cluster;
+use api_http::Counts;
+use api_reads::ports::{Freshness, NodeSummary};
+use askama::Template;
+use cards::{Card, Progress, UNKNOWN};
+pub use history::{Counters, History};
+use situation::{Situation, Tone};
+use standing::Standing;
+use tally::ids::LogTime;
+use tally::units;
+use timeline::Chart;
+use words::{Words, say};
+
+use super::assets;
+use super::frame::{Conditions, Frame};
+
+/// The console's input.
+pub struct ConsoleInput<'a> {
+    /// The request's `Accept-Language`.
+    pub languages: &'a str,
+    /// This node's clock.
+    pub now: LogTime,
+    /// The members and the leader.
+    pub cluster: Cluster,
+    /// This node's own figures.
+    pub summary: NodeSummary,
+    /// The age of this node's state.
+    pub freshness: Freshness,
+    /// Samples and events.
+    pub history: &'a History,
+    /// Name and counters of each listener.
+    pub listeners: [(&'static str, Counts); 3],
+    /// The number of cached pages, and their bytes.
+    pub cache: (usize, usize),
+    /// The poll interval that clients are given.
+    pub next_poll_ms: u32,
+}
+
+#[derive(Template)]
+#[template(path = "console.html")]
+struct Console {
+    frame: Frame,
+    words: Words,
+    name: String,
+    here: String,
+    time: String,
+    /// Whether a rollout is about to restart this node.
+    is_planned: bool,
+    verdict: (Tone, String),
+    alarms: Vec<Alarm>,
+    cards: Vec<Card>,
+    rollout: Option<Progress>,
+    charts: [Chart; 3],
+    events: Vec<(String, Tone, String)>,
+    facts: Vec<(&'static str, String)>,
+    listeners: Vec<(&'static str, [String; 5])>,
+}
+
+/// Renders the page.
+pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
+    let ConsoleInput { languages, now, cluster, summary, freshness, history, listeners, .. } = input;
+    let words = Words::asked_by(languages);
+    let situation = Situation { words, now, cluster, summary, memory: history.memory() };
+    let Situation { cluster, memory, .. } = &situation;
+    let listener = |(name, of): (&'static str, Counts)| {
+        (
+            name,
+            [of.open, of.requests, of.shed, of.handshakes_failed, of.requests_late]
+                .map(|count| words.count(count)),
+        )
+    };
+    let (name, here) = (cluster.name.clone(), words.node(cluster.node));
+    let (alarms, (tone, sentence)) =
+        (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
+    // A calm colour above a red alarm would hide it.
+    let tone =
+        if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
+    Console {
+        frame: Frame::new(
+            say!(words, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}"),
+            Conditions::of(freshness),
+        ),
+        words,
+        time: words.time(now, now),
+        is_planned: memory.is_due(cluster.node, now),
+        verdict: (tone, sentence),
+        alarms,
+        cards: cluster.nodes.iter().map(|member| cards::card(member, &situation)).collect(),
+        rollout: cards::progress(&situation),
+        charts: timeline::charts(&situation),
+        events: timeline::events(&situation),
+        facts: facts(&situation, input.cache, input.next_poll_ms),
+        listeners: listeners.into_iter().map(listener).collect(),
+        name,
+        here,
+    }
+    .render()
+}
+
+/// One sentence: whether forms are accepted, and how many more nodes may fail.
+fn verdict(Situation { words, now, cluster, memory, .. }: &Situation, leader_age_ms: i64) -> (Tone, String) {
+    let refused = |why: String| {
+        (Tone::Bad, say!(words, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))
+    };
+    match Standing::of(cluster, leader_age_ms) {
+        Standing::Accepting { spare: 0 } => {
+            let mut missing = cluster.nodes.iter().filter(|member| !member.reachable).peekable();
+            let is_planned =
+                missing.peek().is_some() && missing.all(|member| memory.is_planned(member.id, *now));
+            let text = say!(
+                words,
+                "Formulir diterima, tetapi tidak boleh ada simpul lain yang gagal.",
+                "Forms are accepted, but no more nodes may fail."
+            );
+            (if is_planned { Tone::Planned } else { Tone::Warning }, text)
+        }
+        Standing::Accepting { spare } => {
+            let nodes = if spare == 1 { "node" } else { "nodes" };
+            let text = say!(
+                words,
+                "Formulir diterima, dan masih boleh {spare} simpul gagal.",
+                "Forms are accepted, and {spare} more {nodes} may fail."
+            );
+            (Tone::Good, text)
+        }
+        Standing::NoMajority { reached, voters } => refused(say!(
+            words,
+            "dari sini hanya {reached} dari {voters} pemilik suara yang terjangkau",
+            "only {reached} of {voters} voters can be reached from here"
+        )),
+        Standing::NoLeader => {
+            refused(say!(words, "simpul ini tidak mendapat kabar dari pemimpin", "this node hears no leader"))
+        }
+        Standing::DisksFull => {
+            refused(say!(words, "diska mayoritas simpul hampir penuh", "most disks are nearly full"))
+        }
+    }
+}
+
+fn facts(
+    Situation { words, cluster, summary, .. }: &Situation,
+    (pages, bytes): (usize, usize),
+    next_poll_ms: u32,
+) -> Vec<(&'static str, String)> {
+    let (count, unknown) = (|number: usize| words.count(units::to_u64(number)), || UNKNOWN.to_owned());
+    let (level, newest) = (cluster.level, summary.level_newest);
+    let level = if newest > level {
+        say!(words, "{level} dari {newest}", "{level} of {newest}")
+    } else {
+        level.to_string()
+    };
+    let free = match summary.free_bytes / 1_000_000 {
+        megabytes @ ..10_000 => format!("{} MB", words.count(megabytes)),
+        megabytes => format!("{} GB", words.count(megabytes / 1_000)),
+    };
+    let days = cluster.certificates.iter().map(|one| one.days).min();
+    vec![
+        (words.pick("Formulir seluruhnya", "Forms in all"), words.count(summary.forms)),
+        (words.pick("Indeks", "Index"), words.count(cluster.index)),
+        (words.pick("Periode", "Term"), words.count(cluster.term)),
+        (words.pick("Pergantian pemimpin", "Leader changes"), words.count(summary.leader_changes)),
+        (words.pick("Tingkat fitur", "Feature level"), level),
+        (words.pick("Antrean tulis", "Writes in flight"), count(summary.proposals_in_flight)),
+        (words.pick("Ditolak karena penuh", "Writes shed"), words.count(summary.proposals_refused)),
+        (words.pick("Ruang diska", "Free disk space"), free),
+        (
+            words.pick("Sekali simpan", "Mean flush"),
+            summary.flush_mean_us.map_or_else(unknown, |us| format!("{} \u{b5}s", words.count(us))),
+        ),
+        (
+            words.pick("Selisih jam", "Clock offset"),
+            summary.clock_deviation_ms.map_or_else(unknown, |ms| format!("{ms} ms")),
+        ),
+        (
+            words.pick("Sisa masa sertifikat", "Certificates last"),
+            days.map_or_else(unknown, |days| say!(words, "{days} hari", "{days} days")),
+        ),
+        (
+            words.pick("Foto belum tersalin", "Photos to fetch"),
+            words.count(summary.attachments_missing.saturating_sub(summary.attachments_lost)),
+        ),
+        (
+            words.pick("Halaman siap kirim", "Cached pages"),
+            format!("{} ({} KiB)", count(pages), count(bytes / 1024)),
+        ),
+        (words.pick("Jeda muat ulang publik", "Readers poll every"), format!("{} s", next_poll_ms / 1_000)),
+    ]
+}

@@ -1,0 +1,37 @@
+//! The input of the console, shared by its parts.
+
+use api_contract::dto::cluster::Cluster;
+use api_reads::ports::NodeSummary;
+use tally::ids::LogTime;
+
+use super::history::Memory;
+use super::words::Words;
+
+/// What this node knows now.
+pub(super) struct Situation {
+    pub(super) words: Words,
+    pub(super) now: LogTime,
+    pub(super) cluster: Cluster,
+    pub(super) summary: NodeSummary,
+    pub(super) memory: Memory,
+}
+
+/// How much attention something needs, the most first. A word always says the same as the colour.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) enum Tone {
+    Bad,
+    Warning,
+    Planned,
+    Good,
+}
+
+impl Tone {
+    pub(super) const fn class(self) -> &'static str {
+        match self {
+            Self::Bad => "bad",
+            Self::Warning => "warning",
+            Self::Planned => "planned",
+            Self::Good => "good",
+        }
+    }
+}

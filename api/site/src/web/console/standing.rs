@@ -1,0 +1,92 @@
+//! Whether the cluster accepts forms, and how far each member lags, from one node's status.
+//!
+//! Invariant: it says "accepted" only while a leader with a majority was just heard.
+
+use api_contract::dto::cluster::{Cluster, Member};
+use api_contract::dto::roles::{DiskState, NodeRole};
+
+/// A leader that was not heard for this many milliseconds is taken as lost.
+const LEADER_AGE_MS_MAX: i64 = 3_000;
+
+/// The state of the whole cluster.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Standing {
+    /// Forms are accepted, and this many more voters may fail.
+    Accepting {
+        spare: usize,
+    },
+    /// This node reaches too few voters.
+    NoMajority {
+        reached: usize,
+        voters: usize,
+    },
+    NoLeader,
+    DisksFull,
+}
+
+impl Standing {
+    pub(super) fn of(cluster: &Cluster, leader_age_ms: i64) -> Self {
+        let voters = || cluster.nodes.iter().filter(|member| member.role == NodeRole::Voter);
+        let count =
+            |is: &dyn Fn(&Member) -> bool| voters().filter(|member| member.reachable && is(member)).count();
+        let (reached, majority) = (count(&|_| true), voters().count() / 2 + 1);
+        let has_space = |member: &Member| member.disk < DiskState::Scarce;
+        if reached < majority {
+            Self::NoMajority { reached, voters: voters().count() }
+        } else if cluster.leader.is_none() || !(0..=LEADER_AGE_MS_MAX).contains(&leader_age_ms) {
+            Self::NoLeader
+        } else if voters().filter(|member| has_space(member)).count() < majority
+            || count(&|member| member.disk < DiskState::Critical) < majority
+        {
+            Self::DisksFull
+        } else {
+            let is_failing = cluster.not_ready.iter().any(|line| !line.starts_with("draining:"));
+            let sound = count(&|member| {
+                let is_in_doubt = cluster.equality.differing.contains(&member.id)
+                    || is_failing && member.id == cluster.node;
+                has_space(member) && !is_in_doubt
+            });
+            Self::Accepting { spare: sound.saturating_sub(majority) }
+        }
+    }
+
+    pub(super) const fn accepts(self) -> bool {
+        matches!(self, Self::Accepting { .. })
+    }
+}
+
+/// Entries that a reachable member lacks. A follower hears of the others only every two seconds, so it compares them
+/// with the leader's index of the same round.
+pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
+    if member.id == cluster.node {
+        return Some(cluster.committed.saturating_sub(cluster.index));
+    }
+    let leader = cluster.nodes.iter().find(|one| Some(one.id) == cluster.leader && one.reachable)?;
+    Some(leader.index?.saturating_sub(member.index.filter(|_| member.reachable)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use api_reads::fixture::cluster_status;
+
+    use super::*;
+
+    #[test]
+    fn forms_are_accepted_only_with_a_majority_a_leader_and_disk_space() {
+        let mut cluster = cluster_status();
+        assert_eq!(Standing::of(&cluster, 50), Standing::Accepting { spare: 0 });
+        cluster.nodes[2].reachable = true;
+        assert_eq!(Standing::of(&cluster, 50), Standing::Accepting { spare: 1 });
+        assert_eq!([-1, 3_001].map(|age_ms| Standing::of(&cluster, age_ms)), [Standing::NoLeader; 2]);
+        let failing = Cluster { not_ready: vec!["equality: quarantined".to_owned()], ..cluster.clone() };
+        assert_eq!(Standing::of(&failing, 50), Standing::Accepting { spare: 0 });
+        cluster.nodes[2].disk = DiskState::Scarce;
+        assert_eq!(Standing::of(&cluster, 50), Standing::Accepting { spare: 0 });
+        cluster.nodes[1].disk = DiskState::Critical;
+        assert_eq!(Standing::of(&cluster, 50), Standing::DisksFull);
+        (cluster.nodes[2].disk, cluster.nodes[2].reachable) = (DiskState::Plenty, false);
+        assert_eq!(Standing::of(&cluster, 50), Standing::DisksFull, "a dead node's space is of no use");
+        cluster.nodes[1].reachable = false;
+        assert_eq!(Standing::of(&cluster, 50), Standing::NoMajority { reached: 1, voters: 3 });
+    }
+}

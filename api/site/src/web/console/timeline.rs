@@ -1,0 +1,123 @@
+//! The console's charts of the last five minutes, and its list of events.
+
+use tally::calendar::Zone;
+use tally::ids::LogTime;
+
+use super::cards::UNKNOWN;
+use super::history::{Event, Sample, WINDOW_MS};
+use super::situation::{Situation, Tone};
+use super::words::{Words, say};
+use crate::web::moment;
+
+/// Side of the square that lines are drawn in.
+const SIDE: u64 = 1_000;
+const TICKS_MAX: u64 = 3;
+const EVENTS_SHOWN_MAX: usize = 20;
+
+/// One figure over time.
+pub(super) struct Chart {
+    pub(super) heading: &'static str,
+    pub(super) newest: String,
+    /// The distance from the top in percent, and the label.
+    pub(super) grid: [(u64, String); 3],
+    /// The distance from the left in percent, and the label.
+    pub(super) ticks: Vec<(u64, String)>,
+    /// An SVG path, with gaps where there is no value.
+    pub(super) path: String,
+}
+
+pub(super) fn charts(situation: &Situation) -> [Chart; 3] {
+    let words = situation.words;
+    [
+        chart(situation, words.pick("Formulir per menit", "Forms a minute"), |sample| {
+            Some(sample.forms_per_minute)
+        }),
+        chart(
+            situation,
+            words.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)"),
+            |sample| sample.write_ms,
+        ),
+        chart(situation, words.pick("Tertinggal terjauh (entri)", "Largest lag (entries)"), |sample| {
+            Some(sample.lag)
+        }),
+    ]
+}
+
+fn chart(
+    Situation { words, now, memory, .. }: &Situation,
+    heading: &'static str,
+    value: fn(&Sample) -> Option<u64>,
+) -> Chart {
+    let most = memory.samples.iter().filter_map(value).max().unwrap_or(0);
+    let mut round = (1..18).flat_map(|power| [1, 2, 4, 6].map(|digit| digit * 10_u64.pow(power)));
+    let top = round.find(|top| *top >= most).unwrap_or(most);
+    let begin = LogTime(now.0.saturating_sub(WINDOW_MS));
+    let x = |at: LogTime, width: u64| (at.0.saturating_sub(begin.0) * width / WINDOW_MS).min(width);
+    let mut is_drawing = false;
+    let steps = memory.samples.iter().filter_map(|sample| {
+        let verb = if std::mem::replace(&mut is_drawing, value(sample).is_some()) { 'L' } else { 'M' };
+        // A line of no length shows a single value as a dot.
+        Some(format!("{verb}{} {}h0", x(sample.at, SIDE), SIDE - value(sample)? * SIDE / top))
+    });
+    let ticks = moment::ticks(
+        (begin, LogTime(now.0.saturating_sub(1_000))),
+        Zone::West,
+        TICKS_MAX,
+        words.clock_separator(),
+    );
+    Chart {
+        heading,
+        newest: memory
+            .samples
+            .back()
+            .and_then(value)
+            .map_or_else(|| UNKNOWN.to_owned(), |newest| words.count(newest)),
+        grid: [(0, top), (50, top / 2), (100, 0)].map(|(y, value)| (y, words.count(value))),
+        ticks: ticks.into_iter().map(|(at, label)| (x(at, 100), label)).collect(),
+        path: steps.collect(),
+    }
+}
+
+/// The time, tone and words of each recent event, the newest first.
+pub(super) fn events(
+    Situation { words, now, summary, memory, .. }: &Situation,
+) -> Vec<(String, Tone, String)> {
+    let leaders = summary.leaderships.iter().map(|one| (one.at, Event::Leader(one.leader.0)));
+    let mut events: Vec<(LogTime, Event)> = memory.events.iter().copied().chain(leaders).collect();
+    events.sort_by_key(|(at, _)| *at);
+    let line = |(at, event)| {
+        let (tone, text) = worded(event, *words);
+        (words.time(at, *now), tone, text)
+    };
+    events.into_iter().rev().take(EVENTS_SHOWN_MAX).map(line).collect()
+}
+
+fn worded(event: Event, words: Words) -> (Tone, String) {
+    match event {
+        Event::Started => (Tone::Planned, say!(words, "Simpul ini menyala", "This node started")),
+        Event::Leader(id) => (Tone::Planned, say!(words, "Simpul {id} memimpin", "Node {id} leads")),
+        Event::Lost { node, is_planned: true } => (
+            Tone::Planned,
+            say!(words, "Simpul {node} berhenti, terencana", "Node {node} stopped as planned"),
+        ),
+        Event::Lost { node, .. } => {
+            (Tone::Bad, say!(words, "Simpul {node} tidak terjangkau", "Node {node} became unreachable"))
+        }
+        Event::Reached(id) => (Tone::Good, say!(words, "Simpul {id} terjangkau", "Node {id} is reachable")),
+        Event::Drained(id) => {
+            (Tone::Planned, say!(words, "Simpul {id} diistirahatkan", "Node {id} was drained"))
+        }
+        Event::Joined(id) => (Tone::Planned, say!(words, "Simpul {id} bergabung", "Node {id} joined")),
+        Event::Left(id) => (Tone::Planned, say!(words, "Simpul {id} dikeluarkan", "Node {id} was removed")),
+        Event::Level(level) => {
+            (Tone::Planned, say!(words, "Tingkat fitur menjadi {level}", "The feature level rose to {level}"))
+        }
+        Event::Accepting(true) => (Tone::Good, say!(words, "Formulir diterima", "Forms are accepted")),
+        Event::Accepting(false) => {
+            (Tone::Bad, say!(words, "Formulir tidak lagi diterima", "Forms are no longer accepted"))
+        }
+        Event::RolloutBegan => (Tone::Planned, say!(words, "Pergantian berjalan", "A rollout is running")),
+        Event::RolloutHalted => (Tone::Bad, say!(words, "Pergantian berhenti", "The rollout stopped")),
+        Event::RolloutEnded => (Tone::Good, say!(words, "Pergantian selesai", "The rollout finished")),
+    }
+}

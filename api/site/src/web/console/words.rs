@@ -1,0 +1,86 @@
+//! The language of the console, and how it writes numbers and times.
+
+use api_contract::dto::text::grouped;
+use tally::calendar::Zone;
+use tally::ids::LogTime;
+use texts::Language;
+
+use crate::web::moment;
+
+/// Formats one sentence: `say!(words, "kalimat {x}", "sentence {x}")`.
+macro_rules! say {
+    ($words:expr, $indonesian:literal, $english:literal $(,)?) => {
+        if $words.is_english() { format!($english) } else { format!($indonesian) }
+    };
+}
+pub(super) use say;
+
+/// The language of one request.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) struct Words(pub(super) Language);
+
+impl Words {
+    /// The language that an `Accept-Language` value prefers. English if it names only others, Indonesian without one.
+    pub(super) fn asked_by(header: &str) -> Self {
+        let choice = |range: &str| {
+            let (tag, weight) = range.split_once(';').unwrap_or((range, "q=1"));
+            let language = match tag.trim().split('-').next()?.to_ascii_lowercase().as_str() {
+                "id" | "in" => Language::Indonesian,
+                "en" => Language::English,
+                _ => return None,
+            };
+            let digits = weight.chars().filter(char::is_ascii_digit).chain(std::iter::repeat('0')).take(4);
+            Some((digits.collect::<String>().parse::<u32>().ok().filter(|weight| *weight > 0)?, language))
+        };
+        let best = header.rsplit(',').filter_map(choice).max_by_key(|(weight, _)| *weight);
+        let otherwise =
+            if matches!(header.trim(), "" | "*") { Language::Indonesian } else { Language::English };
+        Self(best.map_or(otherwise, |(_, language)| language))
+    }
+
+    pub(super) fn is_english(self) -> bool {
+        self.0 == Language::English
+    }
+
+    pub(super) fn pick(self, indonesian: &'static str, english: &'static str) -> &'static str {
+        if self.is_english() { english } else { indonesian }
+    }
+
+    pub(super) fn count(self, count: u64) -> String {
+        grouped(count).replace('.', self.pick(".", ","))
+    }
+
+    pub(super) fn clock_separator(self) -> char {
+        if self.is_english() { ':' } else { '.' }
+    }
+
+    /// The time of day, with the date unless it is of the last twelve hours.
+    pub(super) fn time(self, at: LogTime, now: LogTime) -> String {
+        let date = if now.0.saturating_sub(at.0) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
+        moment::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))
+    }
+
+    pub(super) fn node(self, id: u64) -> String {
+        say!(self, "Simpul {id}", "Node {id}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_browser_chooses_the_language() {
+        for (header, is_english) in [
+            ("", false),
+            ("id-ID,id;q=0.9,en;q=0.8", false),
+            ("en-US,en;q=0.9,id;q=0.8", true),
+            ("en;q=0.5, ID;q=0.75", false),
+            ("jv, id;q=0.2", false),
+            ("en,id", true),
+            ("id;q=0, de", true),
+        ] {
+            assert_eq!(Words::asked_by(header).is_english(), is_english, "{header}");
+        }
+    }
+}

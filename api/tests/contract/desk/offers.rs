@@ -1,0 +1,107 @@
+//! What the back office offers: counted queues, places by name, only steps that succeed, and pages of the audit log.
+
+use serde_json::json;
+
+use super::signed_in;
+use crate::world::{FAR, SECOND, STATION, World, form, hashed, misread, tally, uuid};
+
+async fn reported() -> World {
+    let world = World::new().await;
+    world.raise_level();
+    let admin = world.token("admin").await;
+    for station in [STATION, SECOND, FAR] {
+        assert_eq!(world.put(&admin, station, 0, &tally(&form())).await.status, 201);
+    }
+    world
+}
+
+/// The text of a page's rows, without markup.
+fn rows(page: &str) -> Vec<String> {
+    let text = |row: &str| {
+        let parts = row.split('<').filter_map(|part| Some(part.split_once('>')?.1.trim()));
+        parts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("|")
+    };
+    page.split("<tr><th scope=\"row\"").skip(1).map(|row| text(row.split("</tr>").next().unwrap())).collect()
+}
+
+#[tokio::test]
+async fn a_reviewer_is_offered_only_forms_in_scope_that_are_new_to_them() {
+    let world = reported().await;
+    let mut reader = signed_in(&world, "pembaca").await;
+    let home = reader.get("/meja/").await.text;
+    assert!(rows(&home)[0].starts_with("Belum dibaca dua kali|") && rows(&home)[0].ends_with("|2"), "{home}");
+    assert!(home.contains("DKI JAKARTA") && !home.contains("Tidak sesuai"), "{home}");
+    assert!(home.contains(&format!("{STATION}/baca\">Buka formulir berikutnya")), "{home}");
+
+    let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
+    let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": misread(47)}));
+    assert!(world.by(&world.token("pembaca").await, "POST", &path, &headers, Some(&body)).await.status < 300);
+    let home = reader.get("/meja/").await.text;
+    assert!(home.contains(&format!("{SECOND}/baca\">Buka")) && !home.contains("Tidak sesuai"), "{home}");
+    for station in [STATION, FAR] {
+        let path = format!("/meja/formulir/ppwp/{station}");
+        let page = reader.get(&path).await;
+        assert!(page.status == 200 && !page.text.contains("/baca"), "{page:?}");
+        assert_eq!(
+            reader.get(&format!("{path}/baca")).await.header("location"),
+            format!("{path}?pesan=terbaca")
+        );
+    }
+    let other = signed_in(&world, "pembaca-dua").await.get("/meja/").await.text;
+    assert!(
+        rows(&other).iter().any(|row| row.starts_with("Tidak sesuai|") && row.ends_with("|1")),
+        "{other}"
+    );
+}
+
+#[tokio::test]
+async fn a_certifier_is_offered_only_levels_that_are_left_to_them() {
+    let world = reported().await;
+    let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
+    let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": form()}));
+    assert!(world.by(&world.token("pembaca").await, "POST", &path, &headers, Some(&body)).await.status < 300);
+    let (mut certifier, path) =
+        (signed_in(&world, "pengesah").await, format!("/meja/formulir/ppwp/{STATION}"));
+    let page = certifier.get(&path).await.text;
+    assert!(page.contains("value=\"province\"") && !page.contains("value=\"nation\""), "{page}");
+    assert!(world.step(&world.token("pengesah").await, "certifications", STATION, 1).await.status < 300);
+    assert!(!certifier.get(&path).await.text.contains("certifications"));
+    assert!(!certifier.get("/meja/sahkan?keadaan=certified").await.text.contains(STATION));
+    let page = signed_in(&world, "admin").await.get(&path).await.text;
+    assert!(page.contains("value=\"nation\"") && !page.contains("value=\"province\""), "{page}");
+}
+
+#[tokio::test]
+async fn places_are_chosen_by_name_and_a_new_account_gets_a_card() {
+    let world = reported().await;
+    world.read_names().await;
+    let mut admin = signed_in(&world, "admin").await;
+    let list = admin.get("/meja/formulir?wilayah=31&cari=malasari").await.text;
+    assert!(list.contains(FAR) && !list.contains(STATION) && list.contains(">NANGGUNG</option>"), "{list}");
+    assert!(admin.get("/meja/rekap?cari=zzzzzz").await.text.contains("Tidak ditemukan"));
+
+    let fields = [("akun", "baru"), ("peran", "officer"), ("lingkup", "cibubur tps 87")];
+    let asked = admin.fill("/meja/akun", ("/meja/akun", "lingkup"), &fields).await;
+    assert!(asked.text.contains(&format!("<option value=\"{STATION}\">")), "{asked:?}");
+    let card = admin.answer(&asked, ("/meja/akun", "lingkup"), &[("lingkup", STATION)]).await.text;
+    assert!(card.contains("TPS 087 CIBUBUR") && card.contains("class=\"square\""), "{card}");
+}
+
+#[tokio::test]
+async fn the_audit_log_is_paged_without_a_gap_or_a_repeat() {
+    let world = reported().await;
+    let account = |number| json!({"username": format!("kpps-{number}"), "password_hash": hashed(), "role": "officer", "scope": "31"});
+    world.define("accounts", &json!({"accounts": (0..250).map(account).collect::<Vec<_>>()})).await;
+    let mut admin = signed_in(&world, "admin").await;
+    let (mut next, mut all) = (Some("/meja/catatan".to_owned()), Vec::new());
+    while let Some(path) = next {
+        let page = admin.get(&path).await.text;
+        assert!(rows(&page).len() <= 100, "{path}");
+        all.extend(rows(&page).into_iter().filter(|row| row.contains("kpps-")));
+        next = page
+            .split_once("\">Yang lebih lama")
+            .map(|(before, _)| before.rsplit('"').next().unwrap().to_owned());
+    }
+    let distinct: std::collections::BTreeSet<&String> = all.iter().collect();
+    assert_eq!((all.len(), distinct.len()), (250, 250));
+}

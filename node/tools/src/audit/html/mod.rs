@@ -1,0 +1,249 @@
+//! Compares the HTML page of a region with the recount.
+//!
+//! Invariant: each block is written again from the recount, and must have the same texts in the same order. It shares
+//! only names and colours with the code that renders pages. Only values that the log lacks are taken from the page,
+//! such as counts of stations.
+
+mod headline;
+mod layout;
+mod map;
+
+use api_contract::ballot::ballot;
+use api_contract::dto::text::grouped;
+use api_contract::labels::labels;
+use headline::Axis;
+use layout::{
+    COLUMNS_MAX, Child, Layout, Mismatch, WHOLE, disqualified, lists, marks, percent, progress, same,
+    same_text, share, strings, text_at, unlogged_counts, width,
+};
+use tally::contest::Contest;
+use tally::election::Election;
+use tally::region::RegionCode;
+use tally::shares::Ratio;
+
+use super::markup::{CELL, PageText, ROW};
+use super::pages::{Numbers, check_rows};
+
+/// Most options in a link preview.
+const PREVIEW_OPTIONS_MAX: usize = 4;
+
+/// Compares the page of a region above the villages. `election` is set if `contest` is its summary.
+pub(crate) fn compare(
+    page: &PageText,
+    (contest, election): (&Contest, Option<&Election>),
+    region: RegionCode,
+    mut recounted: impl FnMut(RegionCode) -> Numbers,
+) -> Result<(), Mismatch> {
+    let mut lines = ballot(&contest.options);
+    if election.is_some() {
+        // Parties with one number are in the order of their definition, which is not public.
+        lines.sort_by_cached_key(|line| {
+            let mut shown = page.block("thead").iter().chain(page.block("suara"));
+            (line.option.order, shown.position(|text| same_text(text, &line.option.name)))
+        });
+    }
+    let mut lists = lists(&lines);
+    if let Some(parts) = election.map(|election| election.constituencies_in(region)) {
+        lists.retain(|list| parts.iter().any(|part| part.has_party(list.head.position)));
+    }
+    let labels = labels(&contest.options);
+    let (layout, numbers) =
+        (Layout { page, contest, election, lines: &lines, lists, labels }, recounted(region));
+    let children = layout.table(region, &numbers, &mut recounted)?;
+    layout.options(&numbers, layout.axis(region, &numbers, &children)?)?;
+    layout.summary(&numbers)?;
+    layout.headline(&numbers)?;
+    layout.map(&children)
+}
+
+impl Layout<'_> {
+    /// The bars, the candidates of each party, and the current shares next to an earlier election's.
+    fn options(&self, numbers: &Numbers, axis: Axis) -> Result<(), Mismatch> {
+        let (mut bars, mut candidates) = (Vec::new(), Vec::new());
+        for list in &self.lists {
+            let (option, number, votes) = (list.head.option, list.head.number(), list.votes(numbers));
+            let share = share(votes, numbers.counted_sum());
+            let (name, length) = (self.name(list.head), |share| width(Some(share * WHOLE / axis.scale)));
+            bars.extend(strings![ROW, &number, &name]);
+            bars.extend((name != option.name).then(|| option.name.clone()));
+            bars.extend(option.party.clone().filter(|_| !option.is_party()));
+            bars.extend(strings![
+                disqualified(list.votes_on_forms(numbers), votes),
+                percent(share),
+                grouped(votes) + " suara",
+                "100%"
+            ]);
+            // Release 0.3.0 draws each bar twice, the second time with a pattern.
+            let bar = share.map_or_else(|| width(None), length);
+            bars.extend(std::iter::repeat_n(bar, if self.page.has_headline { 1 } else { 2 }));
+            bars.extend(axis.line.into_iter().flat_map(|line| [length(line), length(line)]));
+            if !list.candidates.is_empty() {
+                let row = |label: String, votes| strings![ROW, CELL, label, CELL, grouped(votes)];
+                candidates.extend(strings![&number, &option.name]);
+                candidates
+                    .extend(row("Suara partai saja".to_owned(), numbers.counted_at(list.head.position)));
+                candidates.extend(list.candidates.iter().flat_map(|line| {
+                    let (label, votes) = (
+                        format!("{} {}", line.number(), line.option.name),
+                        numbers.counted_at(line.position),
+                    );
+                    strings![
+                        ROW,
+                        CELL,
+                        label,
+                        disqualified(numbers.votes_at(line.position), votes),
+                        CELL,
+                        grouped(votes)
+                    ]
+                }));
+                candidates.extend(row("Jumlah".to_owned(), votes));
+            }
+        }
+        self.block("suara", &bars)?;
+        self.block("calon", &candidates)?;
+        for cell in self.page.block("banding").split(|text| text == CELL) {
+            let Some(number) = text_at(cell, 1).strip_prefix("nomor ") else { continue };
+            let lists = self.lists.iter().filter(|list| list.head.number() == number);
+            let shares = lists.map(|list| percent(share(list.votes(numbers), numbers.counted_sum())));
+            let expected = shares.max_by_key(|share| share == text_at(cell, 0));
+            same("banding", cell, &strings![expected.unwrap_or_default(), text_at(cell, 1)])?;
+        }
+        Ok(())
+    }
+
+    /// The progress, the sums, the log index and the link preview.
+    fn summary(&self, numbers: &Numbers) -> Result<(), Mismatch> {
+        let [reported, held, certified, partial, ..] = numbers.fields;
+        let (stations, flagged) = unlogged_counts(self.page.block("progres"));
+        let done = progress(reported, stations);
+        let counts = format!("{} dari {} TPS masuk", grouped(reported), grouped(stations));
+        let mut expected = strings![percent(done), counts, "100%", width(done)];
+        let flagged_words = if self.page.has_headline { "ditandai" } else { "ditandai janggal" };
+        expected.extend(marks([(held, "ditahan, tidak dijumlahkan"), (flagged, flagged_words)]));
+        expected.extend(marks([(partial, "belum lengkap"), (certified, "disahkan")]));
+        self.block("progres", &expected)?;
+
+        let (version, index) = (text_at(self.page.block("asal"), 1), grouped(self.page.index));
+        let expected = if reported == 0 && version == "versi 0" {
+            strings!["Belum ada formulir yang masuk"]
+        } else {
+            let stations = if self.page.has_headline { String::new() } else { percent(done) + " TPS masuk" };
+            strings!["Data per", text_at(self.page.block("per"), 1), stations]
+        };
+        self.block("per", &expected)?;
+        self.block("asal", &strings!["Data wilayah ini:", version, ",", format!("indeks {index}"), "."])?;
+
+        self.sums(numbers)?;
+
+        let mut strongest: Vec<_> = self.lists.iter().map(|list| list.votes(numbers)).enumerate().collect();
+        strongest.sort_by_key(|(_, votes)| std::cmp::Reverse(*votes));
+        strongest.truncate(PREVIEW_OPTIONS_MAX);
+        strongest.sort_unstable();
+        let counts = strongest.into_iter().map(|(_, votes)| votes).filter(|votes| *votes > 0);
+        let shares = counts.filter_map(|votes| share(votes, numbers.counted_sum()));
+        self.block("meta", &done.into_iter().chain(shares).map(Some).map(percent).collect::<Vec<_>>())
+    }
+
+    fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
+        let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
+        // Release 0.3.0 does not say how many forms a share has. Its share must be right all the same.
+        let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
+        let line = |name: &str, count, Ratio { forms, part, whole }| {
+            let mut texts = strings![name, grouped(count)];
+            if whole > 0 {
+                texts.push(percent(share(part, whole)));
+                let basis = format!("dari {} formulir yang memuat kedua angkanya", grouped(forms));
+                texts.extend((names_forms && forms + held < reported).then_some(basis));
+            }
+            texts
+        };
+        let (plain, void) =
+            (Ratio::default(), numbers.votes.iter().sum::<u64>().saturating_sub(numbers.counted_sum()));
+        let lines = [
+            line("Suara sah", valid, plain),
+            if void > 0 { line("Suara yang kemudian dibatalkan", void, plain) } else { Vec::new() },
+            line("Suara tidak sah", invalid, numbers.shares.invalid),
+            line("Jumlah suara", total, plain),
+            line("Pengguna hak pilih", turnout, numbers.shares.turnout),
+            line("Pemilih dalam DPT", registered, plain),
+        ];
+        self.block("jumlah", &lines.concat())
+    }
+
+    /// The rows of the regions below. Returns those regions.
+    fn table(
+        &self,
+        region: RegionCode,
+        own: &Numbers,
+        recounted: &mut impl FnMut(RegionCode) -> Numbers,
+    ) -> Result<Vec<Child>, Mismatch> {
+        let (mut expected, mut rows, mut children) = (Vec::new(), Vec::new(), Vec::new());
+        for shown in self.page.block("baris").split(|text| text == ROW).skip(1) {
+            let code = text_at(shown, 1).rsplit('/').next().and_then(RegionCode::parse);
+            let Some(code) = code.filter(|code| code.parent() == Some(region)) else { break };
+            let only = self.election.and_then(|election| election.only_contest_in(code));
+            let link = format!("/{}/{code}", only.map_or(self.contest.id, |contest| contest.id));
+            let numbers = recounted(code);
+            let [reported, held, ..] = numbers.fields;
+            let (stations, flagged) =
+                unlogged_counts(shown.rsplit(|text| text == CELL).next().unwrap_or(&[]));
+            let done = progress(reported, stations);
+            let counts = format!("{} dari {}", grouped(reported), grouped(stations));
+            expected.extend(strings![ROW, CELL, &link, text_at(shown, 2)]);
+            expected.extend(self.cells(&numbers));
+            expected.extend(done.map(Some).map(percent));
+            expected.extend((stations > 0 && reported == stations).then(|| "\u{2713}".to_owned()));
+            expected.push(counts.clone());
+            expected.extend(marks([(held, "ditahan"), (flagged, "ditandai")]));
+            rows.push((code.number(), [reported, stations, flagged, 0]));
+            children.push(Child {
+                code: code.number(),
+                link: format!("/{}/{code}", self.contest.id),
+                stations,
+                numbers,
+            });
+        }
+        self.block("baris", &expected)?;
+        let (stations, flagged) = unlogged_counts(self.page.block("progres"));
+        let [reported, ..] = own.fields;
+        check_rows([reported, stations, flagged, 0], &rows)?;
+        self.block("thead", &if rows.is_empty() { Vec::new() } else { self.head() })?;
+        Ok(children)
+    }
+
+    fn head(&self) -> Vec<String> {
+        let mut head = strings![ROW, CELL, text_at(self.page.block("thead"), 2)];
+        if self.lines.len() > COLUMNS_MAX {
+            head.extend(strings![CELL, "Terbanyak"]);
+        } else {
+            head.extend(self.lines.iter().flat_map(|line| strings![CELL, line.number(), self.name(line)]));
+        }
+        head.extend(strings![CELL, "Suara", CELL, "TPS masuk"]);
+        head
+    }
+
+    /// The cells of a row between its name and its progress.
+    fn cells(&self, numbers: &Numbers) -> Vec<String> {
+        let ([.., valid, _, _, _, _], whole) = (numbers.fields, numbers.counted_sum());
+        let bar =
+            |votes| share(votes, whole).filter(|_| self.page.has_headline).map(|share| width(Some(share)));
+        let cell = |votes, detail: String| {
+            strings![CELL, percent(share(votes, whole)), detail, bar(votes).unwrap_or_default()]
+        };
+        let (most, leaders) = self.leaders(numbers);
+        let mut cells = match &leaders[..] {
+            _ if self.lines.len() <= COLUMNS_MAX => {
+                let votes = self.lines.iter().map(|line| numbers.counted_at(line.position));
+                votes.flat_map(|votes| cell(votes, grouped(votes))).collect()
+            }
+            [] => strings![CELL, percent(None)],
+            [only] => cell(most, self.name(only.head)),
+            tied => {
+                let tied: Vec<_> = tied.iter().map(|list| list.head.number()).collect();
+                strings![CELL, percent(share(most, whole)), format!("Seri: nomor {}", tied.join(", "))]
+            }
+        };
+        cells.extend(strings![CELL, grouped(if self.lines.is_empty() { valid } else { whole }), CELL]);
+        cells
+    }
+}

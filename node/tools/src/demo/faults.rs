@@ -1,0 +1,101 @@
+//! `--faults`: kills the leader, brings it back, and restarts all nodes in turn, while forms arrive.
+
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use node_setup::failure::Failure;
+use node_setup::{durable, text};
+use rustix::process::Signal;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::time::{sleep, timeout};
+
+use super::directory::{Directory, unusable};
+use super::leadership::Leader;
+use super::processes::{running, send, start};
+use super::remote::Remote;
+use super::screen::Screen;
+
+/// Time for the visitor to see each step.
+const STEP_PAUSE: Duration = Duration::from_secs(5);
+/// How long a step may take.
+const STEP_MAX: Duration = Duration::from_mins(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Takes all steps.
+pub(super) async fn cause(
+    directory: &Directory,
+    screen: &Screen,
+    remote: &Remote,
+    mut leader: Leader,
+) -> Result<(), Failure> {
+    let late = || {
+        Failure::unavailable(text!("--faults: klaster tidak pulih", "--faults: the cluster did not recover"))
+    };
+    let mut leader_except = async |old: Option<u64>| {
+        let found = timeout(STEP_MAX, leader.wait_for(|now| now.is_some() && *now != old)).await;
+        found.ok().and_then(|found| *found.ok()?).ok_or_else(late)
+    };
+    let old = leader_except(None).await?;
+    let (name, node) = (directory.name_of_id(old), u16::try_from(old.saturating_sub(1)).map_err(|_| late())?);
+    screen.line(&text!(
+        "gangguan 1: mematikan pemimpin, {name}, dengan kill -9",
+        "fault 1: killing the leader, {name}, with kill -9"
+    ));
+    if let Some(pid) = running(directory, node) {
+        send(pid, Signal::KILL);
+    }
+    leader_except(Some(old)).await?;
+    sleep(STEP_PAUSE).await;
+    let recovery = async {
+        while !remote.all_ready().await {
+            start_missing(directory)?;
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok::<(), Failure>(())
+    };
+    timeout(STEP_MAX, recovery).await.map_err(|_| late())??;
+    screen.line(&text!(
+        "gangguan 2: menyalakan ulang semua simpul bergiliran, dengan rakit rollout",
+        "fault 2: restarting all nodes in turn, with rakit rollout"
+    ));
+    timeout(STEP_MAX, roll(directory, screen)).await.map_err(|_| late())?
+}
+
+fn start_missing(directory: &Directory) -> Result<(), Failure> {
+    let mut missing = (0..directory.mark.nodes).filter(|node| running(directory, *node).is_none());
+    missing.try_for_each(|node| start(directory, node).map(drop))
+}
+
+/// The rollout's hook stops a node, and the demo starts it again, as a service manager does.
+async fn roll(directory: &Directory, screen: &Screen) -> Result<(), Failure> {
+    let stops = (1..)
+        .zip(0..directory.mark.nodes)
+        .filter_map(|(id, node): (u64, u16)| Some(format!("{id}) kill {};;", running(directory, node)?)));
+    let hook = format!("case $RAKIT_NODE in {} esac", stops.collect::<Vec<_>>().join(" "));
+    let state = directory.path.join("rollout.json");
+    durable::remove(&state).map_err(|error| unusable(&state, &error))?;
+    let broken = |error| unusable(Path::new("rakit"), &error);
+    let mut rollout = tokio::process::Command::new(std::env::current_exe().map_err(broken)?)
+        .args(["rollout", "--apply", "--for", "settings", "--settle", "1", "--restart", &hook, "--state"])
+        .arg(&state)
+        .arg("--cluster")
+        .arg(directory.cluster_file())
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()
+        .map_err(broken)?;
+    let mut lines =
+        BufReader::new(rollout.stderr.take().ok_or_else(|| Failure::failed("rakit rollout"))?).lines();
+    loop {
+        match timeout(POLL_INTERVAL, lines.next_line()).await {
+            Ok(Ok(Some(line))) => screen.line(&format!("  {line}")),
+            Ok(Ok(None) | Err(_)) => break,
+            Err(_) => start_missing(directory)?,
+        }
+    }
+    let status = rollout.wait().await.map_err(broken)?;
+    if status.success() { Ok(()) } else { Err(Failure::failed(format!("rakit rollout: {status}"))) }
+}

@@ -1,0 +1,53 @@
+//! What visitors see first: the national map, the operators' console, and the demo's tour.
+
+use kit::country::{VILLAGES, stations};
+use serde_json::{Value, json};
+use tests::cluster::Cluster;
+use tests::program::path_of;
+use tests::{browser, register, wait};
+
+use super::{form_of, report};
+use crate::demo::Demo;
+
+#[tokio::test]
+async fn a_setting_takes_the_leaders_off_the_map() {
+    for shows_leaders in [true, false] {
+        let setting = ("RAKIT_SITE_LEADER_MAP".to_owned(), shows_leaders.to_string());
+        let cluster = Cluster::alone(&std::env::temp_dir(), vec![setting]).await;
+        register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+        report(&cluster.admin(0).await, &[(stations()[0].clone(), form_of(0))]).await;
+        let page = wait::until("the first result", async || {
+            Some(cluster.public(0, "/").await.text).filter(|page| page.contains(" unggul "))
+        })
+        .await;
+        assert!(page.contains("id=\"petak\""), "{page}");
+        assert_eq!(page.contains("<g class=\"won\">"), shows_leaders, "{page}");
+    }
+}
+
+#[tokio::test]
+async fn the_console_shows_lost_nodes_and_a_rollout_within_five_polls() {
+    let cluster = Cluster::empty().await;
+    let nodes = cluster.nodes();
+    let settings = json!({
+        "officers": nodes.iter().map(|node| node.officer.as_str()).collect::<Vec<_>>(),
+        "ops": nodes.iter().map(|node| node.ops.as_str()).collect::<Vec<_>>(),
+        "authority": cluster.authority_path(), "program": path_of("rakit"), "folder": cluster.file_path().parent(),
+    });
+    browser::play(cluster, "console", &settings).await;
+}
+
+#[tokio::test]
+async fn a_newcomer_needs_only_the_output_of_the_demo() {
+    let folder = tempfile::tempdir().unwrap();
+    let demo = Demo::played(folder.path(), &[]).await;
+    let officers: Vec<&Value> =
+        demo.file["nodes"].as_array().unwrap().iter().map(|node| &node["officer"]).collect();
+    let settings = json!({"officers": officers, "authority": demo.file["ca"], "output": demo.output});
+    browser::play_with("tour", &settings, async |_| None).await;
+    demo.stop().await;
+    // The sum now has the visitor's form in it, which is no disagreement.
+    let resumed = Demo::played(folder.path(), &[]).await;
+    assert!(std::fs::read_to_string(&resumed.output).unwrap().contains("forms that are not the demo's: 1\n"));
+    resumed.stop().await;
+}
