@@ -1,143 +1,113 @@
-//! Measures the cost of applying a form on both engines (one thread, one report per entry, 16 entries per
-//! round, each for another village), and of a full read by the unthrottled scrubber and by `fsck`. Each engine runs without and with
-//! the transparency log. The two take turns round by round, so that a busy machine slows both alike.
+//! Measures the processor time of applying a first form: RocksDB, the newest feature level, stations in random order,
+//! one form for each entry, 16 entries for each round, and a flush after 20,000 forms.
 //!
-//! `cargo run --release -p store --example apply_cost -- 20000`
+//! `cargo run --profile production --example apply_cost -- FORMS OPTIONS`
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::disallowed_methods,
     clippy::indexing_slicing,
     reason = "a measurement for a person"
 )]
 
-use std::time::Instant;
+use std::time::Duration;
 
-use store::engine::{Disk, Engine};
-use store::{Identity, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, RocksDisk, codec, create_on};
-use tally::command::{Command, FormStep, Item, Principal, Proposal, RequestIdentity};
-use tally::form::{Form, People};
+use rustix::time::{ClockId, clock_gettime};
+use store::{Identity, LogEntry, LogId, Options, Payload, RocksDisk, codec, create_on};
+use tally::command::{Command, FormStep, Item, Principal, RequestIdentity};
+use tally::contest::ContestOption;
+use tally::form::{Ballots, Form, People, Turnout};
 use tally::ids::{Fingerprint, RequestKey};
-use tally::log::{LOG_LEVEL, LogCommand};
+use tally::log::LogCommand;
 use tally::query::StateQueries as _;
 use tally::region::{RegionCode, StationCode};
-use tally::rules::RuleSet;
 use tally::sample::{ADMIN, CLUSTER, Country, item, ppwp, proposal};
 use tally::station::Submission;
+use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
-const ENTRIES_A_ROUND: usize = 16;
-/// Without and with the transparency log.
-const LEVELS: [u32; 2] = [LOG_LEVEL - 1, LOG_LEVEL];
-/// A prime, so that stepping by it reaches every station.
-const STRIDE: u64 = 7_919;
+const ROUND_ENTRIES: usize = 16;
+const FLUSH_ENTRIES: usize = 20_000;
 
-/// Eight stations a village, ten villages a district.
+/// Ten stations a village, ten villages a district, ten districts a regency, ten regencies a province.
 fn station(number: u64) -> StationCode {
-    let (village, own) = (number / 8, number % 8 + 1);
-    let (district, village) = (village / 10, village % 10 + 1);
-    let district = 110_101 + district % 80 + (district / 80) * 100;
-    StationCode::new((district * 10_000 + 2_000 + village) * 1000 + own).unwrap()
+    let digit = |place: u32| number / 10_u64.pow(place) % 10 + 1;
+    let district = (11 + number / 10_000) * 10_000 + digit(3) * 100 + digit(2);
+    StationCode::new((district * 10_000 + 1_000 + digit(1)) * 1_000 + digit(0)).unwrap()
 }
 
-fn report(number: u64) -> Item {
-    let votes = [u32::try_from(number % 90).unwrap(), 60, 20];
-    let valid: u32 = votes.iter().sum();
-    let half = People { male: valid / 2, female: valid - valid / 2, total: valid };
+fn report(number: u64, options: u32) -> Item {
+    let valid = 180 + u32::try_from(number % 40).unwrap();
+    let mut votes = vec![0; usize::try_from(options).unwrap()];
+    for voter in 0..valid {
+        votes[usize::try_from(xxh3_64_with_seed(&voter.to_le_bytes(), number) % u64::from(options))
+            .unwrap()] += 1;
+    }
+    let (total, people) = (valid + 4, |total| People { male: total / 2, female: total - total / 2, total });
     let form = Form {
-        registered: Some(half),
-        votes: votes.to_vec(),
+        registered: Some(people(250)),
+        turnout: Some(Turnout { dpt: people(total), total: people(total), ..Turnout::default() }),
+        ballots: Some(Ballots { received: 255, used: total, returned: 0, unused: 255 - total }),
+        disabled: Some(people(0)),
+        votes,
         valid: Some(valid),
-        invalid: Some(0),
-        total: Some(valid),
-        ..Form::default()
+        invalid: Some(4),
+        total: Some(total),
     };
-    let submission =
-        Submission { form, confirm: RuleSet(!1), reason: Some("impor".to_owned()), ..Submission::default() };
-    let mut key = [0; 16];
-    key[..8].copy_from_slice(&number.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_le_bytes());
+    let key = xxh3_128(&number.to_le_bytes()).to_le_bytes();
     let request = Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) });
+    let submission = Submission { form, ..Submission::default() };
     Item { request, command: FormStep::Report { submission }.on(ppwp(), station(number)) }
 }
 
-/// Defines the country at a feature level, and returns one report for each station.
-fn prepare<E: Engine>(machine: &Machine<E>, stations: u64, level: u32) -> Vec<LogEntry> {
-    let mut index = 0;
-    let mut entry = |proposal: &Proposal| {
-        index += 1;
-        LogEntry {
-            id: LogId { term: 1, index },
-            payload: Payload::Proposal(codec::encode_proposal(proposal)),
-        }
+/// The entries that define the country, and one report for each station.
+fn entries(forms: u64, options: u32) -> [Vec<LogEntry>; 2] {
+    let mut country = Country::with_stations((0..forms).map(station));
+    let first = country.contest.options[0].clone();
+    let option = |order: u32| ContestOption {
+        id: order.to_string(),
+        name: format!("P{order}"),
+        order,
+        ..first.clone()
     };
-    let country = Country::with_stations((0..stations).map(station));
-    let sign_in = country.sign_in().into_iter().map(item).collect();
-    let master_data =
-        country.master_data().into_iter().map(|command| (Principal::Operator, vec![item(command)]));
-    let raise = (2..=level).map(|level| Command::RaiseLevel { level });
-    let upgrade = raise.chain((level >= LOG_LEVEL).then_some(Command::Log(LogCommand::Extend))).map(item);
-    let system = [sign_in, upgrade.collect()].map(|items| (Principal::System, items));
-    for (principal, items) in master_data.chain(system) {
-        let answers = machine.apply(vec![entry(&proposal(principal, 0, items))]).unwrap();
-        assert!(!format!("{answers:?}").contains("Refused"), "{answers:?}");
-    }
-    let reports = (0..stations).map(|step| report(step * STRIDE % stations));
-    let entries: Vec<LogEntry> = reports.map(|item| entry(&proposal(ADMIN, 0, vec![item]))).collect();
-    machine.flush().unwrap();
-    entries
+    country.contest.options = (1..=options).map(option).collect();
+    let raises = (2..=tally::LEVEL_NEWEST).map(|level| Command::RaiseLevel { level });
+    let system = country.sign_in().into_iter().chain(raises).chain([Command::Log(LogCommand::Extend)]);
+    let mut index = 0;
+    let mut entry = |principal, item| {
+        index += 1;
+        let payload = Payload::Proposal(codec::encode_proposal(&proposal(principal, index / 8, vec![item])));
+        LogEntry { id: LogId { term: 1, index }, payload }
+    };
+    let mut setup: Vec<_> =
+        country.master_data().into_iter().map(|command| entry(Principal::Operator, item(command))).collect();
+    setup.extend(system.map(|command| entry(Principal::System, item(command))));
+    let mut order: Vec<u64> = (0..forms).collect();
+    order.sort_by_cached_key(|number| xxh3_128(&number.to_be_bytes()));
+    [setup, order.into_iter().map(|number| entry(ADMIN, report(number, options))).collect()]
 }
 
-/// Applies the reports at both levels in turns.
-fn measure<E: Engine>(name: &str, machines: [&Machine<E>; 2], stations: u64) {
-    let mut sides = [0, 1].map(|side| {
-        let (machine, level) = (machines[side], LEVELS[side]);
-        (level, machine, prepare(machine, stations, level).into_iter(), Vec::new())
-    });
-    while sides[0].2.len() > 0 {
-        for (_, machine, entries, times) in &mut sides {
-            let round = entries.take(ENTRIES_A_ROUND).collect();
-            let started = Instant::now();
-            machine.apply(round).unwrap();
-            times.push(started.elapsed().as_nanos());
-        }
-        // The second of a pair finds the code in the processor's cache.
-        sides.reverse();
-    }
-    sides.sort_by_key(|(level, ..)| *level);
-    for (level, machine, _, mut times) in sides {
-        let reported = machine.view().aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().reported;
-        assert_eq!(reported, stations, "all were accepted");
-        let logged = machine.view().log().unwrap().map(|log| log.size);
-        assert_eq!(logged, (level >= LOG_LEVEL).then_some(stations));
-        times.sort_unstable();
-        let median = times[times.len() / 2] / u128::try_from(ENTRIES_A_ROUND).unwrap();
-        let mean = times.iter().sum::<u128>() / u128::from(stations);
-        println!("{name}, level {level}: {mean} ns a form; {median} in the median round ({stations} forms)");
-    }
-}
-
-fn run<D: Disk>(name: &str, [plain, disk]: &[D; 2], stations: u64) {
-    let identity = Identity { cluster: CLUSTER, epoch: 1, node: 1, incarnation: [1; 16], edge: false };
-    let (_log, without) = create_on(plain, &identity, Options::default()).unwrap();
-    let (log, machine) = create_on(disk, &identity, Options::default()).unwrap();
-    measure(name, [&without, &machine], stations);
-    machine.flush().unwrap();
-    let started = Instant::now();
-    let scrubbed = machine.scrub(&mut || std::ops::ControlFlow::Continue(()));
-    println!("{name}: {scrubbed:?} read again in {} ms", started.elapsed().as_millis());
-    drop((log, machine));
-    let started = Instant::now();
-    let report = store::fsck::fsck_on(disk).unwrap();
-    let wrong: Vec<&str> =
-        report.checks.iter().filter(|check| check.wrong > 0).map(|check| check.name).collect();
-    // There is no log behind this state.
-    assert_eq!(wrong, ["log and state"], "{report:#?}");
-    println!("{name}: checked in {} ms", started.elapsed().as_millis());
+fn cpu_times() -> [Duration; 2] {
+    [ClockId::ThreadCPUTime, ClockId::ProcessCPUTime].map(|clock| clock_gettime(clock).try_into().unwrap())
 }
 
 fn main() {
-    let stations = std::env::args().nth(1).and_then(|count| count.parse().ok()).unwrap_or(20_000);
-    run("memory", &[MemoryDisk::new(), MemoryDisk::new()], stations);
+    let argument = |place, default| std::env::args().nth(place).map_or(default, |text| text.parse().unwrap());
+    let (forms, options): (u32, u32) = (argument(1, 200_000), argument(2, 3));
     let directory = tempfile::tempdir().unwrap();
-    run("rocks", &["plain", "logged"].map(|name| RocksDisk::new(&directory.path().join(name))), stations);
+    let identity = Identity { cluster: CLUSTER, epoch: 1, node: 1, incarnation: [1; 16], edge: false };
+    let (_log, machine) =
+        create_on(&RocksDisk::new(directory.path()), &identity, Options::default()).unwrap();
+    let [setup, reports] = entries(forms.into(), options);
+    setup.into_iter().for_each(|entry| drop(machine.apply(vec![entry]).unwrap()));
+    machine.flush().unwrap();
+    let began = cpu_times();
+    for part in reports.chunks(FLUSH_ENTRIES) {
+        part.chunks(ROUND_ENTRIES).for_each(|round| drop(machine.apply(round.to_vec()).unwrap()));
+        machine.flush().unwrap();
+    }
+    let ended = cpu_times();
+    let [thread, process] = [0, 1].map(|clock| ended[clock].saturating_sub(began[clock]) / forms);
+    let reported = machine.view().aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().reported;
+    assert_eq!(reported, u64::from(forms), "all were accepted");
+    let (background, hash) = (process.saturating_sub(thread), machine.state_hash().hash);
+    println!("a form: {thread:.1?} to apply, {background:.1?} in RocksDB's threads; state hash {hash:032x}");
 }

@@ -40,7 +40,7 @@ pub mod epoch;
 mod flag;
 pub mod footprint;
 pub mod form;
-#[cfg(any(test, fuzzing))]
+#[cfg(any(test, feature = "model"))]
 pub mod fuzzing;
 pub mod ids;
 mod loading;

@@ -12,6 +12,7 @@ mod data_directory;
 mod database;
 mod elections;
 mod fsck;
+mod histories;
 mod levels;
 mod log;
 mod machine;

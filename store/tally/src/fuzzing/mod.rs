@@ -1,8 +1,9 @@
 //! Fuzz targets for the rules. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: a panic here means a broken promise, whatever the input. Compiled only for tests and with `cfg(fuzzing)`.
+//! Invariant: a panic here means a broken promise, whatever the input. No node calls this module.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
+mod history;
 mod script;
 mod steps;
 mod world;
@@ -21,6 +22,7 @@ use crate::repair::repairs;
 use crate::rules::check;
 use crate::sample::{self, World};
 
+pub use history::history;
 use script::Script;
 
 const UNAUTHENTICATED: Outcome = Outcome::Refused(Refusal::Unauthenticated);
@@ -32,7 +34,7 @@ const STEPS_UNCHECKED: usize = 8;
 /// Runs a history of commands in the sample country and checks the model's invariants, including a recount of the sums.
 /// Retries must return the same answer and leave the state unchanged.
 pub fn commands(data: &[u8]) {
-    let mut world = world::founded();
+    let mut world = World::founded(&world::country());
     let mut script = Script::of(data);
     for number in 0..STEPS_MAX {
         let Some(step) = steps::next(&mut script, &world) else { break };

@@ -32,10 +32,10 @@ pub(super) fn station_of(script: &mut Script<'_>) -> Station {
     Station { code, kind, name: None, registered, index: 0, withdrawal: None }
 }
 
-/// The sample country with [`ACCOUNTS`] signed in.
-pub(super) fn founded() -> World {
+/// The sample country with [`ACCOUNTS`].
+pub(super) fn country() -> Country {
     let accounts = ACCOUNTS.map(|(name, role, scope)| account_definition(name, role, scope)).into();
-    World::founded(&Country { accounts, ..Country::default() })
+    Country { accounts, ..Country::default() }
 }
 
 impl World {

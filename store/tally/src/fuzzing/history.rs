@@ -1,0 +1,207 @@
+//! Histories of all commands at one feature level. The store's tests compare their answers and hashes with a record.
+//!
+//! Invariant: the same bytes give the same history. A command of a new level may occur only from that level on.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use crate::amendment::Amendment;
+use crate::command::{Command, FormStep, Item, Proposal};
+use crate::complaint::ComplaintVerdict;
+use crate::contest::Contest;
+use crate::earlier::{Contestant, EarlierResult};
+use crate::flag::RuleSet;
+use crate::ids::{AccountId, AttachmentId, ContestId, LogTime, NodeId};
+use crate::log::{CheckpointKind, Cosigned, LogCommand, NodeSignature, SignedText};
+use crate::principal::Principal;
+use crate::row::{Row, RowKey};
+use crate::sample::{self, FOUNDED_AT, World, item, ppwp, region, station};
+use crate::seats::{ConstituencySeats, SeatPlan};
+use crate::station::Submission;
+
+use super::script::Script;
+use super::{steps, world};
+
+/// Codes that have no station at first.
+const FREE_CODES: [&str; 2] = ["1101012002002", "1201012001002"];
+
+const EMPTY_VILLAGE: &str = "1101012003";
+
+struct Recorder {
+    world: World,
+    proposals: Vec<Proposal>,
+}
+
+impl Recorder {
+    fn entry(&mut self, principal: Principal, items: Vec<Item>) {
+        self.world.entry(principal, items.clone());
+        self.proposals.push(sample::proposal(principal, self.world.now.saturating_sub(FOUNDED_AT), items));
+    }
+
+    fn operator(&mut self, command: Command) {
+        self.entry(Principal::Operator, [item(command)].into());
+    }
+
+    fn step(&mut self, script: &mut Script<'_>, level: u32) -> Option<()> {
+        let choice = script.byte()?;
+        if choice < 0x50 {
+            let rare = rare_command(&self.world).filter(|_| choice < 0x10);
+            let (principal, command) = rare.or_else(|| later_command(script, &self.world))?;
+            // The first command's events must move the position of the second.
+            self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
+            return Some(());
+        }
+        let step = steps::next(script, &self.world)?;
+        if matches!(step.command, Command::RaiseLevel { level: raised } if raised > level) {
+            return Some(());
+        }
+        let item = Item { request: step.request, command: step.command };
+        self.world.now = self.world.now.saturating_add(step.wait_ms);
+        self.entry(step.principal, alloc::vec![item; if step.twice { 2 } else { 1 }]);
+        Some(())
+    }
+}
+
+/// The entries that found the sample country at a level, and those that the bytes describe.
+#[must_use]
+pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
+    let (mut script, country) = (Script::of(data), world::country());
+    let mut recorder = Recorder { world: World::empty(), proposals: Vec::new() };
+    recorder.entry(Principal::Operator, country.master_data().into_iter().map(item).collect());
+    recorder.entry(Principal::System, country.sign_in().into_iter().map(item).collect());
+    (2..=level).for_each(|level| recorder.operator(Command::RaiseLevel { level }));
+    recorder.operator(Command::DefineRegions([sample::region_definition(EMPTY_VILLAGE)].into()));
+    let start = script.byte().unwrap_or(0);
+    let optional = [
+        (start & 3 == 0, amend(Amendment::BeginRehearsal)),
+        (start & 12 != 0, Command::Log(LogCommand::Extend)),
+        (start & 48 != 0, Command::DefineContest(constituency("1101"))),
+    ];
+    optional.into_iter().filter(|(chosen, _)| *chosen).for_each(|(_, command)| recorder.operator(command));
+    while recorder.step(&mut script, level).is_some() {}
+    recorder.proposals
+}
+
+fn amend(amendment: Amendment) -> Command {
+    Command::Amend { amendment, reason: String::from("SK 1") }
+}
+
+fn named(id: &str) -> ContestId {
+    ContestId::parse(id).unwrap_or_else(ppwp)
+}
+
+fn constituency(area: &str) -> Contest {
+    let mut contest = sample::contest();
+    for option in &mut contest.options {
+        option.party = Some(option.name.clone());
+    }
+    Contest { id: named("pdpr-1101"), kind: "pdpr".into(), regions: [region(area)].into(), ..contest }
+}
+
+fn report(script: &mut Script<'_>, contest: ContestId) -> Option<Command> {
+    let (form, reason) = (script.plausible_form()?, Some(String::from("sesuai formulir")));
+    let submission = Submission { form, confirm: RuleSet(!1), reason, ..Submission::default() };
+    Some(FormStep::Report { submission }.on(contest, station(script.choose(&world::stations())?)))
+}
+
+/// A command that random steps seldom get right.
+fn rare_command(world: &World) -> Option<(Principal, Command)> {
+    let certifier = sample::signed_in(9);
+    let mut waiting = world.model.rows().iter().filter_map(|row| match row {
+        (&RowKey::Tally(contest, station), Row::Tally(tally)) if tally.approval_pending => {
+            Some(FormStep::Approve { revision: tally.revision, reason: "sesuai".into() }.on(contest, station))
+        }
+        (&RowKey::Complaint(contest, station, number), _) => {
+            let verdict = ComplaintVerdict::ALL[0];
+            Some(FormStep::AnswerComplaint { number, verdict, text: "benar".into() }.on(contest, station))
+        }
+        _ => None,
+    });
+    if world.index.is_multiple_of(8) {
+        let (before, after) = (Some(sample::password_hash("auditor")), sample::password_hash("lain"));
+        return Some((sample::signed_in(4), Command::SetPassword { before, after }));
+    }
+    waiting.next().map(|command| (certifier, command))
+}
+
+/// A command or principal that came with level 3 or later.
+fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
+    let (choice, contest) = (script.byte()?, named("pdpr-1101"));
+    let command = match choice % 16 {
+        0..7 => amend(amendment(script)?),
+        7..11 => return Some((Principal::System, Command::Log(log_command(script, world)?))),
+        11 => report(script, contest)?,
+        12 => {
+            let officer = Principal::Sms { account: AccountId(2), sessions_after: LogTime::default() };
+            return Some((officer, report(script, ppwp())?));
+        }
+        13 => {
+            let code = station(script.choose(&world::stations())?);
+            let (attachments, holders) = ([AttachmentId([choice; 32])].into(), [NodeId(1)].into());
+            FormStep::Attach { revision: world.revision(code), attachments, holders }.on(ppwp(), code)
+        }
+        14 => {
+            let constituencies = [ConstituencySeats { contest, seats: u32::from(choice / 16) }].into();
+            Command::DefineSeats(SeatPlan {
+                election: named("pdpr"),
+                threshold_basis_points: 400,
+                constituencies,
+            })
+        }
+        _ => {
+            let contestants =
+                [Contestant { name: "A".into(), votes: choice.into(), number_now: None }].into();
+            let results = [EarlierResult { region: region("11"), name: "2019".into(), contestants }].into();
+            Command::DefineEarlier { contest: ppwp(), results }
+        }
+    };
+    Some((sample::ADMIN, command))
+}
+
+fn amendment(script: &mut Script<'_>) -> Option<Amendment> {
+    let codes: Vec<&str> = sample::STATIONS.into_iter().chain(FREE_CODES).collect();
+    let (station, to) = (station(script.choose(&codes)?), station(script.choose(&codes)?));
+    let (choice, contest) = (script.byte()?, named("pdpr-1101"));
+    let flag = choice >= 0x80;
+    let village = if flag { region(EMPTY_VILLAGE) } else { station.village() };
+    Some(match choice % 16 {
+        0 => Amendment::CorrectContest(constituency(script.choose(&["1101", "11", "110101", "12"])?)),
+        1 => {
+            let successor = flag.then(|| Contest { id: named("pdpr-1102"), ..constituency("1101") });
+            Amendment::RetireContest { contest, successor }
+        }
+        2 => Amendment::RestoreContest(contest),
+        3 | 4 => Amendment::WithdrawStation { station, merged_into: flag.then_some(to) },
+        5 | 6 => Amendment::RestoreStation(station),
+        7..10 => Amendment::MoveStation { station, to },
+        10 => Amendment::DissolveRegion { region: village, successor: to.village() },
+        11 => Amendment::RestoreRegion(village),
+        12 => Amendment::SetDisqualified { contest, option: "100026".into(), disqualified: flag },
+        13 => Amendment::BeginRehearsal,
+        _ => Amendment::EndRehearsal,
+    })
+}
+
+fn log_command(script: &mut Script<'_>, world: &World) -> Option<LogCommand> {
+    let (choice, rows) = (script.byte()?, world.model.rows());
+    let (flag, text) = (choice >= 0x80, || String::from("text"));
+    let node = NodeId(flag.into());
+    Some(match (choice % 8, rows.get(&RowKey::Signatures), rows.get(&RowKey::Log)) {
+        (0, ..) => LogCommand::SetSigners([node].into()),
+        (1, ..) => LogCommand::SetKey { node, key: [choice; 32] },
+        (2, Some(Row::Signatures(signatures)), _) => {
+            let (generation, signatures) =
+                (signatures.generation, [NodeSignature { node, line: text() }].into());
+            let checkpoint = SignedText { index: world.index, text: text(), keys: text(), signatures };
+            let kind = if flag { CheckpointKind::Tree } else { CheckpointKind::Totals };
+            LogCommand::Sign { generation, kind, opens: true, checkpoint }
+        }
+        (3, ..) => LogCommand::SetWitness { name: text(), key: flag.then(text) },
+        (4, _, Some(Row::Log(log))) => {
+            let cosigned =
+                Cosigned { index: world.index, at: LogTime(world.now), size: log.size, note: text() };
+            LogCommand::Cosign { log: log.name.id, key: text(), cosigned }
+        }
+        _ => LogCommand::Extend,
+    })
+}

@@ -1,0 +1,67 @@
+//! Generated histories of all commands give the recorded answers and state hashes, at each feature level.
+
+use std::collections::BTreeSet;
+
+use sha2::{Digest as _, Sha256};
+use store::StateMemory;
+use store::codec::encode_answers;
+use tally::command::{Command, Proposal};
+use tally::fuzzing::history;
+use tally::outcome::Outcome;
+
+use crate::codec::golden;
+use crate::world::{entries, machine_with};
+
+const SEEDS: u32 = 48;
+/// About 150 entries.
+const SCRIPT_BLOCKS: u32 = 48;
+/// All commands, steps on a form, amendments and commands of the transparency log.
+const COMMAND_KINDS: usize = 47;
+
+fn generated(level: u32, seed: u32) -> Vec<Proposal> {
+    let block = |number: u32| Sha256::digest([level, seed, number].map(u32::to_be_bytes).concat());
+    history(level, &(0..SCRIPT_BLOCKS).flat_map(block).collect::<Vec<u8>>())
+}
+
+fn kind_of(command: &Command) -> String {
+    let text = if let Command::OnForm { step, .. } = command {
+        format!("{step:?}")
+    } else if let Command::Amend { amendment, .. } = command {
+        format!("{amendment:?}")
+    } else if let Command::Log(command) = command {
+        format!("{command:?}")
+    } else {
+        format!("{command:?}")
+    };
+    text.chars().take_while(char::is_ascii_alphabetic).collect()
+}
+
+/// The digest of all answers and hashes at a level, and the kinds of commands that were accepted.
+fn played(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
+    let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
+    for seed in 0..SEEDS {
+        let (machine, proposals) = (machine_with(memory), generated(level, seed));
+        // A hash is recorded after every twelfth entry, where rounds of all sizes end.
+        for (proposals, entries) in proposals.chunks(12).zip(entries(1, &proposals).chunks(12)) {
+            let answers = entries.chunks(round).flat_map(|part| machine.apply(part.to_vec()).unwrap());
+            for (proposal, answers) in proposals.iter().zip(answers) {
+                digest.update(encode_answers(&answers));
+                let done = proposal.items.iter().zip(&answers);
+                let done = done.filter(|(_, answer)| !matches!(answer.outcome, Outcome::Refused(_)));
+                accepted.extend(done.map(|(item, _)| kind_of(&item.command)));
+            }
+            digest.update(machine.state_hash().hash.to_be_bytes());
+        }
+        machine.hash_points().iter().for_each(|point| digest.update(point.sums.hash.to_be_bytes()));
+        assert_eq!(machine.recompute_hash().unwrap(), machine.state_hash(), "level {level}, seed {seed}");
+    }
+    (digest.finalize().to_vec(), accepted)
+}
+
+#[test]
+fn answers_and_hashes_are_the_recorded_ones_at_each_level() {
+    let levels = (1..=tally::LEVEL_NEWEST).map(|level| played(level, StateMemory::default(), 4));
+    let (digests, accepted): (Vec<_>, Vec<_>) = levels.unzip();
+    assert_eq!(accepted.last().unwrap().len(), COMMAND_KINDS, "{:?}", accepted.last());
+    golden("histories", &digests);
+}
