@@ -53,7 +53,7 @@ struct Applier<E: Engine> {
 
 impl<E: Engine> Applier<E> {
     fn apply(&self, round: Round) -> Result<(), StoreError> {
-        let answered = self.machine.apply_in_memory(round.entries).map(|answers| {
+        let answered = self.machine.apply(round.entries).map(|answers| {
             // The index must cover every answer that is sent. Its watchers are woken after the callers.
             self.applied.send_if_modified(|applied| {
                 *applied = index_of(&self.machine);
@@ -65,8 +65,7 @@ impl<E: Engine> Applier<E> {
                 }
             }
         });
-        self.publish(answered)?;
-        self.machine.write_back_when_due().inspect_err(log_failure)
+        self.publish(answered)
     }
 
     fn install(&self, received: VerifiedSnapshot<E>) -> Result<(), StoreError> {

@@ -97,8 +97,13 @@ fn main() {
     let (_log, machine) =
         create_on(&RocksDisk::new(directory.path()), &identity, Options::default()).unwrap();
     let [setup, reports] = entries(forms.into(), options);
-    setup.into_iter().for_each(|entry| drop(machine.apply(vec![entry]).unwrap()));
+    for entry in setup {
+        machine.apply(vec![entry]).unwrap();
+    }
     machine.flush().unwrap();
+    while !machine.is_preloaded() {
+        machine.preload().unwrap();
+    }
     let began = cpu_times();
     for part in reports.chunks(FLUSH_ENTRIES) {
         part.chunks(ROUND_ENTRIES).for_each(|round| drop(machine.apply(round.to_vec()).unwrap()));

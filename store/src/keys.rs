@@ -35,6 +35,9 @@ pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
 /// After the last family of hashed rows.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
+/// The families in which a first form looks for rows that are not there, in order.
+pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
+
 /// First key of the contests.
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
 /// After the last key of the contests.
@@ -47,7 +50,7 @@ pub(crate) const SESSIONS_END: [u8; 1] = [SESSION + 1];
 
 const LEDGER: u8 = 0x10;
 const REGION: u8 = 0x11;
-const STATION: u8 = 0x12;
+pub(crate) const STATION: u8 = 0x12;
 const CONTEST: u8 = 0x13;
 const ACCOUNT: u8 = 0x14;
 const USERNAME: u8 = 0x15;

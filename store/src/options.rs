@@ -26,16 +26,25 @@ pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
 /// How much of the state is kept in memory, in front of its database.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct StateMemory {
-    /// Changed rows at which they are written back.
-    pub pending_rows_max: usize,
-    /// Unchanged rows that stay decoded.
+    /// Accounts and sessions that stay decoded.
     pub cached_rows_max: usize,
+    /// Bytes of the sums that changed last.
+    pub recent_sums_bytes_max: usize,
+    /// Size of the filter of stored keys.
+    pub filter_bytes: usize,
+    /// Rows that one call of [`Machine::preload`](crate::Machine::preload) reads.
+    pub preload_rows: usize,
 }
 
 impl Default for StateMemory {
-    /// A write-back covers about 300 forms, and delays the next round by a few milliseconds.
+    /// The filter has 14 bits for each key of a general election. A step of preloading takes about 0.1 s.
     fn default() -> Self {
-        Self { pending_rows_max: 2_048, cached_rows_max: 16_384 }
+        Self {
+            cached_rows_max: 16_384,
+            recent_sums_bytes_max: 32 << 20,
+            filter_bytes: 16 << 20,
+            preload_rows: 200_000,
+        }
     }
 }
 

@@ -132,7 +132,12 @@ impl DiskState {
         };
         Options {
             segment_bytes: (!self.planted).then_some(SEGMENT_BYTES),
-            memory: StateMemory { pending_rows_max: rows(), cached_rows_max: rows() },
+            memory: StateMemory {
+                cached_rows_max: rows(),
+                recent_sums_bytes_max: rows() * 256,
+                filter_bytes: rows(),
+                preload_rows: rows(),
+            },
             flusher: Flusher::Driven,
             fatal: Arc::new(move |_| fatal()),
             pace: LogClock { now_us: store_us, on_work: Arc::new(move || work.notify_one()) },

@@ -17,29 +17,20 @@ use crate::runtime;
 
 /// Delay before the first pass, unless the scrub interval is shorter.
 const FIRST_PASS: Duration = Duration::from_mins(1);
-/// Longest uninterrupted sleep. Bounds how late the thread notices a shutdown.
-const REST_MAX: Duration = Duration::from_millis(50);
 
 /// Starts the thread, except in the simulator, which has no threads.
 pub(crate) fn spawn<E: Engine>(equality: &Arc<Equality<E>>) -> io::Result<()> {
     if equality.node.settings().apply_inline {
         return Ok(());
     }
-    let equality = Arc::clone(equality);
-    std::thread::Builder::new().name("rakit-scrub".into()).spawn(move || {
+    let (node, equality) = (Arc::clone(&equality.node), Arc::clone(equality));
+    let thread = std::thread::Builder::new().name("rakit-scrub".into()).spawn(move || {
         if !in_background() {
             tracing::warn!("the scrubber's priority could not be lowered");
         }
         let interval = equality.node.settings().scrub.interval;
         let mut wait = FIRST_PASS.min(interval);
-        loop {
-            let began = runtime::now();
-            while runtime::since(began) < wait {
-                if equality.node.is_over() {
-                    return;
-                }
-                std::thread::park_timeout(REST_MAX.min(wait));
-            }
+        while equality.rest(wait).is_continue() {
             let began = runtime::now();
             if equality.node.machine().quarantine().is_none() {
                 equality.scrub_once();
@@ -47,6 +38,10 @@ pub(crate) fn spawn<E: Engine>(equality: &Arc<Equality<E>>) -> io::Result<()> {
             wait = interval.saturating_sub(runtime::since(began));
         }
     })?;
+    runtime::spawn(async move {
+        node.stopped().await;
+        thread.thread().unpark();
+    });
     Ok(())
 }
 
@@ -74,17 +69,15 @@ impl<E: Engine> Equality<E> {
         }
     }
 
-    fn rest(&self, mut left: Duration) -> ControlFlow<()> {
-        loop {
-            if self.node.is_over() {
-                return ControlFlow::Break(());
-            }
-            if left.is_zero() {
+    /// Sleeps, unless the node stops.
+    fn rest(&self, time: Duration) -> ControlFlow<()> {
+        let end = runtime::after(runtime::now(), time);
+        while !self.node.is_over() {
+            if runtime::now() >= end {
                 return ControlFlow::Continue(());
             }
-            let part = left.min(REST_MAX);
-            std::thread::park_timeout(part);
-            left = left.saturating_sub(part);
+            std::thread::park_timeout(runtime::remaining(end));
         }
+        ControlFlow::Break(())
     }
 }

@@ -5,10 +5,12 @@
 
 mod retention;
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::future::select;
 use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, SEGMENTS_LEVEL};
 use tally::query::StateQueries as _;
@@ -71,6 +73,7 @@ impl<E: Engine> Housekeeping<E> {
             self.begin_segments_when_due().await;
             self.flush_when_due(&mut flushed_at).await;
             self.cut_log_when_due(&marks).await;
+            self.preload().await;
         }
     }
 
@@ -93,11 +96,11 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Sleeps for one round. Samples the applied index and bytes several times, so that a burst yields several marks.
     async fn rest_a_round(&self, marks: &mut Marks) {
-        for _ in 0..NOTES_PER_ROUND {
-            if !self.node.pause(ROUND.checked_div(NOTES_PER_ROUND).unwrap_or(ROUND)).await {
-                return;
-            }
-            marks.note(self.node.applied_index(), self.applied_bytes.load(Ordering::Relaxed));
+        let (end, mut applied) = (runtime::after(runtime::now(), ROUND), self.node.applied());
+        while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
+            marks.note(*applied.borrow_and_update(), self.applied_bytes.load(Ordering::Relaxed));
+            let (changed, stopped) = (pin!(applied.changed()), pin!(self.node.stopped()));
+            runtime::timeout(runtime::remaining(end), select(changed, stopped)).await.ok();
         }
     }
 
@@ -127,6 +130,16 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
+    async fn preload(&self) {
+        let machine = self.node.machine().clone();
+        if !machine.is_preloaded()
+            && let Ok(Err(error)) = TypeConfig::spawn_blocking(move || machine.preload()).await
+            && self.node.reminders().due((self.node.id(), "preload"))
+        {
+            tracing::warn!(%error, "stations and keys cannot be read into memory; will retry");
+        }
+    }
+
     async fn flush_when_due(&self, flushed_at: &mut Instant) {
         let machine = self.node.machine();
         let entries = machine.entries_since_flush();
@@ -140,7 +153,7 @@ impl<E: Engine> Housekeeping<E> {
         let flushed = TypeConfig::spawn_blocking(move || machine.flush()).await;
         *flushed_at = runtime::now();
         if let Ok(Err(error)) = flushed {
-            // The database now refuses writes, so the next write-back stops the node.
+            // The database now refuses writes, so the next round stops the node.
             tracing::error!(%error, "the state could not be flushed");
         }
     }

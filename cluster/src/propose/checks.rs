@@ -1,15 +1,13 @@
 //! The leader's checks before it writes an entry: clock, disk space, apply lag, attachments and feature level.
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use store::Engine;
-use tally::ItemPosition;
-use tally::command::{Item, Proposal};
-use tally::outcome::{Answer, Outcome, Refusal};
+use tally::command::Proposal;
+use tally::decide::refusal_at_level;
+use tally::outcome::Answer;
 use tally::query::StateQueries as _;
-use tally::row::{Ledger, Row, RowKey, WorkingSet};
 
 use super::Attempt;
 use crate::blobs::rule;
@@ -63,15 +61,14 @@ impl<E: Engine> WriteChecks<E> {
     /// Ends the attempt if the proposal needs a higher level than the active one. Returns `None` otherwise.
     async fn refuse_above_level(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
         // Fast path: every release can read commands of the oldest level.
-        let oldest = Ledger { level: self.node.machine().levels().oldest, ..Ledger::default() };
-        refused_for_level(oldest, proposal)?;
+        refused_for_level(self.node.machine().levels().oldest, proposal)?;
         // A raise may be committed but not applied here yet.
         let view = self.reads.read(ReadMode::Linearizable, None);
         let view = runtime::timeout(runtime::remaining(deadline), view).await;
         let Some(ledger) = view.ok().and_then(Result::ok).and_then(|view| view.ledger().ok()) else {
             return Some(Attempt::NotWritten);
         };
-        let answer = refused_for_level(ledger, proposal)?;
+        let answer = refused_for_level(ledger.level, proposal)?;
         Some(match proposal.items.as_slice() {
             [_] => Attempt::Answered(vec![answer]),
             // Split the chunk like an oversized one until the item is alone, so that the other items are written.
@@ -80,12 +77,7 @@ impl<E: Engine> WriteChecks<E> {
     }
 }
 
-/// Returns the rules' refusal of the first item that needs a higher level than the ledger has.
-fn refused_for_level(ledger: Ledger, proposal: &Proposal) -> Option<Answer> {
-    let rows = WorkingSet::new(BTreeMap::from([(RowKey::Ledger, Some(Row::Ledger(ledger)))]));
-    let place = ItemPosition { index: 0, term: 0, item: 0 };
-    // The rules check the level before they read other rows. Any other result from this partial row set is meaningless.
-    let answer = |item: &Item| Some(tally::decide(&rows, &place, &proposal.header, item).ok()?.answer);
-    let for_level = |answer: &Answer| matches!(answer.outcome, Outcome::Refused(Refusal::LevelTooLow { .. }));
-    proposal.items.iter().filter_map(answer).find(for_level)
+/// Returns the rules' refusal of the first item that needs a higher level.
+fn refused_for_level(level: u32, proposal: &Proposal) -> Option<Answer> {
+    proposal.items.iter().find_map(|item| refusal_at_level(level, &proposal.header, &item.command))
 }

@@ -13,7 +13,7 @@ use crate::records::{
     ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
 };
 
-/// Position of the state: one row, written in the batch of each write-back.
+/// Position of the state: one row, written in the batch of each round.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct AppliedRecord {
     /// Last entry applied.

@@ -127,6 +127,12 @@ pub trait Reader: Send + Sync {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError>;
+
+    /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. Used to verify
+    /// that the data on disk is readable.
+    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        self.scan(lower, upper, Direction::Forward, visit)
+    }
 }
 
 /// An ordered map of bytes on some disk. Clones are the same database; it closes with its last clone.
@@ -147,12 +153,6 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
 
     /// Frees the space of deleted rows now. Slow.
     fn compact(&self) {}
-
-    /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. Used to verify
-    /// that the data on disk is readable.
-    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
-        self.scan(lower, upper, Direction::Forward, visit)
-    }
 
     /// A reader of the state as it is now.
     fn snapshot(&self) -> Self::Snapshot;

@@ -101,6 +101,10 @@ impl Reader for RocksEngine {
         }
         walk(self.database.raw_iterator_opt(bounds(lower, upper)), direction, &self.damage, visit)
     }
+
+    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        self.snapshot().survey(lower, upper, visit)
+    }
 }
 
 impl Engine for RocksEngine {
@@ -135,16 +139,6 @@ impl Engine for RocksEngine {
 
     fn compact(&self) {
         self.database.compact_range(None::<&[u8]>, None::<&[u8]>);
-    }
-
-    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
-        if lower >= upper {
-            return Ok(());
-        }
-        let mut options = bounds(lower, upper);
-        options.fill_cache(false);
-        options.set_readahead_size(SURVEY_READAHEAD_BYTES);
-        walk(self.database.raw_iterator_opt(options), Direction::Forward, &self.damage, visit)
     }
 
     fn snapshot(&self) -> RocksSnapshot {
@@ -193,6 +187,18 @@ impl Reader for RocksSnapshot {
         }
         self.pinned.with_dependent(|_, snapshot| {
             walk(snapshot.raw_iterator_opt(bounds(lower, upper)), direction, &self.damage, visit)
+        })
+    }
+
+    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        if lower >= upper {
+            return Ok(());
+        }
+        let mut options = bounds(lower, upper);
+        options.fill_cache(false);
+        options.set_readahead_size(SURVEY_READAHEAD_BYTES);
+        self.pinned.with_dependent(|_, snapshot| {
+            walk(snapshot.raw_iterator_opt(options), Direction::Forward, &self.damage, visit)
         })
     }
 }

@@ -1,193 +1,181 @@
-//! One apply round: load and decide each item, then publish the changed rows.
+//! One apply round: decide each item, write the changed rows, then publish a view.
+//!
+//! Invariant: one batch holds the rows, the applied position, the sums and the hash points of one log index.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tally::command::{Command, Header, Item, Proposal};
+use tally::amendment::MasterData;
+use tally::command::{Command, Proposal};
 use tally::decide::Contradiction;
 use tally::election::Catalog;
 use tally::outcome::{Answer, Outcome};
-use tally::units;
-use tally::{ItemPosition, decide, load};
+use tally::query::StateQueries as _;
+use tally::row::{Row, RowKey};
+use tally::state::{Contests, State as _};
+use tally::{ItemPosition, Levels, decide, units};
 
 use super::hash::{POINTS_MAX, SumsPoint};
-use super::open::check_level;
-use super::pending::Layer;
-use super::round::Round;
-use super::source::EntryRows;
-use super::view::StateSnapshot;
-use super::{Contests, Core, Dirty, Machine, Points};
+use super::open::{check_level, read_catalog};
+use super::round::{Base, Round};
+use super::view::{StateSnapshot, View};
+use super::{AppliedPosition, Core, Dirty, Machine};
 use crate::codec::{self, AppliedRecord};
-use crate::engine::{Engine, EngineError};
-use crate::entry::{LogEntry, Payload};
+use crate::engine::{Batch, Engine, EngineError};
+use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
+use crate::keys;
 use crate::lock::locked;
 
-/// The result of a round, before it takes effect.
-struct RoundResult {
-    answers: Vec<Vec<Answer>>,
-    applied: AppliedRecord,
-    points: Points,
-    changes: Layer,
-    contests: Contests,
-    catalog: Catalog,
-    /// Whether a rehearsal began, ended, or was cleared further.
-    rehearsal_changed: bool,
-}
-
-/// A decoded entry.
-enum Work {
-    Nothing,
-    Membership(bytes::Bytes),
-    Proposal(Proposal),
-}
-
-fn read(entry: LogEntry) -> Result<Work, StoreError> {
-    Ok(match entry.payload {
-        Payload::Blank => Work::Nothing,
-        Payload::Membership(frame) => Work::Membership(frame),
-        Payload::Proposal(frame) => Work::Proposal(
-            codec::decode_proposal(&frame)
-                .map_err(|source| StoreError::Undecodable { index: entry.id.index, source })?,
-        ),
-    })
-}
-
-/// Decides an item and advances the position to the next one.
-fn decide_item<E: Engine>(
+fn decide_all<E: Engine>(
     round: &mut Round<'_, E>,
-    place: &mut ItemPosition,
-    header: &Header,
-    item: &Item,
-) -> Result<Answer, StoreError> {
-    let index = place.index;
-    let rules = |source: tally::DecideError| StoreError::Rules { index, source };
-    let rows = load(&mut EntryRows { round, index }, header, item)?;
-    let decision = decide(&rows, place, header, item).map_err(rules)?;
-    *place = place.after(&decision).map_err(rules)?;
-    round.change(&item.command, decision.effects)?;
-    Ok(decision.answer)
-}
-
-impl<E: Engine> Core<E> {
-    /// Computes the result of the entries without changing any state.
-    fn work(&self, entries: Vec<LogEntry>) -> Result<RoundResult, StoreError> {
-        let mut round = Round::new(self, entries.len());
-        let mut applied = self.applied.clone();
-        let mut points = Arc::clone(&self.points);
-        let mut answers = Vec::with_capacity(entries.len());
-        for entry in entries {
-            let id = entry.id;
-            if applied.id.is_some_and(|last| last.index.checked_add(1) != Some(id.index)) {
-                let detail = "an entry to apply does not follow the one before";
-                return Err(StoreError::LogBroken { index: id.index, detail });
-            }
-            let mut entry_answers = Vec::new();
-            let mut cuts = false;
-            match read(entry)? {
-                Work::Nothing => {}
-                Work::Membership(frame) => {
-                    applied.membership = Some(frame);
-                    applied.membership_id = Some(id);
-                }
-                Work::Proposal(proposal) => {
-                    if proposal.items.len() > usize::from(u16::MAX) {
-                        let source = Contradiction::Overflow.into();
-                        return Err(StoreError::Rules { index: id.index, source });
-                    }
-                    cuts = is_hash_point(&proposal);
-                    let mut place = ItemPosition { index: id.index, term: id.term, item: 0 };
-                    for item in &proposal.items {
-                        let answer = decide_item(&mut round, &mut place, &proposal.header, item)?;
-                        self.refuse_unknown_level(&place, &answer)?;
-                        entry_answers.push(answer);
-                    }
-                }
-            }
-            answers.push(entry_answers);
-            applied.id = Some(id);
-            if cuts {
-                let point = SumsPoint { index: id.index, sums: round.changes().sums() };
-                remember(Arc::make_mut(&mut points), point);
-            }
-        }
-        let [before, after] = round.master_data()?;
-        // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
-        let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
-        let (contests, changes) = (round.contests(), round.into_changes());
-        let catalog = changes.catalog(&contests, cleared && !after.clearing())?;
-        let rehearsal_changed = cleared || before.rehearsal != after.rehearsal;
-        Ok(RoundResult {
-            answers,
-            applied,
-            points,
-            changes: changes.rows,
-            contests,
-            catalog,
-            rehearsal_changed,
-        })
+    levels: Levels,
+    LogId { term, index }: LogId,
+    proposal: &Proposal,
+) -> Result<Vec<Answer>, StoreError> {
+    if proposal.items.len() > usize::from(u16::MAX) {
+        return Err(StoreError::Rules { index, source: Contradiction::Overflow.into() });
     }
-
-    /// Stops before an unknown feature level takes effect, because this build would then decide differently from its
-    /// peers.
-    fn refuse_unknown_level(&self, place: &ItemPosition, answer: &Answer) -> Result<(), StoreError> {
+    let (mut place, mut answers) =
+        (ItemPosition { index, term, item: 0 }, Vec::with_capacity(proposal.items.len()));
+    for item in &proposal.items {
+        round.is_form_step = matches!(item.command, Command::OnForm { .. });
+        let answer = decide(round, &mut place, &proposal.header, item)
+            .map_err(|source| round.failure.take().unwrap_or(StoreError::Rules { index, source }))?;
+        // Stop before an unknown level takes effect: this build would then decide differently from its peers.
         if let Outcome::LevelRaised(found) = answer.outcome {
-            check_level(self.levels, found, || format!("entry {}", place.index))?;
+            check_level(levels, found, || format!("entry {index}"))?;
         }
-        Ok(())
+        answers.push(answer);
     }
-}
-
-/// Whether the entry holds a `Mark`. The state hash right after such an entry is recorded, so that nodes can compare
-/// it.
-fn is_hash_point(proposal: &Proposal) -> bool {
-    proposal.items.iter().any(|item| matches!(item.command, Command::Mark))
+    Ok(answers)
 }
 
 /// Adds a hash point, and drops the oldest beyond the limit.
-fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint) {
+fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint, batch: &mut Batch) {
+    batch.put(keys::hash_point(point.index), codec::encode_sums(&point.sums));
     points.push(point);
-    points.drain(..points.len().saturating_sub(POINTS_MAX));
+    for dropped in points.drain(..points.len().saturating_sub(POINTS_MAX)) {
+        batch.delete(keys::hash_point(dropped.index));
+    }
+}
+
+fn master_data(ledger: Option<&Row>) -> MasterData {
+    if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
+}
+
+/// The catalog after a round; `None` if a stored contest has changed, so that it must be read again.
+fn followed_catalog<E: Engine>(
+    before: &View<E>,
+    round: &Round<'_, E>,
+    contests: &Contests,
+) -> Result<Option<Catalog>, StoreError> {
+    let mut added = Vec::new();
+    for (key, stored) in &round.watched {
+        match (key, stored) {
+            (RowKey::Contest(_), Some(_)) => return Ok(None),
+            (RowKey::Contest(id), None) => added.extend(contests.get(id).cloned()),
+            _ => {}
+        }
+    }
+    let mut catalog = before.catalog().clone();
+    // New contests start from the old rows too: the changes follow below.
+    catalog.add(added, |code| before.region(code))?;
+    for (key, stored) in &round.watched {
+        if catalog.depends_on(key) {
+            catalog.update(key, stored.as_deref(), round.held(key));
+        }
+    }
+    Ok(Some(catalog))
 }
 
 impl<E: Engine> Machine<E> {
     /// Applies committed entries in order, each once, and returns the answers to their items. Their effects are visible
     /// in the view on return. Any error stops the machine permanently, and the caller must stop the node.
     pub fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
-        let answers = self.apply_in_memory(entries)?;
-        self.write_back_when_due()?;
-        Ok(answers)
-    }
-
-    /// The first half of [`Self::apply`], for a caller that delivers the answers in between. It must call
-    /// [`Self::write_back_when_due`] next.
-    pub fn apply_in_memory(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
-        let shared = &self.shared;
-        let mut core = locked(&shared.core);
+        let mut core = locked(&self.shared.core);
         if let Some(cause) = &core.failure {
             let message = format!("an earlier round failed: {cause}");
             return Err(EngineError { operation: "apply", message }.into());
         }
-        let count = units::to_u64(entries.len());
-        let finished = core.work(entries).inspect_err(|error| core.failure = Some(error.to_string()))?;
-        {
-            let mut dirty = locked(&shared.dirty);
-            let mut named = locked(&shared.named);
-            if finished.rehearsal_changed {
-                *dirty = Dirty::All;
+        self.run_round(&mut core, entries).inspect_err(|error| core.failure = Some(error.to_string()))
+    }
+
+    fn run_round(&self, core: &mut Core<E>, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
+        let view = self.view();
+        let StateSnapshot { lookup, contests, catalog, .. } = &*view.moment;
+        let base = Base {
+            engine: &core.engine,
+            index: view.index(),
+            lookup,
+            recent: &mut core.recent,
+            contests,
+            catalog,
+        };
+        let mut round = Round::new(base, entries.len());
+        let (mut applied, mut sums) = (view.applied().clone(), view.moment.sums.clone());
+        let (mut points, mut batch, mut bytes) = (Arc::clone(&view.moment.points), Batch::new(), 0);
+        let before = round.row(&RowKey::Ledger).map_err(|source| {
+            round.failure.take().unwrap_or(StoreError::Rules { index: view.index(), source: source.into() })
+        })?;
+        let mut answers = Vec::with_capacity(entries.len());
+        for LogEntry { id, payload } in entries {
+            if applied.id.replace(id).is_some_and(|last| last.index.checked_add(1) != Some(id.index)) {
+                let detail = "an entry to apply does not follow the one before";
+                return Err(StoreError::LogBroken { index: id.index, detail });
             }
-            for (key, _) in &finished.changes {
-                dirty.add(key);
-                named.add(key);
+            let Payload::Proposal(frame) = payload else {
+                if let Payload::Membership(frame) = payload {
+                    (applied.membership_id, applied.membership) = (Some(id), Some(frame));
+                }
+                answers.push(Vec::new());
+                continue;
+            };
+            let proposal = codec::decode_proposal(&frame)
+                .map_err(|source| StoreError::Undecodable { index: id.index, source })?;
+            answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
+            // Nodes compare their hashes right after an entry with a mark.
+            if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
+                bytes += round.encode(&mut batch, &mut sums);
+                remember(
+                    Arc::make_mut(&mut points),
+                    SumsPoint { index: id.index, sums: sums.clone() },
+                    &mut batch,
+                );
             }
         }
-        core.applied = finished.applied;
-        core.points = finished.points;
-        core.contests = finished.contests;
-        core.catalog = finished.catalog;
-        core.rows.pending.push(finished.changes);
-        shared.entries_since_flush.fetch_add(count, Ordering::AcqRel);
-        shared.moment.store(StateSnapshot::of(&core));
-        Ok(finished.answers)
+        bytes += round.encode(&mut batch, &mut sums);
+        let AppliedPosition { id, membership_id, membership } = applied.clone();
+        let record = AppliedRecord { id, membership_id, membership, hash: sums.hash };
+        batch.put(keys::APPLIED, codec::encode_applied(&record));
+        batch.put(keys::SUMS, codec::encode_sums(&sums));
+        core.engine.write(&batch)?;
+
+        let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
+        // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
+        let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
+        let contests = round.contests();
+        let catalog = followed_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());
+        let catalog = catalog.map_or_else(|| read_catalog(&core.engine, &contests), Ok)?;
+        let (snapshot, lookup) = (core.engine.snapshot(), Arc::clone(lookup));
+        let next = StateSnapshot { snapshot, sums, lookup, applied, points, contests, catalog };
+        self.publish(next, &round, cleared || before.rehearsal != after.rehearsal);
+        self.shared.entries_since_flush.fetch_add(units::to_u64(answers.len()), Ordering::AcqRel);
+        self.shared.bytes_since_flush.fetch_add(units::to_u64(bytes), Ordering::AcqRel);
+        Ok(answers)
+    }
+
+    /// Updates the dirty regions, the new attachments and the caches, then publishes the view.
+    fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
+        let (mut dirty, mut named) = (locked(&self.shared.dirty), locked(&self.shared.named));
+        if rehearsal_changed {
+            *dirty = Dirty::All;
+        }
+        for (key, slot) in round.changed() {
+            dirty.add(key);
+            named.add(key);
+            next.lookup.change(key, slot, next.index());
+        }
+        self.shared.moment.store(Arc::new(next));
     }
 }

@@ -1,23 +1,28 @@
-//! A cache of the decoded rows that most writes read, shared by the apply thread and all views.
+//! A cache of the decoded rows that most requests read, shared by the apply thread and all views.
 //!
-//! A generation is the content of the database between two write-backs. Each key has one cell, which remembers the last
-//! generation that changed any of its keys.
+//! Each key has one cell, which remembers the last log index that changed any of its keys.
 //!
-//! Invariant: a reader gets a row only if its cell is unchanged since both the reader's generation and the row's. No
-//! method waits: a cell in use counts as a miss.
+//! Invariant: a reader gets a row only if its cell is unchanged since both the reader's index and the row's. No method
+//! waits: a cell in use counts as a miss.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
-use tally::row::RowKey;
+use tally::row::{Row, RowKey};
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::key_hash::key_hash;
-use super::pending::Slot;
+/// A row, or its absence.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Slot {
+    pub(super) row: Option<Arc<Row>>,
+    /// What the database's row under this key adds to the state hash; 0 if it has none.
+    pub(super) stored_hash: u128,
+}
 
 #[derive(Default)]
 struct Cell {
-    changed_generation: AtomicU64,
-    /// A row and the generation in which it was read.
+    changed_index: AtomicU64,
+    /// A row and the log index at which it was read.
     content: Mutex<Option<(RowKey, Slot, u64)>>,
 }
 
@@ -26,12 +31,17 @@ pub(super) struct RowCache {
 }
 
 /// The number that selects a row's cell; `None` for rows that are rarely read twice.
+#[allow(clippy::wildcard_enum_match_arm, reason = "a new kind of row is not cached")]
 fn place_of(key: &RowKey) -> Option<u64> {
-    if let RowKey::RequestQueue(sequence) = key {
+    match key {
+        RowKey::Ledger => Some(0),
+        RowKey::Log => Some(1),
         // Only the oldest few are read, so the new ones must not push out other rows.
-        return Some((sequence % 4).saturating_add(1));
+        RowKey::RequestQueue(sequence) => Some(2 + sequence % 4),
+        RowKey::Account(id) => Some(xxh3_64(&id.0.to_be_bytes()) >> 32),
+        RowKey::Session(id) => Some(xxh3_64(&id.0) >> 32),
+        _ => None,
     }
-    if matches!(key, RowKey::Tally(..) | RowKey::Request(..)) { None } else { Some(key_hash(key)? >> 32) }
 }
 
 impl RowCache {
@@ -48,27 +58,27 @@ impl RowCache {
         self.cell(key).is_some()
     }
 
-    /// The row as the database has it in a generation.
-    pub(super) fn get(&self, key: &RowKey, generation: u64) -> Option<Slot> {
+    /// The row as the database has it at a log index.
+    pub(super) fn get(&self, key: &RowKey, index: u64) -> Option<Slot> {
         let cell = self.cell(key)?;
         let content = cell.content.try_lock().ok()?;
         let (_, slot, read_in) = content.as_ref().filter(|(cached, ..)| cached == key)?;
-        (cell.changed_generation.load(Ordering::Acquire) <= generation.min(*read_in)).then(|| slot.clone())
+        (cell.changed_index.load(Ordering::Acquire) <= index.min(*read_in)).then(|| slot.clone())
     }
 
-    /// Offers a row that was read from the database in a generation.
-    pub(super) fn offer(&self, key: &RowKey, slot: &Slot, generation: u64) {
-        let current = |cell: &&Cell| cell.changed_generation.load(Ordering::Acquire) <= generation;
+    /// Offers a row that was read from the database at a log index.
+    pub(super) fn offer(&self, key: &RowKey, slot: &Slot, index: u64) {
+        let current = |cell: &&Cell| cell.changed_index.load(Ordering::Acquire) <= index;
         if let Some(Ok(mut content)) = self.cell(key).filter(current).map(|cell| cell.content.try_lock()) {
-            *content = Some((key.clone(), slot.clone(), generation));
+            *content = Some((key.clone(), slot.clone(), index));
         }
     }
 
-    /// Records that a new generation changes a row. Call it before anything reads that generation.
-    pub(super) fn change(&self, key: &RowKey, slot: &Slot, generation: u64) {
+    /// Records that a log index changes a row. Call it before anything reads that index.
+    pub(super) fn change(&self, key: &RowKey, slot: &Slot, index: u64) {
         if let Some(cell) = self.cell(key) {
-            cell.changed_generation.store(generation, Ordering::Release);
-            self.offer(key, slot, generation);
+            cell.changed_index.store(index, Ordering::Release);
+            self.offer(key, slot, index);
         }
     }
 }
@@ -84,9 +94,9 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_never_gets_a_row_of_another_generation() {
+    fn a_reader_never_gets_a_row_of_another_index() {
         let (cache, key) = (RowCache::new(1), RowKey::Account(AccountId(1)));
-        let read = |generation| cache.get(&key, generation).map(|slot| slot.stored_hash);
+        let read = |index| cache.get(&key, index).map(|slot| slot.stored_hash);
         cache.offer(&key, &slot(10), 3);
         assert_eq!([read(2), read(3), read(4)], [Some(10); 3], "nothing has changed it");
         cache.change(&key, &slot(11), 5);

@@ -1,38 +1,34 @@
-//! The state machine: applies entries and returns answers. Changed rows stay in memory until they are written back.
+//! The state machine: applies entries and returns answers.
 //!
 //! Invariant: a round takes effect whole or not at all, and the database always holds the state at one log index. A
 //! view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
 mod cache;
-mod changes;
+mod derived;
 mod dirty;
+mod filter;
 mod hash;
-mod key_hash;
 mod named;
 mod open;
-mod pending;
+mod preload;
 pub(crate) mod quarantine;
+mod recent;
 mod round;
 mod rows;
 mod scrub;
 mod snapshots;
-mod source;
+mod stations;
 mod verify;
 mod view;
-mod write_back;
 
 use std::any::Any;
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
 use tally::Levels;
-use tally::contest::Contest;
-use tally::election::Catalog;
-use tally::ids::ContestId;
 
 pub use crate::records::{BUCKETS, StateSums};
 pub use dirty::Dirty;
@@ -56,13 +52,11 @@ use crate::identity::Identity;
 use crate::lock::locked;
 use crate::options::StateMemory;
 use crate::snapshot::Library;
-use rows::Rows;
+use recent::RecentSums;
 use view::StateSnapshot;
 
 /// Remembered sums, oldest first. Shared: a view of every round holds them.
 type Points = Arc<Vec<SumsPoint>>;
-/// All contests, by id.
-type Contests = Arc<BTreeMap<ContestId, Arc<Contest>>>;
 
 /// The applied position and membership of the state.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -86,19 +80,7 @@ struct Core<E: Engine> {
     engine: E,
     /// Directory of the database, relative to the disk's root.
     directory: String,
-    /// See [`Machine::levels`].
-    levels: Levels,
-    /// Its hash is not kept current.
-    applied: AppliedRecord,
-    points: Points,
-    rows: Rows,
-    contests: Contests,
-    catalog: Catalog,
-    /// The database after the last write-back, and what it holds.
-    snapshot: Arc<E::Snapshot>,
-    stored_applied: Option<LogId>,
-    stored_sums: StateSums,
-    stored_points: Points,
+    recent: RecentSums,
     /// The first error, after which nothing is applied.
     failure: Option<String>,
 }
@@ -167,7 +149,7 @@ impl<E: Engine> Machine<E> {
         View::of(self.shared.moment.load_full())
     }
 
-    /// Hash of all rows now. Takes up to a few milliseconds.
+    /// Hash of all rows now.
     #[must_use]
     pub fn state_hash(&self) -> HashPoint {
         self.shared.moment.load_full().hash()
@@ -182,8 +164,8 @@ impl<E: Engine> Machine<E> {
     /// The hash of all rows, by reading them all: slow. Equals [`Self::state_hash`] of the same index, or the
     /// state is damaged.
     pub fn recompute_hash(&self) -> Result<HashPoint, StoreError> {
-        let moment = self.stored_state()?;
-        Ok(HashPoint { index: moment.index(), hash: recompute(&*moment.snapshot)?.hash })
+        let moment = self.shared.moment.load_full();
+        Ok(HashPoint { index: moment.index(), hash: recompute(&moment.snapshot)?.hash })
     }
 
     /// Takes the regions invalidated since the last call.
@@ -207,11 +189,10 @@ impl<E: Engine> Machine<E> {
     pub fn flush(&self) -> Result<Option<LogId>, StoreError> {
         let _flushing = locked(&self.shared.flushing);
         let (engine, id, entries, bytes) = {
-            let mut core = locked(&self.shared.core);
-            self.write_back(&mut core)?;
+            let core = locked(&self.shared.core);
             let entries = self.shared.entries_since_flush.load(Ordering::Acquire);
             let bytes = self.shared.bytes_since_flush.load(Ordering::Acquire);
-            (core.engine.clone(), core.applied.id, entries, bytes)
+            (core.engine.clone(), self.applied().id, entries, bytes)
         };
         engine.flush()?;
         // Only now: purging the log relies on it.
@@ -255,7 +236,7 @@ impl<E: Engine> Machine<E> {
         self.shared.entries_since_flush.load(Ordering::Acquire)
     }
 
-    /// Bytes of rows written back since the last flush began.
+    /// Bytes of rows written since the last flush began.
     #[must_use]
     pub fn bytes_since_flush(&self) -> u64 {
         self.shared.bytes_since_flush.load(Ordering::Acquire)
@@ -265,6 +246,11 @@ impl<E: Engine> Machine<E> {
     #[must_use]
     pub fn blobs(&self) -> &Blobs<E::Disk> {
         &self.shared.blobs
+    }
+
+    /// The database. It has all rows that were applied so far.
+    pub(crate) fn engine(&self) -> E {
+        locked(&self.shared.core).engine.clone()
     }
 
     pub(crate) fn library(&self) -> &Library<E> {

@@ -9,12 +9,15 @@ use std::sync::{Arc, Mutex};
 use arc_swap::{ArcSwap, ArcSwapOption};
 use tally::Levels;
 use tally::election::Catalog;
+use tally::ids::ContestId;
 use tally::row::{Ledger, Row, RowKey};
+use tally::state::Contests;
 
 use super::hash::SumsPoint;
-use super::rows::{Rows, stored_between};
+use super::recent::RecentSums;
+use super::rows::{Lookup, between};
 use super::view::StateSnapshot;
-use super::{AppliedPosition, Contests, Core, Dirty, Machine, NewAttachments, Shared};
+use super::{AppliedPosition, Core, Dirty, Machine, NewAttachments, Shared};
 use crate::blobs::Blobs;
 use crate::codec::{self, AppliedRecord};
 use crate::engine::{Batch, Direction, Disk, Engine, Reader};
@@ -81,7 +84,7 @@ pub(crate) fn read_points<R: Reader>(reader: &R) -> Result<Vec<SumsPoint>, Store
 
 fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
     let mut contests = BTreeMap::new();
-    stored_between(reader, &keys::CONTESTS_FIRST, &keys::CONTESTS_END, |key, row| {
+    between(reader, (&RowKey::Contest(ContestId::FIRST), &RowKey::Contest(ContestId::LAST)), |key, row| {
         if let (RowKey::Contest(id), Row::Contest(contest)) = (key, row) {
             contests.insert(id, contest);
         }
@@ -90,10 +93,10 @@ fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
     Ok(Arc::new(contests))
 }
 
-fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result<Catalog, StoreError> {
+pub(super) fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result<Catalog, StoreError> {
     Catalog::load(contests.values().cloned().collect(), |first, last| {
         let mut rows = Vec::new();
-        stored_between(reader, &keys::row(&first), &keys::after(keys::row(&last)), |key, row| {
+        between(reader, (&first, &last), |key, row| {
             rows.push((key, row));
             ControlFlow::Continue(())
         })?;
@@ -118,28 +121,18 @@ fn core<E: Engine>(
     engine: E,
     (root, directory): (&Path, String),
     (levels, memory): (Levels, StateMemory),
-) -> Result<Core<E>, StoreError> {
+) -> Result<(Core<E>, Arc<StateSnapshot<E>>), StoreError> {
     check_level_of(&engine, (root, &directory), levels)?;
     let applied = read_applied(&engine)?;
     let sums = read_sums(&engine, &applied)?;
     let points = Arc::new(read_points(&engine)?);
     let contests = read_contests(&engine)?;
     let catalog = read_catalog(&engine, &contests)?;
-    Ok(Core {
-        snapshot: Arc::new(engine.snapshot()),
-        stored_applied: applied.id,
-        stored_sums: sums,
-        stored_points: Arc::clone(&points),
-        engine,
-        directory,
-        levels,
-        applied,
-        points,
-        rows: Rows::new(memory.cached_rows_max),
-        contests,
-        catalog,
-        failure: None,
-    })
+    let (snapshot, lookup, applied) =
+        (engine.snapshot(), Arc::new(Lookup::new(memory)), AppliedPosition::of(&applied));
+    let moment = StateSnapshot { snapshot, sums, lookup, applied, points, contests, catalog };
+    let recent = RecentSums::new(memory.recent_sums_bytes_max);
+    Ok((Core { engine, directory, recent, failure: None }, Arc::new(moment)))
 }
 
 /// Refuses a database of a level that this build does not know.
@@ -176,7 +169,7 @@ pub(crate) fn open<E: Engine>(
     (levels, memory): (Levels, StateMemory),
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Machine<E>, StoreError> {
-    let core = core(engine, (disk.root(), directory), (levels, memory))?;
+    let (core, moment) = core(engine, (disk.root(), directory), (levels, memory))?;
     let library = Library::open(disk)?;
     let blobs = Blobs::open(disk.clone())?;
     let shared = Shared {
@@ -184,11 +177,11 @@ pub(crate) fn open<E: Engine>(
         identity,
         levels,
         memory,
-        moment: ArcSwap::new(StateSnapshot::of(&core)),
         dirty: Mutex::new(Dirty::All),
         named: Mutex::new(NewAttachments::Any),
         // Everything found at opening is durable.
-        persisted: Mutex::new(core.applied.id),
+        persisted: Mutex::new(moment.applied.id),
+        moment: ArcSwap::new(moment),
         core: Mutex::new(core),
         flushing: Mutex::default(),
         retired: Mutex::default(),
@@ -210,16 +203,17 @@ impl<E: Engine> Machine<E> {
 
     /// Switches to another state database, which must be durable already. The old one closes with its last view.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
-        let fresh = core(engine, (self.disk().root(), directory), (self.levels(), self.shared.memory))?;
+        let (fresh, moment) =
+            core(engine, (self.disk().root(), directory), (self.levels(), self.shared.memory))?;
         let mut core = locked(&self.shared.core);
         locked(&self.shared.retired).push((core.directory.clone(), core.engine.life()));
         *core = fresh;
-        *locked(&self.shared.persisted) = core.applied.id;
+        *locked(&self.shared.persisted) = moment.applied.id;
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
         *locked(&self.shared.dirty) = Dirty::All;
         *locked(&self.shared.named) = NewAttachments::Any;
-        self.shared.moment.store(StateSnapshot::of(&core));
-        Ok(AppliedPosition::of(&core.applied))
+        self.shared.moment.store(moment);
+        Ok(self.applied())
     }
 }

@@ -1,124 +1,195 @@
 //! The rows that one apply round reads and changes.
 //!
 //! Invariant: each row is loaded once, however many items touch it. A later item reads the writes of earlier ones.
-//! Nothing outside the round changes.
+//! Nothing that a view can see changes.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use indexmap::map::Entry;
-use tally::amendment::MasterData;
-use tally::command::Command;
-use tally::contest::Contest;
-use tally::ids::ContestId;
-use tally::row::{Effect, FORM_ROWS, Row, RowKey, RowMap, row_map};
+use tally::election::Catalog;
+use tally::log::FeedPosition;
+use tally::row::{Change, Row, RowKey, RowMap, row_map};
+use tally::state::{Contests, RowError, State};
 
-use super::changes::Changes;
-use super::pending::Slot;
-use super::{Contests, Core};
-use crate::engine::Engine;
+use super::cache::Slot;
+use super::hash::{bucket_of, contribution};
+use super::recent::RecentSums;
+use super::rows::{Lookup, between, slot_of};
+use crate::engine::{Batch, Engine};
 use crate::error::StoreError;
+use crate::records::StateSums;
+use crate::{codec, keys};
 
-struct RoundRow {
-    slot: Slot,
-    changed: bool,
+/// The rows that a form adds to a round.
+const FORM_ROWS: usize = 12;
+
+/// The state before a round.
+pub(super) struct Base<'a, E> {
+    pub(super) engine: &'a E,
+    pub(super) index: u64,
+    pub(super) lookup: &'a Lookup,
+    pub(super) recent: &'a mut RecentSums,
+    pub(super) contests: &'a Contests,
+    pub(super) catalog: &'a Catalog,
+}
+
+impl<E: Engine> Base<'_, E> {
+    fn slot(&self, key: &RowKey) -> Result<Slot, StoreError> {
+        if RecentSums::takes(key) || matches!(key, RowKey::Tally(..) | RowKey::Request(..)) {
+            let key_bytes = keys::row(key);
+            if self.lookup.filter.excludes(&key_bytes) {
+                return Ok(Slot::default());
+            }
+            if let Some(value) = self.recent.get(key) {
+                return slot_of(key, &key_bytes, value);
+            }
+        }
+        self.lookup.slot(self.engine, self.index, key)
+    }
+
+    /// A row that memory has without its hash.
+    fn resident(&self, key: &RowKey) -> Option<Row> {
+        if let RowKey::Contest(id) = key {
+            return self.contests.get(id).cloned().map(Row::Contest);
+        }
+        let RowKey::Station(code) = key else { return None };
+        self.lookup.stations.get(*code, self.index).map(Row::Station)
+    }
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Status {
+    Read,
+    Changed,
+    /// Changed, and in the batch as it is now.
+    Encoded,
 }
 
 /// The rows of a round, on top of the state before it.
-pub(super) struct Round<'a, E: Engine> {
-    core: &'a Core<E>,
-    rows: RowMap<RoundRow>,
-    /// The contests that this round wrote. No command deletes one.
-    contests: BTreeMap<ContestId, Arc<Contest>>,
+pub(super) struct Round<'a, E> {
+    base: Base<'a, E>,
+    rows: RowMap<(Slot, Status)>,
+    /// The changed rows that contests and catalog may depend on, as they were before the round.
+    pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
+    has_contests: bool,
+    /// Whether the item is a step on a form. Unless it has read them, it writes events, the change feed and the queue
+    /// of requests only under keys that are free.
+    pub(super) is_form_step: bool,
+    /// Why a row could not be read.
+    pub(super) failure: Option<StoreError>,
 }
 
-/// Whether a command writes this row under a key that is free: the next event of a form, a position in the
-/// log, the next place in the queue. Only an amendment rewrites such rows without having read them.
-const fn is_new(command: &Command, key: &RowKey) -> bool {
-    matches!(command, Command::OnForm { .. })
-        && matches!(key, RowKey::Event(..) | RowKey::Change(..) | RowKey::RequestQueue(_))
+fn failed(failure: &mut Option<StoreError>, key: &RowKey) -> impl FnOnce(StoreError) -> RowError {
+    move |error| {
+        *failure = Some(error);
+        RowError(key.clone())
+    }
 }
 
 impl<'a, E: Engine> Round<'a, E> {
-    pub(super) fn new(core: &'a Core<E>, entries: usize) -> Self {
-        Self { core, rows: row_map(entries.saturating_mul(FORM_ROWS)), contests: BTreeMap::new() }
+    pub(super) fn new(base: Base<'a, E>, entries: usize) -> Self {
+        let rows = row_map((entries + 1) * FORM_ROWS);
+        Self { base, rows, watched: Vec::new(), has_contests: false, is_form_step: false, failure: None }
     }
 
-    /// The row under a key, loaded when it is not there yet.
-    pub(super) fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, StoreError> {
-        match (self.rows.entry(key.clone()), key) {
-            (Entry::Occupied(held), _) => Ok(held.get().slot.row.clone()),
-            // Every contest is in memory already, and decoding a long ballot costs more than the form.
-            (Entry::Vacant(_), RowKey::Contest(id)) => {
-                Ok(self.core.contests.get(id).map(|contest| Arc::new(Row::Contest(Arc::clone(contest)))))
+    /// A row that the round has read or changed.
+    pub(super) fn held(&self, key: &RowKey) -> Option<&Row> {
+        self.rows.get(key)?.0.row.as_deref()
+    }
+
+    pub(super) fn changed(&self) -> impl Iterator<Item = (&RowKey, &Slot)> {
+        self.rows
+            .iter()
+            .filter(|(_, (_, status))| *status != Status::Read)
+            .map(|(key, (slot, _))| (key, slot))
+    }
+
+    /// Adds the changes since the last call to a batch and to the sums of the state hash. Returns their bytes.
+    pub(super) fn encode(&mut self, batch: &mut Batch, sums: &mut StateSums) -> usize {
+        let (mut scratch, mut bytes) = (Vec::new(), 0);
+        for (key, (slot, status)) in
+            self.rows.iter_mut().filter(|(_, (_, status))| *status == Status::Changed)
+        {
+            let (key_bytes, value) = (keys::row(key), slot.row.as_deref().map(codec::encode_row));
+            let hash = value.as_ref().map_or(0, |value| contribution(&mut scratch, &key_bytes, value));
+            sums.exchange(bucket_of(key), slot.stored_hash, hash);
+            (slot.stored_hash, *status) = (hash, Status::Encoded);
+            if RecentSums::takes(key) {
+                self.base.recent.change(key, value.as_deref());
             }
-            (Entry::Vacant(place), _) => {
-                let slot = self.core.rows.slot(&self.core.engine, key)?;
-                Ok(place.insert(RoundRow { slot, changed: false }).slot.row.clone())
+            if let Some(value) = value {
+                self.base.lookup.filter.add(&key_bytes);
+                bytes += key_bytes.len() + value.len();
+                batch.put(key_bytes, value);
+            } else {
+                batch.delete(key_bytes);
             }
         }
+        bytes
+    }
+}
+
+impl<E: Engine> State for Round<'_, E> {
+    fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, RowError> {
+        let place = match self.rows.entry(key.clone()) {
+            Entry::Occupied(held) => return Ok(held.get().0.row.clone()),
+            Entry::Vacant(place) => place,
+        };
+        if let Some(row) = self.base.resident(key) {
+            return Ok(Some(Arc::new(row)));
+        }
+        let slot = self.base.slot(key).map_err(failed(&mut self.failure, key))?;
+        Ok(place.insert((slot, Status::Read)).0.row.clone())
     }
 
-    /// All contests after this round.
-    pub(super) fn contests(&self) -> Contests {
-        let mut contests = Arc::clone(&self.core.contests);
-        for contest in self.contests.values() {
-            Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));
+    fn row_mut(&mut self, key: RowKey) -> Result<&mut Option<Arc<Row>>, RowError> {
+        let mut held = match self.rows.entry(key) {
+            Entry::Occupied(held) => held,
+            Entry::Vacant(place) => {
+                let key = place.key();
+                let is_free = self.is_form_step
+                    && matches!(key, RowKey::Event(..) | RowKey::Change(..) | RowKey::RequestQueue(_));
+                let slot = if is_free { Ok(Slot::default()) } else { self.base.slot(key) };
+                let slot = slot.map_err(failed(&mut self.failure, key))?;
+                place.insert_entry((slot, Status::Read))
+            }
+        };
+        if std::mem::replace(&mut held.get_mut().1, Status::Changed) == Status::Read {
+            let key = held.key();
+            self.has_contests |= matches!(key, RowKey::Contest(_));
+            // A new contest may depend on any region, and on its own sums.
+            if self.has_contests || matches!(key, RowKey::Region(_)) || self.base.catalog.depends_on(key) {
+                self.watched.push((key.clone(), held.get().0.row.clone()));
+            }
+        }
+        Ok(&mut held.into_mut().0.row)
+    }
+
+    fn contests(&self) -> Contests {
+        let mut contests = Arc::clone(self.base.contests);
+        // No command deletes a contest.
+        for (key, _) in self.watched.iter().filter(|(key, _)| matches!(key, RowKey::Contest(_))) {
+            if let Some(Row::Contest(contest)) = self.held(key) {
+                Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));
+            }
         }
         contests
     }
 
-    /// The ledger's master data record before and after this round.
-    pub(super) fn master_data(&self) -> Result<[MasterData; 2], StoreError> {
-        let Some(after) = self.rows.get(&RowKey::Ledger) else { return Ok([MasterData::default(); 2]) };
-        Ok([&self.core.rows.slot(&self.core.engine, &RowKey::Ledger)?, &after.slot].map(|slot| {
-            if let Some(Row::Ledger(ledger)) = slot.row.as_deref() {
-                ledger.master_data
-            } else {
-                MasterData::default()
+    fn feed(&mut self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError> {
+        let range = RowKey::Change(first.index, first.item)..=RowKey::Change(u64::MAX, u16::MAX);
+        let mut found = BTreeMap::new();
+        let scanned = between(self.base.engine, (range.start(), range.end()), |key, row| {
+            if self.rows.get(&key).is_none_or(|(_, status)| *status == Status::Read) {
+                found.extend(Change::in_feed(&key, &row));
             }
-        }))
-    }
-
-    /// Applies the effects of a command's decision.
-    pub(super) fn change(&mut self, command: &Command, effects: Vec<Effect>) -> Result<(), StoreError> {
-        for effect in effects {
-            let (key, row) = match effect {
-                Effect::Put(key, row) => (key, Some(row)),
-                Effect::Delete(key) => (key, None),
-            };
-            if let Some(Row::Contest(contest)) = row.as_deref() {
-                self.contests.insert(contest.id, Arc::clone(contest));
-            }
-            let held = match self.rows.entry(key) {
-                Entry::Occupied(held) => held.into_mut(),
-                Entry::Vacant(place) => {
-                    let slot = if row.is_some() && is_new(command, place.key()) {
-                        // The end of a rehearsal may have deleted an event that the database still has.
-                        self.core.rows.pending.get(place.key()).cloned().unwrap_or_default()
-                    } else {
-                        self.core.rows.slot(&self.core.engine, place.key())?
-                    };
-                    place.insert(RoundRow { slot, changed: false })
-                }
-            };
-            held.slot.row = row;
-            held.changed = true;
-        }
-        Ok(())
-    }
-
-    /// A copy of the changes so far.
-    pub(super) fn changes(&self) -> Changes<'a, E> {
-        let changed = self.rows.iter().filter(|(_, held)| held.changed);
-        Changes::new(self.core, changed.map(|(key, held)| (key.clone(), held.slot.clone())).collect())
-    }
-
-    /// The changes of the whole round.
-    pub(super) fn into_changes(self) -> Changes<'a, E> {
-        let mut rows = Vec::with_capacity(self.rows.len());
-        let changed = self.rows.into_iter().filter(|(_, held)| held.changed);
-        rows.extend(changed.map(|(key, held)| (key, held.slot)));
-        Changes::new(self.core, rows)
+            if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        scanned.map_err(failed(&mut self.failure, range.start()))?;
+        let changed = self.changed().filter(|(key, _)| range.contains(key));
+        found.extend(changed.filter_map(|(key, slot)| Change::in_feed(key, slot.row.as_deref()?)));
+        Ok(found.into_iter().take(limit).collect())
     }
 }

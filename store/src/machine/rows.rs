@@ -1,26 +1,28 @@
-//! Reads rows: first the pending ones, then the cache, then the database.
+//! Reads rows: from a cache that has them, otherwise from the database.
 //!
-//! Invariant: the database that a caller passes has the content of `generation`.
+//! Invariant: the database that a caller passes has the content of the log index that it passes.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use tally::row::{Row, RowKey};
 
-use super::cache::RowCache;
+use super::cache::{RowCache, Slot};
+use super::filter::KeyFilter;
 use super::hash::contribution;
-use super::pending::{PendingRows, Slot};
+use super::stations::StationTable;
 use crate::engine::{Direction, Reader};
 use crate::error::StoreError;
+use crate::options::StateMemory;
 use crate::{codec, keys};
 
-/// What memory holds of the state at one log index. Cheap to clone.
-#[derive(Clone)]
-pub(super) struct Rows {
-    pub(super) pending: PendingRows,
-    pub(super) cache: Arc<RowCache>,
-    /// The number of write-backs so far.
-    pub(super) generation: u64,
+/// The caches of one database. The apply thread and all views share it.
+pub(super) struct Lookup {
+    pub(super) cache: RowCache,
+    pub(super) stations: StationTable,
+    pub(super) filter: KeyFilter,
+    /// The first key that was not preloaded yet.
+    pub(super) unread: Mutex<Option<Vec<u8>>>,
 }
 
 fn decode(key: &RowKey, value: &[u8]) -> Result<Row, StoreError> {
@@ -28,88 +30,88 @@ fn decode(key: &RowKey, value: &[u8]) -> Result<Row, StoreError> {
         .map_err(|source| StoreError::Damaged { what: format!("row {key:?}"), source })
 }
 
-impl Rows {
-    pub(super) fn new(cached_rows_max: usize) -> Self {
+/// Decodes a stored row and hashes it.
+pub(super) fn slot_of(key: &RowKey, key_bytes: &[u8], value: &[u8]) -> Result<Slot, StoreError> {
+    let stored_hash = contribution(&mut Vec::with_capacity(key_bytes.len() + value.len()), key_bytes, value);
+    Ok(Slot { row: Some(Arc::new(decode(key, value)?)), stored_hash })
+}
+
+impl Lookup {
+    pub(super) fn new(memory: StateMemory) -> Self {
         Self {
-            pending: PendingRows::default(),
-            cache: Arc::new(RowCache::new(cached_rows_max)),
-            generation: 0,
+            cache: RowCache::new(memory.cached_rows_max),
+            stations: StationTable::default(),
+            filter: KeyFilter::new(memory.filter_bytes),
+            unread: Mutex::new(Some(Vec::new())),
         }
     }
 
-    pub(super) fn slot<R: Reader>(&self, database: &R, key: &RowKey) -> Result<Slot, StoreError> {
-        if let Some(slot) = self.pending.get(key).cloned().or_else(|| self.cache.get(key, self.generation)) {
+    /// Records that a row has changed at a log index. Call it before anything reads that index.
+    pub(super) fn change(&self, key: &RowKey, slot: &Slot, index: u64) {
+        self.cache.change(key, slot, index);
+        if let RowKey::Station(code) = key {
+            let station =
+                if let Some(Row::Station(station)) = slot.row.as_deref() { Some(station) } else { None };
+            self.stations.change(*code, station, index);
+        }
+    }
+
+    /// A row and its hash, through the cache.
+    pub(super) fn slot<R: Reader>(&self, database: &R, index: u64, key: &RowKey) -> Result<Slot, StoreError> {
+        if let Some(slot) = self.cache.get(key, index) {
             return Ok(slot);
         }
         let key_bytes = keys::row(key);
         let Some(value) = database.get(&key_bytes)? else { return Ok(Slot::default()) };
-        let mut scratch = Vec::with_capacity(key_bytes.len().saturating_add(value.len()));
-        let stored_hash = contribution(&mut scratch, &key_bytes, &value);
-        let slot = Slot { row: Some(Arc::new(decode(key, &value)?)), stored_hash };
-        self.cache.offer(key, &slot, self.generation);
+        let slot = slot_of(key, &key_bytes, &value)?;
+        self.cache.offer(key, &slot, index);
         Ok(slot)
     }
 
     /// Like [`Self::slot`], for a reader that needs no hash.
-    pub(super) fn row<R: Reader>(&self, database: &R, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        if self.cache.takes(key) || self.pending.get(key).is_some() {
-            return Ok(self.slot(database, key)?.row.map(Arc::unwrap_or_clone));
+    pub(super) fn row<R: Reader>(
+        &self,
+        database: &R,
+        index: u64,
+        key: &RowKey,
+    ) -> Result<Option<Row>, StoreError> {
+        if let RowKey::Station(code) = key
+            && let Some(station) = self.stations.get(*code, index)
+        {
+            return Ok(Some(Row::Station(station)));
+        }
+        if self.cache.takes(key) {
+            return Ok(self.slot(database, index, key)?.row.map(Arc::unwrap_or_clone));
         }
         database.get(&keys::row(key))?.map(|value| decode(key, &value)).transpose()
     }
-
-    /// Visits the rows from `first` to `last`, both included, in key order.
-    pub(super) fn between<R: Reader>(
-        &self,
-        database: &R,
-        (first, last): (&RowKey, &RowKey),
-        mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
-    ) -> Result<(), StoreError> {
-        let mut pending = self.pending.between(first, last).into_iter().peekable();
-        // Takes a stored row, or `None` after the last one, and visits the pending rows up to it first.
-        let mut step = |mut stored: Option<(RowKey, Row)>| {
-            let end = stored.as_ref().map_or(last, |(key, _)| key).clone();
-            while let Some((key, slot)) = pending.next_if(|(key, _)| *key <= end) {
-                stored.take_if(|(hidden, _)| *hidden == key);
-                if let Some(row) = slot.row {
-                    visit(key, Arc::unwrap_or_clone(row))?;
-                }
-            }
-            stored.map_or(ControlFlow::Continue(()), |(key, row)| visit(key, row))
-        };
-        let mut flow = ControlFlow::Continue(());
-        stored_between(database, &keys::row(first), &keys::after(keys::row(last)), |key, row| {
-            flow = step(Some((key, row)));
-            flow
-        })?;
-        if flow.is_continue() {
-            _ = step(None);
-        }
-        Ok(())
-    }
 }
 
-/// Visits the decoded rows that a database has between two keys. Stops at the first unreadable row.
-pub(super) fn stored_between<R: Reader>(
+/// Visits the rows from `first` to `last`, both included, in key order. Stops at the first unreadable row.
+pub(super) fn between<R: Reader>(
     reader: &R,
-    lower: &[u8],
-    upper: &[u8],
+    (first, last): (&RowKey, &RowKey),
     mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
 ) -> Result<(), StoreError> {
     let mut broken = None;
-    reader.scan(lower, upper, Direction::Forward, &mut |key, value| {
-        let Some(parsed) = keys::parse_row(key) else {
-            let source = codec::CodecError::Value("key");
-            broken = Some(StoreError::Damaged { what: format!("the key {key:02x?}"), source });
-            return ControlFlow::Break(());
-        };
-        match decode(&parsed, value) {
-            Ok(row) => visit(parsed, row),
-            Err(error) => {
-                broken = Some(error);
-                ControlFlow::Break(())
+    reader.scan(
+        &keys::row(first),
+        &keys::after(keys::row(last)),
+        Direction::Forward,
+        &mut |key, value| {
+            let Some(parsed) = keys::parse_row(key) else {
+                let source = codec::CodecError::Value("key");
+                broken = Some(StoreError::Damaged { what: format!("the key {key:02x?}"), source });
+                return ControlFlow::Break(());
+            };
+            match decode(&parsed, value) {
+                Ok(row) => visit(parsed, row),
+                Err(error) => {
+                    broken = Some(error);
+                    ControlFlow::Break(())
+                }
             }
-        }
-    })?;
+        },
+    )?;
     broken.map_or(Ok(()), Err)
 }

@@ -20,20 +20,13 @@ impl<E: Engine> Machine<E> {
     /// Reads every row of the newest view. Each checksum must hold, and the rows must add up to the running sums of
     /// that index.
     pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
-        let moment = match self.stored_state() {
-            Ok(moment) => moment,
-            // This says nothing about the rows. The machine has stopped, and the next round ends the node.
-            Err(error) => {
-                tracing::error!(%error, "the state could not be written");
-                return ScrubResult::Interrupted;
-            }
-        };
+        let moment = self.shared.moment.load_full();
         let index = moment.index();
         let mut turns = RowCounter::new(rest);
         let mut summing = SumsBuilder::default();
         let mut wrong = None;
         let mut interrupted = false;
-        let scanned = walk(&*moment.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
+        let scanned = walk(&moment.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
             let row = keys::parse_row(key);
             if let Err(error) = codec::check_row(value) {
                 wrong = Some(format!("row {row:?} at index {index}: {error}"));
@@ -58,10 +51,10 @@ impl<E: Engine> Machine<E> {
             return ScrubResult::Wrong(wrong);
         }
         let found = summing.finish();
-        if found == moment.stored_sums {
+        if found == moment.sums {
             return ScrubResult::Sound { index, rows: turns.rows };
         }
-        let parts = differing_parts(&found, &moment.stored_sums);
+        let parts = differing_parts(&found, &moment.sums);
         ScrubResult::Wrong(format!(
             "the rows at index {index} do not have the running hash; they differ in: {parts}"
         ))

@@ -50,7 +50,7 @@ impl<E: Engine> Machine<E> {
     /// Reads all rows and snapshots. Removes damaged snapshots and returns their damaged files.
     pub fn verify(&self, go_on: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
         let mut bytes: usize = 0;
-        self.engine()?.survey(&[], &[0xff; 64], &mut |key, value| {
+        self.engine().survey(&[], &[0xff; 64], &mut |key, value| {
             bytes = bytes.saturating_add(key.len()).saturating_add(value.len());
             if bytes >= STRIDE_BYTES {
                 bytes = 0;

@@ -2,56 +2,39 @@
 //!
 //! Invariant: all answers of a view refer to the same index. No method waits for a lock that applying holds.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use tally::contest::Contest;
 use tally::election::Catalog;
 use tally::ids::ContestId;
 use tally::query::{RowVisitor, StateQueries};
 use tally::row::{Change, Row, RowKey};
+use tally::state::Contests;
 
-use super::pending::sums_with;
-use super::rows::Rows;
-use super::{AppliedPosition, Contests, Core, HashPoint, Points, StateSums};
+use super::rows::{Lookup, between};
+use super::{AppliedPosition, HashPoint, Points, StateSums};
 use crate::codec;
 use crate::engine::Engine;
 use crate::error::StoreError;
 
 /// A database snapshot with the matching in-memory state.
 pub(super) struct StateSnapshot<E: Engine> {
-    pub(super) snapshot: Arc<E::Snapshot>,
-    /// The sums of the rows in `snapshot`.
-    pub(super) stored_sums: StateSums,
-    rows: Rows,
+    pub(super) snapshot: E::Snapshot,
+    pub(super) sums: StateSums,
+    pub(super) lookup: Arc<Lookup>,
     pub(super) applied: AppliedPosition,
-    hash: OnceLock<u128>,
     pub(super) points: Points,
-    contests: Contests,
-    catalog: Catalog,
+    pub(super) contests: Contests,
+    pub(super) catalog: Catalog,
 }
 
 impl<E: Engine> StateSnapshot<E> {
-    pub(super) fn of(core: &Core<E>) -> Arc<Self> {
-        Arc::new(Self {
-            snapshot: Arc::clone(&core.snapshot),
-            stored_sums: core.stored_sums.clone(),
-            rows: core.rows.clone(),
-            applied: AppliedPosition::of(&core.applied),
-            hash: OnceLock::new(),
-            points: Arc::clone(&core.points),
-            contests: Arc::clone(&core.contests),
-            catalog: core.catalog.clone(),
-        })
-    }
-
     pub(super) fn index(&self) -> u64 {
         self.applied.id.map_or(0, |id| id.index)
     }
 
-    /// The state hash. The first call encodes the pending rows.
     pub(super) fn hash(&self) -> HashPoint {
-        let compute = || sums_with(&self.stored_sums, self.rows.pending.all_below(&[])).hash;
-        HashPoint { index: self.index(), hash: *self.hash.get_or_init(compute) }
+        HashPoint { index: self.index(), hash: self.sums.hash }
     }
 }
 
@@ -98,11 +81,11 @@ impl<E: Engine> StateQueries for View<E> {
     }
 
     fn row(&self, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        self.moment.rows.row(&*self.moment.snapshot, key)
+        self.moment.lookup.row(&self.moment.snapshot, self.index(), key)
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
-        self.moment.rows.between(&*self.moment.snapshot, (first, last), visit)
+        between(&self.moment.snapshot, (first, last), visit)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {

@@ -155,7 +155,7 @@ impl<D: Disk> Survivor<D> {
         )?;
         self.replay(|round| machine.apply(round).map(drop))?;
         machine.flush()?;
-        let sums = sums(&machine.engine()?)?;
+        let sums = sums(&machine.engine())?;
         if sums.state != machine.state_hash().hash || machine.applied().id != Some(self.report.last) {
             let why = "replaying the log did not produce the expected state".to_owned();
             return Err(StoreError::BackupRefused(why));

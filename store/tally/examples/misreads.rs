@@ -226,7 +226,7 @@ fn flagged() {
             .iter()
             .map(|flag| flag.rule.number())
             .collect();
-        *neighbours = neighbours.with(neighbour);
+        neighbours.set(station.code, Some(neighbour));
         let clean = usize::from(clean(&form, &flags));
         counts[clean] += 1;
         for rule in flags {

@@ -1,19 +1,11 @@
-//! The rules of the count: a pure function from a command and its rows to a decision.
+//! The rules of the count: what a command does to the state, and its answer.
 //!
-//! Promise: the same rows and the same command give the same decision, on every node, in every build. This crate uses
-//! no clock, randomness, hash order, float or I/O. It fails only on a bug or on damaged rows. The caller gets the rows
-//! from [`load()`], calls [`decide()`], and writes the effects in one batch:
+//! Promise: the same rows and the same command give the same changes and answer, on every node, in every build. This
+//! crate uses no clock, randomness, hash order, float or I/O. It fails only on a bug or on damaged rows. The caller
+//! implements [`state::State`] and calls [`decide()`] for each item.
 //!
-//! ```text
-//! let rows = load(&mut source, header, item)?;
-//! let decision = decide(&rows, &place, header, item)?;
-//! place = place.after(&decision)?;
-//! write decision.effects; give decision.answer to the caller
-//! ```
-//!
-//! The next item must see the effects of the previous one, so the loader checks the batch first. A missing ledger is
-//! `Ledger::default()`. Before [`command::Command::Found`] the level is 0 and every command but `Mark` and `Found` is
-//! refused with `LevelTooLow`.
+//! A missing ledger is `Ledger::default()`. Before [`command::Command::Found`] the level is 0 and every command but
+//! `Mark` and `Found` is refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
 #![warn(missing_docs, clippy::arithmetic_side_effects, clippy::as_conversions, clippy::must_use_candidate)]
@@ -38,12 +30,10 @@ pub mod earlier;
 pub mod election;
 pub mod epoch;
 mod flag;
-pub mod footprint;
 pub mod form;
 #[cfg(any(test, feature = "model"))]
 pub mod fuzzing;
 pub mod ids;
-mod loading;
 pub mod log;
 mod log_history;
 #[cfg(any(test, feature = "model"))]
@@ -60,14 +50,13 @@ pub mod rules;
 pub mod sample;
 pub mod seats;
 pub mod shares;
+pub mod state;
 pub mod station;
 #[cfg(test)]
 mod tests;
 pub mod units;
 
 pub use decide::{DecideError, ItemPosition, decide};
-pub use footprint::{footprint, footprint_more};
-pub use loading::{RowSource, load};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
 pub const LEVEL_NEWEST: u32 = 9;

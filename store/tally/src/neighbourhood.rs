@@ -58,18 +58,12 @@ impl Neighbourhood {
         self.forms.iter().filter(move |form| form.station != number)
     }
 
-    /// A copy with this form added, or replacing its station's previous one.
-    #[must_use]
-    pub fn with(&self, form: NeighbourForm) -> Self {
-        let mut forms = self.forms.clone();
-        match forms.binary_search_by_key(&form.station, |kept| kept.station) {
-            Ok(place) => {
-                if let Some(kept) = forms.get_mut(place) {
-                    *kept = form;
-                }
-            }
-            Err(place) => forms.insert(place, form),
+    /// Adds, replaces or removes the form of a station.
+    pub fn set(&mut self, station: StationCode, form: Option<NeighbourForm>) {
+        let number = station.station_number();
+        self.forms.retain(|kept| kept.station != number);
+        if let Some(form) = form {
+            self.forms.insert(self.forms.partition_point(|kept| kept.station < number), form);
         }
-        Self { forms }
     }
 }

@@ -1,9 +1,7 @@
 //! The rows of the state and their keys: the only things a decision reads and the only things it changes.
 
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use crate::account::{Account, Session};
 use crate::aggregate::Aggregate;
@@ -80,12 +78,8 @@ pub enum RowKey {
     Signatures,
 }
 
-/// A map for the few rows of one decision or round. It iterates in insertion order, so its hash decides nothing. A form
-/// makes about a hundred lookups, which cost a quarter of applying in ordered maps.
+/// A map of rows. It iterates in insertion order, so its hash decides nothing. Ordered maps cost a quarter of applying.
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
-
-/// Room for the rows that a form without photos reads or writes.
-pub const FORM_ROWS: usize = 21;
 
 /// An empty map with the capacity `rows`.
 #[must_use]
@@ -242,59 +236,4 @@ pub struct QueuedRequest {
     pub key: RequestKey,
     /// Log time it was decided at.
     pub at: LogTime,
-}
-
-/// A change that a decision asks for. The list is closed: rows are put or deleted, nothing else.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Effect {
-    /// Write the row under the key. It is shared because rows are large and move several times.
-    Put(RowKey, Arc<Row>),
-    /// Remove the row under the key.
-    Delete(RowKey),
-}
-
-/// The rows a footprint named, loaded; `None` for a row that is not there.
-#[derive(Clone, Debug, Default)]
-pub struct WorkingSet {
-    pub(crate) rows: RowMap<Option<Arc<Row>>>,
-    /// The contests of the villages in which master data changes.
-    pub(crate) contests_at: BTreeMap<RegionCode, Vec<Arc<Contest>>>,
-    /// Entries of the change feed: the oldest when a rehearsal ends, or the oldest that the transparency log lacks.
-    pub(crate) feed: Vec<(FeedPosition, Change)>,
-}
-
-/// A decision read a row that its footprint does not name: a bug of this crate, never of the input.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-#[error("a decision needs a row that is missing or of another kind: {0:?}")]
-pub struct MissingRow(pub RowKey);
-
-impl WorkingSet {
-    /// A set of loaded rows.
-    #[must_use]
-    pub fn new(rows: BTreeMap<RowKey, Option<Row>>) -> Self {
-        Self {
-            rows: rows.into_iter().map(|(key, row)| (key, row.map(Arc::new))).collect(),
-            ..Self::default()
-        }
-    }
-
-    /// Whether a key was loaded, whether or not there is a row under it.
-    #[must_use]
-    pub fn contains(&self, key: &RowKey) -> bool {
-        self.rows.contains_key(key)
-    }
-
-    /// The row under a key that was loaded.
-    pub fn get(&self, key: &RowKey) -> Result<Option<&Row>, MissingRow> {
-        self.rows.get(key).map(Option::as_deref).ok_or_else(|| MissingRow(key.clone()))
-    }
-}
-
-/// The result of deciding one item.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Decision {
-    /// Changes to the rows; at most one for a key.
-    pub effects: Vec<Effect>,
-    /// The answer for the caller.
-    pub answer: crate::outcome::Answer,
 }

@@ -311,7 +311,8 @@ fn a_deleted_file_of_an_open_log_is_named() {
         log.append(entries(1, &founding()), callback).unwrap();
         wait(&done);
         assert_eq!(log.missing_file().unwrap(), None);
-        disk.remove_tree(deleted).unwrap();
+        // The open database may create a file while its directory is removed.
+        assert!((0..10).any(|_| disk.remove_tree(deleted).is_ok()));
         assert!(log.missing_file().unwrap().unwrap().starts_with(deleted));
     }
 }

@@ -125,16 +125,16 @@ proptest! {
 }
 
 #[test]
-fn a_failed_write_back_stops_the_machine_and_blames_no_row() {
+fn a_failed_write_stops_the_machine_and_blames_no_row() {
     let steps = Steps::new(u64::MAX, Death::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
     steps.arm(0);
     machine.flush().unwrap_err();
-    apply(&machine, 1, &founding());
-    assert!(matches!(machine.scrub(&mut || ControlFlow::Continue(())), ScrubResult::Interrupted));
-    machine.apply(entries(5, &reports(1))).unwrap_err();
+    let error = machine.apply(entries(1, &founding())).unwrap_err();
+    assert!(matches!(machine.scrub(&mut || ControlFlow::Continue(())), ScrubResult::Sound { index: 0, .. }));
+    assert!(machine.apply(entries(1, &founding())).unwrap_err().to_string().ends_with(&error.to_string()));
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod histories;
 mod levels;
 mod log;
 mod machine;
+mod memory;
 mod segments;
 mod snapshot;
 mod steps;

@@ -29,13 +29,20 @@ type Hook = Box<dyn FnOnce() + Send>;
 pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
+    gets: Arc<AtomicU64>,
     death: Death,
     before_scan: Arc<Mutex<Option<Hook>>>,
 }
 
 impl Steps {
     pub(crate) fn new(limit: u64, death: Death) -> Self {
-        let steps = Self { taken: Arc::default(), limit: Arc::default(), death, before_scan: Arc::default() };
+        let steps = Self {
+            taken: Arc::default(),
+            limit: Arc::default(),
+            gets: Arc::default(),
+            death,
+            before_scan: Arc::default(),
+        };
         steps.arm(limit);
         steps
     }
@@ -49,6 +56,11 @@ impl Steps {
     /// Runs `hook` once, when the next scan of a database or read inside a file begins.
     pub(crate) fn before_scan(&self, hook: impl FnOnce() + Send + 'static) {
         *self.before_scan.lock().unwrap() = Some(Box::new(hook));
+    }
+
+    /// Lookups of a key in the newest state of a database, so far.
+    pub(crate) fn gets(&self) -> u64 {
+        self.gets.load(Ordering::SeqCst)
     }
 
     /// Whether the fatal step was reached.
@@ -98,6 +110,7 @@ pub(crate) struct StepEngine<D: Disk> {
 
 impl<D: Disk> Reader for StepEngine<D> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
+        self.steps.gets.fetch_add(1, Ordering::SeqCst);
         self.inner.get(key)
     }
 

@@ -34,16 +34,24 @@ pub(crate) fn memory() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     (disk, opened)
 }
 
-/// A machine in memory that keeps this many rows in front of its database.
+/// A machine in memory that keeps this much in front of its database.
 pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> {
-    create_on(&MemoryDisk::new(), &IDENTITY, Options { memory, ..Options::default() }).unwrap().1
+    let machine =
+        create_on(&MemoryDisk::new(), &IDENTITY, Options { memory, ..Options::default() }).unwrap().1;
+    machine.preload().unwrap();
+    machine
 }
 
-/// From a write-back after every round to none at all, and from no cache to one that holds everything.
+/// From nothing in memory to everything.
 pub(crate) fn state_memory() -> impl Strategy<Value = StateMemory> {
-    let rows = || proptest::sample::select(&[0, 4, 20, 60, 10_000]);
-    (rows(), rows())
-        .prop_map(|(pending_rows_max, cached_rows_max)| StateMemory { pending_rows_max, cached_rows_max })
+    [(); 3].map(|()| proptest::sample::select(&[0, 4, 20, 60, 10_000])).prop_map(|[rows, sums, words]| {
+        StateMemory {
+            cached_rows_max: rows,
+            recent_sums_bytes_max: sums * 200,
+            filter_bytes: words * 8,
+            preload_rows: 3,
+        }
+    })
 }
 
 pub(crate) struct Rocks {

@@ -101,7 +101,7 @@ const FENCES: &[(&str, &[&str])] = &[
 
 /// What the rules may be made with. None brings a clock, chance or hash order: `indexmap` iterates in insertion order,
 /// and `rustc-hash` has no random seed.
-const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror", "tlog"];
+const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror", "tlog", "typed-arena"];
 
 fn packages() -> Vec<Value> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());

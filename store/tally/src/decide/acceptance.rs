@@ -15,11 +15,11 @@ use crate::ids::{AccountId, AttachmentId, FormDigest};
 use crate::neighbourhood::{NeighbourForm, Neighbourhood};
 use crate::outcome::{FormProblem, Refusal};
 use crate::region::StationCode;
-use crate::row::{Row, RowKey};
 use crate::rules::{self, Circumstances};
 use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState};
 
 use super::draft::{Case, Draft};
+use super::sums::SumsChange;
 use super::tallying::{Remarks, Step, Target, TargetRows, write};
 use super::{CommandResult, Contradiction, DecideError, attach};
 
@@ -156,12 +156,9 @@ fn store(
         index: case.place.index,
         at: case.now,
     };
-    let village = station.code.village();
-    let neighbourhood = case.rows.neighbourhood(contest.id, village)?;
-    let neighbourhood = neighbourhood.unwrap_or(&Neighbourhood::default()).with(neighbour);
-    draft.put(RowKey::Neighbourhood(contest.id, village), Row::Neighbourhood(neighbourhood));
     let kind = if before.is_some() { EventKind::Correction } else { EventKind::Report };
     let target = Target { contest: contest.id, station: station.code };
+    draft.sums.push(SumsChange::Neighbour(target, Some(neighbour)));
     let step = Step { kind, by, before, after: after.settled(), leaf_index, remarks };
     Ok(write(case, draft, target, step)?)
 }

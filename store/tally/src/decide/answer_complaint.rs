@@ -42,7 +42,7 @@ pub(super) fn decide(
     if text.trim().is_empty() || !text_allowed(text, COMPLAINT_ANSWER_BYTES_MAX) {
         return Err(Refusal::InvalidComplaint(ComplaintProblem::Text).into());
     }
-    let before = case.rows.complaints(station, contest)?.unwrap_or_default();
+    let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
     let after = Complaints { open: before.open.checked_sub(1).ok_or(Contradiction::Underflow)?, ..before };
     let (at, index) = (case.now, case.place.index);
     let answer = ComplaintAnswer { verdict, text: text.into(), account: by.id, role: by.role, at, index };

@@ -27,7 +27,7 @@ pub(super) fn decide(
     // A reporter who saw an older revision must check the current one first: it may be fixed already.
     current(case, seen)?;
     let (contest, station) = (seen.target.contest, seen.target.station);
-    let before = case.rows.complaints(station, contest)?.unwrap_or_default();
+    let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
     if !before.has_room() {
         return Err(Refusal::ComplaintsFull.into());
     }

@@ -80,7 +80,7 @@ fn credential_allowed(credential: &NewCredential) -> bool {
 }
 
 fn stored(case: &Case<'_>, username: &str) -> Result<Option<Account>, Stop> {
-    let Some(id) = case.rows.username(username)? else {
+    let Some(id) = case.rows.username(username)?.copied() else {
         return Ok(None);
     };
     Ok(Some(case.rows.account(id)?.ok_or(Contradiction::Username)?.clone()))

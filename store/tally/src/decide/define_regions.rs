@@ -11,7 +11,8 @@ use crate::audit::AuditEvent;
 use crate::command::{NAME_BYTES_MAX, RegionDefinition};
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::region::{Level, Region, RegionCode};
-use crate::row::{MissingRow, Row, RowKey};
+use crate::row::{Row, RowKey};
+use crate::state::RowError;
 
 use super::amend::Edit;
 use super::definitions::{Count, checked_length, each, malformed};
@@ -74,7 +75,7 @@ struct Regions<'a, 'case> {
 }
 
 impl Regions<'_, '_> {
-    fn get(&self, code: RegionCode) -> Result<Option<&Region>, MissingRow> {
+    fn get(&self, code: RegionCode) -> Result<Option<&Region>, RowError> {
         match self.changed.get(&code) {
             Some(region) => Ok(Some(region)),
             None => self.case.rows.region(code),

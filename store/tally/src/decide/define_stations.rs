@@ -66,7 +66,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDe
 /// Writes the history of a changed station and evaluates its forms again.
 fn follow(edit: Edit<'_>, draft: &mut Draft, before: &Station, after: &Station) -> Result<(), Stop> {
     if before.registered != after.registered && draft.ledger.leaves > 0 {
-        for contest in edit.case.rows.contests_at(after.code)? {
+        for contest in &edit.case.rows.contests_at(after.code) {
             forms::reevaluate(edit, draft, contest, after)?;
         }
     }

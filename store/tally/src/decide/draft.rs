@@ -1,4 +1,6 @@
 //! The input of a decision (`Case`) and the changes it collects (`Draft`).
+//!
+//! Invariant: the state changes only when a draft is committed, so a refusal just drops its draft.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -8,38 +10,48 @@ use crate::command::Header;
 use crate::ids::LogTime;
 use crate::log::FeedPosition;
 use crate::outcome::{DefinitionProblem, Refusal};
-use crate::row::{Change, Effect, FORM_ROWS, Ledger, Row, RowKey, RowMap, WorkingSet, row_map};
+use crate::row::{Change, Ledger, Row, RowKey, RowMap, row_map};
+use crate::state::State;
 
-use super::ItemPosition;
-use super::read::DraftRows;
+use super::read::Rows;
+use super::sums::SumsChange;
+use super::{DecideError, ItemPosition};
 
 /// Highest item number for an event of an amendment. Higher numbers are reserved for the items that follow.
 const EVENT_ITEM_MAX: u16 = 32_767;
 
+/// Capacity for the rows that a form without photos adds.
+const FORM_ROWS: usize = 7;
+
 /// The input of a decision: rows, log position, header and log time.
 pub(super) struct Case<'a> {
-    pub(super) rows: &'a WorkingSet,
+    pub(super) rows: Rows<'a>,
+    /// The ledger before the decision.
+    pub(super) ledger: &'a Ledger,
     pub(super) place: &'a ItemPosition,
     pub(super) header: &'a Header,
     pub(super) now: LogTime,
 }
 
-/// The pending changes: at most one per key.
+/// The pending changes.
 pub(super) struct Draft {
     pub(super) ledger: Ledger,
     rows: RowMap<Option<Arc<Row>>>,
+    /// Every form changes the sums and the summary of its village, so these rows change in place, without a copy.
+    pub(super) sums: Vec<SumsChange>,
     notes: Vec<AuditEvent>,
     further_items: u16,
 }
 
 impl Draft {
-    pub(super) fn new(ledger: Ledger) -> Self {
-        Self { ledger, rows: row_map(FORM_ROWS), notes: Vec::new(), further_items: 0 }
+    pub(super) fn new(case: &Case<'_>) -> Self {
+        let ledger = Ledger { log_time: case.now, ..case.ledger.clone() };
+        Self { ledger, rows: row_map(FORM_ROWS), sums: Vec::new(), notes: Vec::new(), further_items: 0 }
     }
 
-    /// The rows with the pending changes applied.
-    pub(super) const fn rows<'a>(&'a self, case: &Case<'a>) -> DraftRows<'a> {
-        DraftRows { changed: &self.rows, loaded: case.rows }
+    /// The rows with the pending changes applied, except those of [`Self::sums`].
+    pub(super) const fn rows<'a>(&'a self, case: &Case<'a>) -> Rows<'a> {
+        case.rows.with(&self.rows)
     }
 
     /// Allocates a change feed position after the item's own, for a command that changes several forms.
@@ -84,12 +96,14 @@ impl Draft {
         self.rows.iter().filter_map(|(key, row)| Change::in_feed(key, row.as_deref()?))
     }
 
-    pub(super) fn into_effects(mut self) -> Vec<Effect> {
-        self.rows.insert(RowKey::Ledger, Some(Arc::new(Row::Ledger(self.ledger))));
-        let effect = |(key, row)| match row {
-            Some(row) => Effect::Put(key, row),
-            None => Effect::Delete(key),
-        };
-        self.rows.into_iter().map(effect).collect()
+    pub(super) fn commit(self, state: &mut dyn State, index: u64) -> Result<(), DecideError> {
+        for change in self.sums {
+            change.apply(state, index, self.ledger.log_time)?;
+        }
+        for (key, row) in self.rows {
+            *state.row_mut(key)? = row;
+        }
+        *state.row_mut(RowKey::Ledger)? = Some(Arc::new(Row::Ledger(self.ledger)));
+        Ok(())
     }
 }

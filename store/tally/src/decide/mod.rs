@@ -36,7 +36,7 @@ mod read;
 mod region_counts;
 mod report;
 pub mod request;
-pub(crate) mod review;
+mod review;
 mod rights;
 mod set_password;
 mod set_second_factor;
@@ -49,11 +49,13 @@ use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::{Command, Header, Item, Principal, log_time};
 use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
-use crate::row::{Decision, Effect, MissingRow, RowKey, WorkingSet};
+use crate::row::Ledger;
+use crate::state::{RowError, State};
 
 use amend::Edit;
 pub use define_contest::contest_problem;
 use draft::{Case, Draft};
+use read::{Reader, Rows};
 use tallying::Target;
 
 /// The position of an item in the log.
@@ -67,23 +69,12 @@ pub struct ItemPosition {
     pub item: u16,
 }
 
-impl ItemPosition {
-    /// The position of the next item in the entry.
-    pub fn after(self, decision: &Decision) -> Result<Self, DecideError> {
-        let items = decision.effects.iter().filter_map(|effect| {
-            if let Effect::Put(RowKey::Change(_, item), _) = effect { Some(*item) } else { None }
-        });
-        let item = items.fold(self.item, u16::max).checked_add(1).ok_or(Contradiction::Overflow)?;
-        Ok(Self { item, ..self })
-    }
-}
-
 /// A decision failed because of a bug or damaged rows, never because of the input. The caller must stop applying.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum DecideError {
-    /// The footprint did not name a row that the decision reads.
+    /// A row cannot be read.
     #[error(transparent)]
-    Missing(#[from] MissingRow),
+    Row(#[from] RowError),
     /// The rows contradict each other.
     #[error("rows contradict each other: {0}")]
     Contradiction(#[from] Contradiction),
@@ -139,9 +130,9 @@ impl From<DecideError> for Stop {
     }
 }
 
-impl From<MissingRow> for Stop {
-    fn from(missing: MissingRow) -> Self {
-        Self::Failed(missing.into())
+impl From<RowError> for Stop {
+    fn from(error: RowError) -> Self {
+        Self::Failed(error.into())
     }
 }
 
@@ -154,35 +145,42 @@ impl From<Contradiction> for Stop {
 /// The result of a command, before it is stored under the request key.
 type CommandResult = Result<Outcome, Stop>;
 
-/// Decides one item of a proposal over the rows that its footprint named.
-///
-/// Pure: the same arguments give the same decision. The ledger is among the effects of every decision, since
-/// log time is kept there.
+/// Decides one item of a proposal, changes the state, and moves `place` to the next item. After an error the state
+/// must be discarded.
 pub fn decide(
-    rows: &WorkingSet,
+    state: &mut dyn State,
+    place: &mut ItemPosition,
+    header: &Header,
+    item: &Item,
+) -> Result<Answer, DecideError> {
+    let (draft, answer) = drafted(Reader::new(state).rows(), place, header, item)?;
+    let last_item = draft.changes().map(|(position, _)| position.item).fold(place.item, u16::max);
+    place.item = last_item.checked_add(1).ok_or(Contradiction::Overflow)?;
+    draft.commit(state, place.index)?;
+    Ok(answer)
+}
+
+fn drafted(
+    rows: Rows<'_>,
     place: &ItemPosition,
     header: &Header,
     item: &Item,
-) -> Result<Decision, DecideError> {
-    let before = rows.ledger()?;
-    let mut ledger = before.clone();
-    ledger.log_time = log_time(before.log_time, header.proposed_at);
-    let case = Case { rows, place, header, now: ledger.log_time };
-    if ledger.level < level_required(&item.command)
-        || (ledger.level < SMS_LEVEL && needs_sms(header, &item.command))
-    {
-        // Not stored under the request key: a retry may succeed after the level is raised.
-        let outcome = Outcome::Refused(Refusal::LevelTooLow { level: ledger.level });
-        return Ok(finish(Draft::new(ledger), Answer { outcome, replay: false }));
+) -> Result<(Draft, Answer), DecideError> {
+    let unfounded = Ledger::default();
+    let ledger = rows.ledger()?.unwrap_or(&unfounded);
+    let case = Case { rows, ledger, place, header, now: log_time(ledger.log_time, header.proposed_at) };
+    let mut draft = Draft::new(&case);
+    // Not stored under the request key: a retry may succeed after the level is raised.
+    if let Some(answer) = refusal_at_level(ledger.level, header, &item.command) {
+        return Ok((draft, answer));
     }
     if let Some(answer) = request::known_answer(&case, item)? {
-        return Ok(finish(Draft::new(ledger), answer));
+        return Ok((draft, answer));
     }
-    let mut draft = Draft::new(ledger.clone());
     let outcome = match verdict(&case, &mut draft, &item.command) {
         Ok(outcome) => outcome,
         Err(Stop::Refused(refusal)) => {
-            draft = Draft::new(ledger);
+            draft = Draft::new(&case);
             Outcome::Refused(refusal)
         }
         Err(Stop::Failed(error)) => return Err(error),
@@ -194,21 +192,24 @@ pub fn decide(
         log::append_new_events(&case, &mut draft)?;
     }
     draft.write_notes(&case);
-    request::expire(&case, &before, &mut draft)?;
+    request::expire(&case, &mut draft)?;
     if let Some(request) = &item.request {
         request::remember(&case, &mut draft, request, &outcome)?;
     }
-    Ok(finish(draft, Answer { outcome, replay: false }))
+    Ok((draft, Answer { outcome, replay: false }))
+}
+
+/// The answer to a command that needs a higher feature level; `None` if this level knows it.
+#[must_use]
+pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Option<Answer> {
+    let is_unknown = level < level_required(command) || (level < SMS_LEVEL && needs_sms(header, command));
+    is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })
 }
 
 fn changed_master_data(command: &Command, outcome: &Outcome) -> bool {
     let Outcome::Defined { created, changed, unchanged } = *outcome else { return false };
     // The last step of a rehearsal counts no row at all.
     (created > 0 || changed > 0 || unchanged == 0) && !matches!(command, Command::DefineAccounts(_))
-}
-
-fn finish(draft: Draft, answer: Answer) -> Decision {
-    Decision { effects: draft.into_effects(), answer }
 }
 
 /// The feature level from which a command is known. A cluster not founded yet is at level 0.

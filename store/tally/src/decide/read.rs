@@ -1,10 +1,13 @@
-//! Typed access to the rows of a working set.
+//! Typed access to the rows that a decision reads.
 //!
-//! Invariant: a row whose kind does not match its key is reported like a missing row.
+//! Invariant: a row whose kind does not match its key is an error, never a silent `None`.
 
 use alloc::borrow::ToOwned;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cell::RefCell;
+
+use typed_arena::Arena;
 
 use crate::account::{Account, Session};
 use crate::aggregate::Aggregate;
@@ -15,213 +18,137 @@ use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, Session
 use crate::log::{FeedPosition, LogState, Signatures};
 use crate::neighbourhood::Neighbourhood;
 use crate::region::{Region, RegionCode, StationCode};
-use crate::row::{
-    Change, Ledger, MissingRow, NodeRelease, QueuedRequest, RequestRecord, Row, RowKey, RowMap, WorkingSet,
-};
+use crate::row::{Change, Ledger, NodeRelease, QueuedRequest, RequestRecord, Row, RowKey, RowMap};
 use crate::seats::SeatPlan;
+use crate::state::{RowError, State};
 use crate::station::{Event, Station, Tally};
 
-/// Looks up a row and unwraps its variant; `None` if there is no row.
-macro_rules! row_of {
-    ($rows:expr, $key:expr, $kind:ident) => {{
-        let key = $key;
-        match $rows.get(&key)? {
-            None => Ok(None),
-            Some(Row::$kind(row)) => Ok(Some(row)),
-            Some(_) => Err(MissingRow(key)),
+/// Capacity for the rows that a form without photos reads.
+const FORM_ROWS: usize = 12;
+
+/// Reads the state for one decision. It keeps every row that it has returned, so that the rules can hold references.
+pub(super) struct Reader<'s> {
+    state: RefCell<&'s mut dyn State>,
+    kept: Arena<Arc<Row>>,
+    /// The contests of the last village that was asked for. Finding them searches all contests.
+    village: RefCell<Option<(RegionCode, Vec<Arc<Contest>>)>>,
+}
+
+/// Hides the lifetime of a [`Reader`].
+trait Source {
+    fn get(&self, key: &RowKey) -> Result<Option<&Row>, RowError>;
+    fn contests_at(&self, village: RegionCode) -> Vec<Arc<Contest>>;
+    fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError>;
+}
+
+impl<'s> Reader<'s> {
+    pub(super) fn new(state: &'s mut dyn State) -> Self {
+        Self {
+            state: RefCell::new(state),
+            kept: Arena::with_capacity(FORM_ROWS),
+            village: RefCell::default(),
         }
-    }};
-}
-
-impl WorkingSet {
-    /// The ledger, or the default for a new history.
-    pub(crate) fn ledger(&self) -> Result<Ledger, MissingRow> {
-        row_of!(self, RowKey::Ledger, Ledger)
-            .map(|ledger: Option<&Ledger>| ledger.cloned().unwrap_or_default())
     }
 
-    pub(crate) fn region(&self, code: RegionCode) -> Result<Option<&Region>, MissingRow> {
-        row_of!(self, RowKey::Region(code), Region)
-    }
-
-    pub(crate) fn station(&self, code: StationCode) -> Result<Option<&Station>, MissingRow> {
-        row_of!(self, RowKey::Station(code), Station)
-    }
-
-    pub(crate) fn contest(&self, id: ContestId) -> Result<Option<&Contest>, MissingRow> {
-        row_of!(self, RowKey::Contest(id), Contest)
-    }
-
-    pub(crate) fn contests_at(&self, station: StationCode) -> Result<&[Arc<Contest>], MissingRow> {
-        self.contests_at
-            .get(&station.village())
-            .map(Vec::as_slice)
-            .ok_or(MissingRow(RowKey::Station(station)))
-    }
-
-    pub(crate) fn log(&self) -> Result<Option<&LogState>, MissingRow> {
-        row_of!(self, RowKey::Log, Log)
-    }
-
-    pub(crate) fn signatures(&self) -> Result<Option<&Signatures>, MissingRow> {
-        let row: Option<&Arc<Signatures>> = row_of!(self, RowKey::Signatures, Signatures)?;
-        Ok(row.map(Arc::as_ref))
-    }
-
-    pub(crate) fn feed(&self) -> &[(FeedPosition, Change)] {
-        &self.feed
-    }
-
-    pub(crate) fn change(&self, index: u64, item: u16) -> Result<Option<&Change>, MissingRow> {
-        row_of!(self, RowKey::Change(index, item), Change)
-    }
-
-    pub(crate) fn set_aside(
-        &self,
-        contest: ContestId,
-        station: StationCode,
-    ) -> Result<Option<&Tally>, MissingRow> {
-        row_of!(self, RowKey::SetAside(contest, station), SetAside)
-    }
-
-    pub(crate) fn earlier_result(
-        &self,
-        contest: ContestId,
-        region: RegionCode,
-    ) -> Result<Option<&EarlierResult>, MissingRow> {
-        row_of!(self, RowKey::EarlierResult(contest, region), EarlierResult)
-    }
-
-    pub(crate) fn seat_plan(&self, election: ContestId) -> Result<Option<&SeatPlan>, MissingRow> {
-        row_of!(self, RowKey::SeatPlan(election), SeatPlan)
-    }
-
-    pub(crate) fn account(&self, id: AccountId) -> Result<Option<&Account>, MissingRow> {
-        row_of!(self, RowKey::Account(id), Account)
-    }
-
-    pub(crate) fn username(&self, name: &str) -> Result<Option<AccountId>, MissingRow> {
-        row_of!(self, RowKey::Username(name.to_owned()), Username).map(|id: Option<&AccountId>| id.copied())
-    }
-
-    pub(crate) fn session(&self, id: SessionId) -> Result<Option<&Session>, MissingRow> {
-        row_of!(self, RowKey::Session(id), Session)
-    }
-
-    pub(crate) fn node(&self, id: NodeId) -> Result<Option<&NodeRelease>, MissingRow> {
-        row_of!(self, RowKey::Node(id), Node)
-    }
-
-    pub(crate) fn tally(
-        &self,
-        contest: ContestId,
-        station: StationCode,
-    ) -> Result<Option<&Tally>, MissingRow> {
-        row_of!(self, RowKey::Tally(contest, station), Tally)
-    }
-
-    pub(crate) fn event(
-        &self,
-        contest: ContestId,
-        station: StationCode,
-        sequence: u32,
-    ) -> Result<Option<&Event>, MissingRow> {
-        row_of!(self, RowKey::Event(contest, station, sequence), Event)
-    }
-
-    pub(crate) fn aggregate(
-        &self,
-        contest: ContestId,
-        region: RegionCode,
-    ) -> Result<Option<&Aggregate>, MissingRow> {
-        row_of!(self, RowKey::Aggregate(contest, region), Aggregate)
-    }
-
-    pub(crate) fn request(
-        &self,
-        account: AccountId,
-        key: RequestKey,
-    ) -> Result<Option<&RequestRecord>, MissingRow> {
-        row_of!(self, RowKey::Request(account, key), Request)
-    }
-
-    pub(crate) fn attachment(&self, id: AttachmentId) -> Result<Option<&Change>, MissingRow> {
-        row_of!(self, RowKey::Attachment(id), Attachment)
-    }
-
-    pub(crate) fn neighbourhood(
-        &self,
-        contest: ContestId,
-        village: RegionCode,
-    ) -> Result<Option<&Neighbourhood>, MissingRow> {
-        row_of!(self, RowKey::Neighbourhood(contest, village), Neighbourhood)
-    }
-
-    pub(crate) fn complaint(
-        &self,
-        contest: ContestId,
-        station: StationCode,
-        number: u32,
-    ) -> Result<Option<&Complaint>, MissingRow> {
-        row_of!(self, RowKey::Complaint(contest, station, number), Complaint)
-    }
-
-    pub(crate) fn complaints(
-        &self,
-        station: StationCode,
-        contest: ContestId,
-    ) -> Result<Option<Complaints>, MissingRow> {
-        let counts: Option<&Complaints> = row_of!(self, RowKey::Complaints(station, contest), Complaints)?;
-        Ok(counts.copied())
-    }
-
-    pub(crate) fn queued_request(&self, sequence: u64) -> Result<Option<&QueuedRequest>, MissingRow> {
-        row_of!(self, RowKey::RequestQueue(sequence), RequestQueue)
+    pub(super) const fn rows(&self) -> Rows<'_> {
+        Rows { source: self, changed: None }
     }
 }
 
-/// The loaded rows with a decision's pending changes applied.
+impl Source for Reader<'_> {
+    fn get(&self, key: &RowKey) -> Result<Option<&Row>, RowError> {
+        Ok(self.state.borrow_mut().row(key)?.map(|row| &**self.kept.alloc(row)))
+    }
+
+    fn contests_at(&self, village: RegionCode) -> Vec<Arc<Contest>> {
+        let search = || {
+            let above: Vec<RegionCode> = village.ancestry().collect();
+            let is_held =
+                |contest: &&Arc<Contest>| contest.regions.iter().any(|region| above.contains(region));
+            (village, self.state.borrow().contests().values().filter(is_held).cloned().collect())
+        };
+        let mut last = self.village.borrow_mut();
+        last.take_if(|(known, _)| *known != village);
+        last.get_or_insert_with(search).1.clone()
+    }
+
+    fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError> {
+        self.state.borrow_mut().feed(first, limit)
+    }
+}
+
+/// The rows before a decision, or with its drafted changes.
 #[derive(Clone, Copy)]
-pub(super) struct DraftRows<'a> {
-    pub(super) changed: &'a RowMap<Option<Arc<Row>>>,
-    pub(super) loaded: &'a WorkingSet,
+pub(super) struct Rows<'a> {
+    source: &'a dyn Source,
+    changed: Option<&'a RowMap<Option<Arc<Row>>>>,
 }
 
-impl<'a> DraftRows<'a> {
-    fn get(self, key: &RowKey) -> Result<Option<&'a Row>, MissingRow> {
-        self.changed.get(key).map_or_else(|| self.loaded.get(key), |row| Ok(row.as_deref()))
+/// Defines a method for each kind of row. It returns `None` if there is no row.
+macro_rules! typed_rows {
+    ($($name:ident($($part:ident: $part_type:ty),*) -> $row:ty = $kind:ident, $key:expr;)*) => {$(
+        pub(super) fn $name(self, $($part: $part_type),*) -> Result<Option<&'a $row>, RowError> {
+            let key = $key;
+            match self.get(&key)? {
+                None => Ok(None),
+                Some(Row::$kind(row)) => Ok(Some(row)),
+                Some(_) => Err(RowError(key)),
+            }
+        }
+    )*};
+}
+
+impl<'a> Rows<'a> {
+    pub(super) const fn with(self, changed: &'a RowMap<Option<Arc<Row>>>) -> Self {
+        Self { changed: Some(changed), ..self }
     }
 
-    pub(super) fn region(self, code: RegionCode) -> Result<Option<&'a Region>, MissingRow> {
-        row_of!(self, RowKey::Region(code), Region)
+    fn get(self, key: &RowKey) -> Result<Option<&'a Row>, RowError> {
+        let drafted = self.changed.and_then(|changed| changed.get(key));
+        drafted.map_or_else(|| self.source.get(key), |row| Ok(row.as_deref()))
     }
 
-    pub(super) fn aggregate(
+    /// The contests that are held at a station, retired ones too.
+    pub(super) fn contests_at(self, station: StationCode) -> Vec<Arc<Contest>> {
+        self.source.contests_at(station.village())
+    }
+
+    pub(super) fn feed(
         self,
-        contest: ContestId,
-        region: RegionCode,
-    ) -> Result<Option<&'a Aggregate>, MissingRow> {
-        row_of!(self, RowKey::Aggregate(contest, region), Aggregate)
+        first: FeedPosition,
+        limit: usize,
+    ) -> Result<Vec<(FeedPosition, Change)>, RowError> {
+        self.source.feed(first, limit)
     }
 
-    pub(super) fn neighbourhood(
-        self,
-        contest: ContestId,
-        village: RegionCode,
-    ) -> Result<Option<&'a Neighbourhood>, MissingRow> {
-        row_of!(self, RowKey::Neighbourhood(contest, village), Neighbourhood)
-    }
-
-    pub(super) fn event(
-        self,
-        contest: ContestId,
-        station: StationCode,
-        sequence: u32,
-    ) -> Result<Option<&'a Event>, MissingRow> {
-        row_of!(self, RowKey::Event(contest, station, sequence), Event)
-    }
-
-    pub(super) fn attachment(self, id: AttachmentId) -> Result<Option<&'a Change>, MissingRow> {
-        row_of!(self, RowKey::Attachment(id), Attachment)
+    typed_rows! {
+        ledger() -> Ledger = Ledger, RowKey::Ledger;
+        region(code: RegionCode) -> Region = Region, RowKey::Region(code);
+        station(code: StationCode) -> Station = Station, RowKey::Station(code);
+        contest(id: ContestId) -> Contest = Contest, RowKey::Contest(id);
+        log() -> LogState = Log, RowKey::Log;
+        signatures() -> Signatures = Signatures, RowKey::Signatures;
+        change(index: u64, item: u16) -> Change = Change, RowKey::Change(index, item);
+        seat_plan(election: ContestId) -> SeatPlan = SeatPlan, RowKey::SeatPlan(election);
+        account(id: AccountId) -> Account = Account, RowKey::Account(id);
+        username(name: &str) -> AccountId = Username, RowKey::Username(name.to_owned());
+        session(id: SessionId) -> Session = Session, RowKey::Session(id);
+        node(id: NodeId) -> NodeRelease = Node, RowKey::Node(id);
+        attachment(id: AttachmentId) -> Change = Attachment, RowKey::Attachment(id);
+        request(account: AccountId, key: RequestKey) -> RequestRecord = Request, RowKey::Request(account, key);
+        queued_request(sequence: u64) -> QueuedRequest = RequestQueue, RowKey::RequestQueue(sequence);
+        tally(contest: ContestId, station: StationCode) -> Tally = Tally, RowKey::Tally(contest, station);
+        set_aside(contest: ContestId, station: StationCode) -> Tally = SetAside, RowKey::SetAside(contest, station);
+        aggregate(contest: ContestId, region: RegionCode) -> Aggregate = Aggregate, RowKey::Aggregate(contest, region);
+        event(contest: ContestId, station: StationCode, sequence: u32) -> Event
+            = Event, RowKey::Event(contest, station, sequence);
+        earlier_result(contest: ContestId, region: RegionCode) -> EarlierResult
+            = EarlierResult, RowKey::EarlierResult(contest, region);
+        neighbourhood(contest: ContestId, village: RegionCode) -> Neighbourhood
+            = Neighbourhood, RowKey::Neighbourhood(contest, village);
+        complaint(contest: ContestId, station: StationCode, number: u32) -> Complaint
+            = Complaint, RowKey::Complaint(contest, station, number);
+        complaints(station: StationCode, contest: ContestId) -> Complaints
+            = Complaints, RowKey::Complaints(station, contest);
     }
 }

@@ -6,12 +6,10 @@
 use core::ops::Range;
 
 use crate::amendment::Obstacle;
-use crate::command::{Header, Item, RequestIdentity};
+use crate::command::{Item, RequestIdentity};
 use crate::ids::LogTime;
 use crate::outcome::{Answer, Outcome, Refusal};
-use crate::row::{
-    Ledger, MissingRow, QueuedRequest, RememberedAnswer, RequestRecord, Row, RowKey, WorkingSet,
-};
+use crate::row::{Ledger, QueuedRequest, RememberedAnswer, RequestRecord, Row, RowKey};
 use crate::station::{Event, EventKind};
 
 use super::draft::{Case, Draft};
@@ -25,7 +23,7 @@ pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
 /// Sequences at the head of the queue that are old enough by count. The caller checks their age in their rows.
-pub(crate) fn expirable(ledger: &Ledger) -> Range<u64> {
+fn expirable(ledger: &Ledger) -> Range<u64> {
     // The newest request has sequence `requests_next - 1`. `REQUESTS_KEPT_MIN` requests must be newer than an expirable
     // one.
     let end = ledger.requests_next.saturating_sub(REQUESTS_KEPT_MIN);
@@ -33,24 +31,12 @@ pub(crate) fn expirable(ledger: &Ledger) -> Range<u64> {
     first..end.min(first.saturating_add(REQUESTS_EXPIRED_MAX)).max(first)
 }
 
-/// The record stored under the item's request key.
-pub(crate) fn record<'rows>(
-    rows: &'rows WorkingSet,
-    header: &Header,
-    item: &Item,
-) -> Result<Option<&'rows RequestRecord>, MissingRow> {
-    let Some(request) = &item.request else {
-        return Ok(None);
-    };
-    rows.request(header.principal.account(), request.key)
-}
-
 /// The answer to a request whose key is known: the first one again, or a mismatch.
 pub(super) fn known_answer(case: &Case<'_>, item: &Item) -> Result<Option<Answer>, DecideError> {
     let Some(request) = &item.request else {
         return Ok(None);
     };
-    let Some(record) = record(case.rows, case.header, item)? else {
+    let Some(record) = case.rows.request(case.header.principal.account(), request.key)? else {
         return Ok(None);
     };
     if record.fingerprint != request.fingerprint {
@@ -58,9 +44,7 @@ pub(super) fn known_answer(case: &Case<'_>, item: &Item) -> Result<Option<Answer
     }
     let outcome = match &record.answer {
         RememberedAnswer::Outcome(outcome) => outcome.clone(),
-        RememberedAnswer::Event(_)
-            if record.sequence < case.rows.ledger()?.master_data.first_valid_request =>
-        {
+        RememberedAnswer::Event(_) if record.sequence < case.ledger.master_data.first_valid_request => {
             Outcome::Refused(Refusal::Obstructed(Obstacle::RehearsalOver))
         }
         RememberedAnswer::Event(change) => {
@@ -111,9 +95,9 @@ pub(super) fn remember(
     Ok(())
 }
 
-/// Forgets a few requests that are past both limits, oldest first. `before` is the ledger the footprint saw.
-pub(super) fn expire(case: &Case<'_>, before: &Ledger, draft: &mut Draft) -> Result<(), DecideError> {
-    for sequence in expirable(before) {
+/// Forgets a few requests that are past both limits, oldest first.
+pub(super) fn expire(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
+    for sequence in expirable(case.ledger) {
         let queued = case.rows.queued_request(sequence)?.ok_or(Contradiction::RequestQueueGap)?;
         if !expired(queued.at, case.now) {
             break;

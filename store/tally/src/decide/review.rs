@@ -10,10 +10,9 @@ use crate::account::Role;
 use crate::digest::form_digest;
 use crate::flag::{Flag, READINGS_DIFFER, Severity};
 use crate::form::{Field, Form};
-use crate::ids::{AccountId, ContestId};
+use crate::ids::AccountId;
 use crate::outcome::Refusal;
-use crate::region::StationCode;
-use crate::row::{MissingRow, RowKey, WorkingSet};
+use crate::state::RowError;
 use crate::station::{EventKind, Reading, Readings, Tally, TallyState};
 
 use super::acceptance::{Acceptance, accept_reading, possible_form};
@@ -34,35 +33,10 @@ fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
     (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
 }
 
-/// The next event that a review needs and that is not loaded yet.
-pub(crate) fn next_event(
-    rows: &WorkingSet,
-    contest: ContestId,
-    station: StationCode,
-) -> Result<Option<RowKey>, MissingRow> {
-    let Some(tally) = rows.tally(contest, station)?.filter(|_| level_reads_once(rows)) else {
-        return Ok(None);
-    };
-    for number in events_of(tally) {
-        let key = RowKey::Event(contest, station, number);
-        if !rows.contains(&key) {
-            return Ok(Some(key));
-        }
-        if rows.event(contest, station, number)?.is_none_or(|event| event.revision != tally.revision) {
-            break;
-        }
-    }
-    Ok(None)
-}
-
-fn level_reads_once(rows: &WorkingSet) -> bool {
-    rows.ledger().is_ok_and(|ledger| ledger.level >= READ_ONCE_LEVEL)
-}
-
 /// Whether an account has read the form's revision. A third reading that settled a dispute is a correction by its
 /// reader.
-fn has_read(case: &Case<'_>, target: Target, tally: &Tally, reader: AccountId) -> Result<bool, MissingRow> {
-    if !level_reads_once(case.rows) {
+fn has_read(case: &Case<'_>, target: Target, tally: &Tally, reader: AccountId) -> Result<bool, RowError> {
+    if case.ledger.level < READ_ONCE_LEVEL {
         return Ok(false);
     }
     for number in events_of(tally) {

@@ -1,58 +1,96 @@
-//! Maintains the sums. Removing a form from the regions above its station is the exact inverse of adding it (P5).
+//! Maintains the sums and the summaries of villages. Removing a form from the regions above its station is the exact
+//! inverse of adding it (P5).
+
+use alloc::sync::Arc;
 
 use crate::aggregate::{Aggregate, Totals};
+use crate::ids::{ContestId, LogTime};
+use crate::neighbourhood::{NeighbourForm, Neighbourhood};
+use crate::region::StationCode;
 use crate::row::{Row, RowKey};
+use crate::state::{RowError, State};
 use crate::station::{Tally, TallyState};
 
-use super::draft::{Case, Draft};
-use super::tallying::Target;
 use super::{Contradiction, DecideError};
 
-/// Replaces one form with another in the sums of all regions above the station. Either may be `None`. `events` counts
-/// the new events in the station's history.
-pub(super) fn replace(
-    case: &Case<'_>,
-    draft: &mut Draft,
-    target: Target,
-    (before, after): (Option<&Tally>, Option<&Tally>),
-    events: u32,
-) -> Result<(), DecideError> {
-    let options = before.or(after).map_or(0, |tally| tally.form.votes.len());
-    let steps = [(before.map(of_one), Direction::Out), (after.map(of_one), Direction::In)];
-    for region in target.station.village().ancestry() {
-        let kept = draft.rows(case).aggregate(target.contest, region)?;
-        let mut sums = kept.cloned().unwrap_or_else(|| of_none(options));
-        for (one, direction) in &steps {
-            if let Some(one) = one {
-                shift(&mut sums, one, *direction)?;
+/// The station and contest that a command is about.
+#[derive(Clone, Copy)]
+pub(super) struct Target {
+    pub(super) contest: ContestId,
+    pub(super) station: StationCode,
+}
+
+/// A change of the rows above a station.
+pub(super) enum SumsChange {
+    /// The sums of one form leave, and those of another enter. `events` counts the new events in the station's history.
+    Replace { target: Target, before: Option<Aggregate>, after: Option<Aggregate>, events: u32 },
+    /// A form of a rehearsal and its events leave. Sums without an event are removed.
+    Forget { target: Target, counted: Option<Aggregate>, events: u32 },
+    /// The station gets another entry in the summary of its village, or none.
+    Neighbour(Target, Option<NeighbourForm>),
+}
+
+impl SumsChange {
+    pub(super) fn replace(
+        target: Target,
+        before: Option<&Tally>,
+        after: Option<&Tally>,
+        events: u32,
+    ) -> Self {
+        Self::Replace { target, before: before.map(of_one), after: after.map(of_one), events }
+    }
+
+    pub(super) fn forget(target: Target, counted: Option<&Tally>, events: u32) -> Self {
+        Self::Forget { target, counted: counted.map(of_one), events }
+    }
+
+    pub(super) fn apply(self, state: &mut dyn State, index: u64, now: LogTime) -> Result<(), DecideError> {
+        match self {
+            Self::Replace { target, before, after, events } => {
+                let options = before.as_ref().or(after.as_ref()).map_or(0, |one| one.totals.votes.len());
+                change_above(state, target, options, |sums| {
+                    before.iter().try_for_each(|one| shift(sums, one, Direction::Out))?;
+                    after.iter().try_for_each(|one| shift(sums, one, Direction::In))?;
+                    (sums.index, sums.updated_at) = (index, now);
+                    Direction::In.step(&mut sums.version, events.into())
+                })
             }
+            Self::Forget { target, counted, events } => change_above(state, target, 0, |sums| {
+                Direction::Out.step(&mut sums.version, events.into())?;
+                counted.iter().try_for_each(|one| shift(sums, one, Direction::Out))
+            }),
+            Self::Neighbour(target, form) => Ok(set_neighbour(state, target, form)?),
         }
-        sums.index = case.place.index;
-        sums.updated_at = case.now;
-        Direction::In.step(&mut sums.version, events.into())?;
-        draft.put(RowKey::Aggregate(target.contest, region), Row::Aggregate(sums));
+    }
+}
+
+fn change_above(
+    state: &mut dyn State,
+    target: Target,
+    options: usize,
+    change: impl Fn(&mut Aggregate) -> Result<(), Contradiction>,
+) -> Result<(), DecideError> {
+    for region in target.station.village().ancestry() {
+        let key = || RowKey::Aggregate(target.contest, region);
+        let place = state.row_mut(key())?;
+        let row = place.get_or_insert_with(|| Arc::new(Row::Aggregate(of_none(options))));
+        let Row::Aggregate(sums) = Arc::make_mut(row) else { return Err(RowError(key()).into()) };
+        change(sums)?;
+        if sums.version == 0 {
+            *place = None;
+        }
     }
     Ok(())
 }
 
-/// Takes a form of a rehearsal and its events out of the sums. Sums without an event are removed.
-pub(super) fn forget(
-    case: &Case<'_>,
-    draft: &mut Draft,
-    target: Target,
-    counted: Option<&Tally>,
-    events: u32,
-) -> Result<(), DecideError> {
-    let one = counted.map(of_one);
-    for region in target.station.village().ancestry() {
-        let mut sums =
-            draft.rows(case).aggregate(target.contest, region)?.ok_or(Contradiction::Underflow)?.clone();
-        if let Some(one) = &one {
-            shift(&mut sums, one, Direction::Out)?;
-        }
-        Direction::Out.step(&mut sums.version, events.into())?;
-        let key = RowKey::Aggregate(target.contest, region);
-        if sums.version == 0 { draft.delete(key) } else { draft.put(key, Row::Aggregate(sums)) }
+fn set_neighbour(state: &mut dyn State, target: Target, form: Option<NeighbourForm>) -> Result<(), RowError> {
+    let key = || RowKey::Neighbourhood(target.contest, target.station.village());
+    let place = state.row_mut(key())?;
+    let row = place.get_or_insert_with(|| Arc::new(Row::Neighbourhood(Neighbourhood::default())));
+    let Row::Neighbourhood(village) = Arc::make_mut(row) else { return Err(RowError(key())) };
+    village.set(target.station, form);
+    if village.forms.is_empty() {
+        *place = None;
     }
     Ok(())
 }

@@ -11,21 +11,16 @@ use crate::command::REASON_BYTES_MAX;
 use crate::contest::Contest;
 use crate::flag::RuleSet;
 use crate::form::{Field, Form};
-use crate::ids::{AttachmentId, ContestId, LogTime};
+use crate::ids::{AttachmentId, LogTime};
 use crate::outcome::{FormProblem, Outcome, Refusal};
-use crate::region::{Level, StationCode};
+use crate::region::Level;
 use crate::row::{Change, Row, RowKey};
 use crate::station::{CountKind, Event, EventKind, Station, Tally};
 
 use super::draft::{Case, Draft};
-use super::{Contradiction, DecideError, Stop, request, sums};
-
-/// The station and contest that a command is about.
-#[derive(Clone, Copy)]
-pub(super) struct Target {
-    pub(super) contest: ContestId,
-    pub(super) station: StationCode,
-}
+use super::sums::SumsChange;
+pub(super) use super::sums::Target;
+use super::{Contradiction, DecideError, Stop, request};
 
 /// A target with the revision that the caller saw.
 #[derive(Clone, Copy)]
@@ -161,7 +156,7 @@ pub(super) fn write(
         differences: remarks.differences,
         level: remarks.level,
     };
-    sums::replace(case, draft, target, (before, Some(&after)), 1)?;
+    draft.sums.push(SumsChange::replace(target, before, Some(&after), 1));
     let outcome = request::tallied(contest, station, &event);
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {

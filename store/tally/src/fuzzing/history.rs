@@ -73,9 +73,9 @@ pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
     recorder.operator(Command::DefineRegions([sample::region_definition(EMPTY_VILLAGE)].into()));
     let start = script.byte().unwrap_or(0);
     let optional = [
-        (start & 3 == 0, amend(Amendment::BeginRehearsal)),
-        (start & 12 != 0, Command::Log(LogCommand::Extend)),
-        (start & 48 != 0, Command::DefineContest(constituency("1101"))),
+        (start.is_multiple_of(4), amend(Amendment::BeginRehearsal)),
+        (start & 0x0c != 0, Command::Log(LogCommand::Extend)),
+        (start & 0x30 != 0, Command::DefineContest(constituency("1101"))),
     ];
     optional.into_iter().filter(|(chosen, _)| *chosen).for_each(|(_, command)| recorder.operator(command));
     while recorder.step(&mut script, level).is_some() {}

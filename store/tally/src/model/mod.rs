@@ -1,6 +1,6 @@
 //! The whole state as one sorted map in memory: the oracle of tests, of chaos and of `rakit fsck`.
 //!
-//! Invariant: the model contains no rule. Like the store, it loads footprints, calls `decide` and writes effects.
+//! Invariant: the model contains no rule. Like the store, it only offers its rows to `decide`.
 //! [`invariants`] checks a state, and [`recount`] recomputes its sums independently.
 
 mod complaints;
@@ -20,10 +20,11 @@ use crate::command::{Header, Item, Proposal};
 use crate::decide::{Contradiction, DecideError, ItemPosition, decide};
 use crate::election::Catalog;
 use crate::ids::ContestId;
-use crate::loading::load;
+use crate::log::FeedPosition;
 use crate::outcome::Answer;
 use crate::region::{RegionCode, StationCode};
-use crate::row::{Effect, Ledger, MissingRow, Row, RowKey, WorkingSet};
+use crate::row::{Change, Ledger, Row, RowKey};
+use crate::state::{Contests, RowError, State};
 use crate::station::Tally;
 
 use invariants::Violation;
@@ -35,6 +36,36 @@ pub type Rows = BTreeMap<RowKey, Row>;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Model {
     rows: Rows,
+}
+
+/// The state of one decision, which reads all that it needs before it changes anything.
+struct ItemState<'a> {
+    rows: &'a Rows,
+    changed: BTreeMap<RowKey, Option<Arc<Row>>>,
+}
+
+impl State for ItemState<'_> {
+    fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, RowError> {
+        Ok(self.rows.get(key).cloned().map(Arc::new))
+    }
+
+    fn row_mut(&mut self, key: RowKey) -> Result<&mut Option<Arc<Row>>, RowError> {
+        Ok(self.changed.entry(key).or_insert_with_key(|key| self.rows.get(key).cloned().map(Arc::new)))
+    }
+
+    fn contests(&self) -> Contests {
+        let rows = self.rows.range(RowKey::Contest(ContestId::FIRST)..=RowKey::Contest(ContestId::LAST));
+        let contest = |(_, row): (_, &Row)| {
+            if let Row::Contest(contest) = row { Some((contest.id, Arc::clone(contest))) } else { None }
+        };
+        Arc::new(rows.filter_map(contest).collect())
+    }
+
+    fn feed(&mut self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError> {
+        let rows =
+            self.rows.range(RowKey::Change(first.index, first.item)..=RowKey::Change(u64::MAX, u16::MAX));
+        Ok(rows.filter_map(|(key, row)| Change::in_feed(key, row)).take(limit).collect())
+    }
 }
 
 /// The catalog of a state, built from its rows.
@@ -82,21 +113,15 @@ impl Model {
         header: &Header,
         item: &Item,
     ) -> Result<Answer, DecideError> {
-        let rows = self.working_set(header, item)?;
-        let decision = decide(&rows, place, header, item)?;
-        *place = place.after(&decision)?;
-        for effect in decision.effects {
-            match effect {
-                Effect::Put(key, row) => self.rows.insert(key, Arc::unwrap_or_clone(row)),
-                Effect::Delete(key) => self.rows.remove(&key),
+        let mut state = ItemState { rows: &self.rows, changed: BTreeMap::new() };
+        let answer = decide(&mut state, place, header, item)?;
+        for (key, row) in state.changed {
+            match row {
+                Some(row) => self.rows.insert(key, Arc::unwrap_or_clone(row)),
+                None => self.rows.remove(&key),
             };
         }
-        Ok(decision.answer)
-    }
-
-    /// Loads exactly the rows that an item's decision may read, so that an incomplete footprint fails.
-    pub fn working_set(&self, header: &Header, item: &Item) -> Result<WorkingSet, MissingRow> {
-        load(&mut &self.rows, header, item)
+        Ok(answer)
     }
 
     /// The ledger, or the default for a new history.

@@ -96,8 +96,12 @@ mod tests {
     }
 
     fn village(forms: &[Form]) -> Neighbourhood {
-        forms.iter().zip(0..).fold(Neighbourhood::default(), |village, (form, number)| {
-            village.with(NeighbourForm::of(other(number), form, &form_digest(form, &contest())))
+        forms.iter().zip(0..).fold(Neighbourhood::default(), |mut village, (form, number)| {
+            village.set(
+                other(number),
+                Some(NeighbourForm::of(other(number), form, &form_digest(form, &contest()))),
+            );
+            village
         })
     }
 

@@ -10,8 +10,9 @@ use crate::amendment::Obstacle;
 use crate::contest::Contest;
 use crate::decide::draft::Draft;
 use crate::decide::rights::Caller;
+use crate::decide::sums::SumsChange;
 use crate::decide::tallying::Target;
-use crate::decide::{Contradiction, Stop, sums};
+use crate::decide::{Contradiction, Stop};
 use crate::flag::{Flag, ROLL_DIFFERS, RuleSet, Severity};
 use crate::ids::AccountId;
 use crate::neighbourhood::NeighbourForm;
@@ -87,29 +88,6 @@ fn append(
     Ok(Tally { events, index: place.index, at: edit.case.now, ..tally })
 }
 
-/// Adds a form to those of its village, or takes the station's form out.
-pub(super) fn set_neighbour(
-    edit: Edit<'_>,
-    draft: &mut Draft,
-    target: Target,
-    tally: Option<&Tally>,
-) -> Result<(), Stop> {
-    let Target { contest, station } = target;
-    let mut village =
-        draft.rows(edit.case).neighbourhood(contest, station.village())?.cloned().unwrap_or_default();
-    village.forms.retain(|form| form.station != station.station_number());
-    if let Some(tally) = tally {
-        village = village.with(NeighbourForm::of(station, &tally.form, &tally.digest));
-    }
-    let key = RowKey::Neighbourhood(contest, station.village());
-    if village.forms.is_empty() {
-        draft.delete(key);
-    } else {
-        draft.put(key, Row::Neighbourhood(village));
-    }
-    Ok(())
-}
-
 /// Evaluates R16 again for the form of a station whose register has changed.
 pub(in crate::decide) fn reevaluate(
     edit: Edit<'_>,
@@ -124,7 +102,7 @@ pub(in crate::decide) fn reevaluate(
     }
     let target = Target { contest: contest.id, station: station.code };
     let after = append(edit, draft, target, EventKind::Reevaluation, after)?;
-    sums::replace(edit.case, draft, target, (Some(before), Some(&after)), 1)?;
+    draft.sums.push(SumsChange::replace(target, Some(before), Some(&after), 1));
     draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after));
     Ok(())
 }
@@ -139,8 +117,8 @@ pub(super) fn set_aside(
     let Some(before) = edit.case.rows.tally(contest.id, station)? else { return Ok(None) };
     let target = Target { contest: contest.id, station };
     let after = append(edit, draft, target, EventKind::Withdrawal, before.clone())?;
-    sums::replace(edit.case, draft, target, (Some(before), None), 1)?;
-    set_neighbour(edit, draft, target, None)?;
+    draft.sums.push(SumsChange::replace(target, Some(before), None, 1));
+    draft.sums.push(SumsChange::Neighbour(target, None));
     draft.delete(RowKey::Tally(contest.id, station));
     draft.put(RowKey::SetAside(contest.id, station), Row::SetAside(after.clone()));
     Ok(Some(after))
@@ -158,8 +136,11 @@ fn count_in(
     let known_events = edit.case.rows.set_aside(contest.id, station.code)?.map_or(0, |tally| tally.events);
     let after = append(edit, draft, target, kind, reevaluated(draft, contest, station, tally))?;
     let new_events = after.events.checked_sub(known_events).ok_or(Contradiction::Underflow)?;
-    sums::replace(edit.case, draft, target, (None, Some(&after)), new_events)?;
-    set_neighbour(edit, draft, target, Some(&after))?;
+    draft.sums.push(SumsChange::replace(target, None, Some(&after), new_events));
+    draft.sums.push(SumsChange::Neighbour(
+        target,
+        Some(NeighbourForm::of(station.code, &after.form, &after.digest)),
+    ));
     draft.delete(RowKey::SetAside(contest.id, station.code));
     draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after));
     Ok(())

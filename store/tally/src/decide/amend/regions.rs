@@ -8,12 +8,13 @@ use crate::amendment::{Obstacle, Subject};
 use crate::decide::CommandResult;
 use crate::decide::draft::{Case, Draft};
 use crate::region::{Region, RegionCode};
-use crate::row::{MissingRow, Row, RowKey};
+use crate::row::{Row, RowKey};
+use crate::state::RowError;
 
 use super::{CHANGED, Edit, UNCHANGED, status_changes};
 
 /// Whether a region is defined, and neither it nor one above it is dissolved.
-pub(in crate::decide) fn open_region(case: &Case<'_>, code: RegionCode) -> Result<bool, MissingRow> {
+pub(in crate::decide) fn open_region(case: &Case<'_>, code: RegionCode) -> Result<bool, RowError> {
     for code in code.ancestry() {
         if case.rows.region(code)?.is_none_or(|region| region.successor.is_some()) {
             return Ok(false);

@@ -8,13 +8,18 @@ use alloc::collections::BTreeSet;
 use crate::amendment::{Obstacle, REHEARSAL_END_LEVEL, Rehearsal};
 use crate::audit::AuditEvent;
 use crate::decide::draft::Draft;
+use crate::decide::sums::SumsChange;
 use crate::decide::tallying::Target;
-use crate::decide::{CommandResult, Contradiction, Stop, sums};
+use crate::decide::{CommandResult, Contradiction, Stop};
+use crate::log::FeedPosition;
 use crate::outcome::Outcome;
 use crate::region::RegionCode;
 use crate::row::{Change, RowKey};
 
-use super::{CHANGED, Edit, UNCHANGED, forms};
+use super::{CHANGED, Edit, UNCHANGED};
+
+/// Entries of the change feed that one step of the end removes.
+const CLEARED_CHANGES_MAX: usize = 500;
 
 fn note(edit: Edit<'_>, draft: &mut Draft, running: bool) {
     draft.note(AuditEvent::Rehearsal { running, reason: edit.reason.unwrap_or_default().into() });
@@ -46,7 +51,8 @@ pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
         draft.ledger.master_data.first_valid_request = draft.ledger.requests_next;
         note(edit, draft, false);
     }
-    let feed = edit.case.rows.feed();
+    let first = FeedPosition { index: rehearsal.cleared_index.unwrap_or(0), item: 0 };
+    let feed = edit.case.rows.feed(first, CLEARED_CHANGES_MAX)?;
     let Some((cleared, _)) = feed.last() else {
         draft.ledger.master_data.rehearsal = None;
         if draft.ledger.level >= REHEARSAL_END_LEVEL {
@@ -87,8 +93,9 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop>
         (1..=complaints.all).for_each(|number| draft.delete(RowKey::Complaint(contest, station, number)));
         draft.delete(RowKey::Complaints(station, contest));
     }
-    sums::forget(edit.case, draft, target, counted, tally.events)?;
-    forms::set_neighbour(edit, draft, target, None)?;
+    draft
+        .sums
+        .extend([SumsChange::forget(target, counted, tally.events), SumsChange::Neighbour(target, None)]);
     draft.delete(if counted.is_some() {
         RowKey::Tally(contest, station)
     } else {

@@ -72,7 +72,7 @@ pub(super) fn withdraw(
             .filter(|other| other.code != code && other.withdrawal.is_none())
             .ok_or(Obstacle::TargetUnfit)?;
     }
-    for contest in edit.case.rows.contests_at(code)? {
+    for contest in &edit.case.rows.contests_at(code) {
         forms::set_aside(edit, draft, contest, code)?;
     }
     set_status(edit, draft, before, Some(withdrawal))?;
@@ -86,7 +86,7 @@ pub(super) fn restore(edit: Edit<'_>, draft: &mut Draft, code: StationCode) -> C
         Some(moved @ Withdrawal::MovedTo(_)) => return Err(Obstacle::Withdrawn(moved).into()),
         Some(Withdrawal::NotHeld | Withdrawal::MergedInto(_)) => village_open(edit, code)?,
     }
-    for contest in edit.case.rows.contests_at(code)? {
+    for contest in &edit.case.rows.contests_at(code) {
         forms::bring_back(edit, draft, contest, before)?;
     }
     set_status(edit, draft, before, None)?;
@@ -115,7 +115,7 @@ pub(super) fn relocate(
     let kind = kinds.into_iter().find(|kind| kind.fits(to)).filter(|_| code.abroad() == to.abroad());
     let kind = kind.ok_or(Obstacle::TargetUnfit)?;
     let after = Station { code: to, kind, index: edit.case.place.index, ..before.clone() };
-    for contest in edit.case.rows.contests_at(code)? {
+    for contest in &edit.case.rows.contests_at(code) {
         forms::relocate(edit, draft, contest, code, &after)?;
     }
     set_status(edit, draft, before, Some(Withdrawal::MovedTo(to)))?;

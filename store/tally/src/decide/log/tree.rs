@@ -38,8 +38,9 @@ pub(super) fn extend(case: &Case<'_>, draft: &mut Draft) -> Result<bool, DecideE
     }
     let continued = stored.filter(|log| log.belongs_to(&draft.ledger));
     let mut log = continued.cloned().unwrap_or_else(|| start(case, draft, stored));
-    let feed = case.rows.feed();
-    append(case, draft, &mut log, feed)?;
+    let next = stored.filter(|log| log.has_feed_of(&draft.ledger) && log.size > 0).map(|log| log.last.next());
+    let feed = case.rows.feed(next.unwrap_or_default(), BACKFILL_EVENTS_MAX)?;
+    append(case, draft, &mut log, &feed)?;
     log.complete = feed.len() < BACKFILL_EVENTS_MAX;
     draft.put(RowKey::Log, Row::Log(log));
     Ok(continued.is_none())

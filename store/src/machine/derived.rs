@@ -1,0 +1,43 @@
+//! Files that can be computed from the state again. They only shorten a start.
+//!
+//! Invariant: such a file is in no hash, snapshot or backup. Its reader must check it.
+
+use std::io;
+
+use bytes::Bytes;
+use tally::units;
+
+use super::Machine;
+use crate::engine::{Disk as _, Engine};
+
+/// Bytes between two syncs. Syncing a large file at once would delay the log's flush.
+const UNSYNCED_BYTES_MAX: usize = 1024 * 1024;
+/// With less free space no file is written: the log needs it more.
+const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
+
+impl<E: Engine> Machine<E> {
+    /// Reads a derived file of the data directory; `None` if it is not there.
+    pub fn read_derived(&self, name: &str) -> io::Result<Option<Bytes>> {
+        self.disk().read(name)
+    }
+
+    /// Replaces a derived file, unless the disk is nearly full.
+    pub fn write_derived(&self, name: &str, parts: impl Iterator<Item = Vec<u8>>) -> io::Result<()> {
+        let (disk, unfinished) = (self.disk(), format!("{name}.new"));
+        disk.remove_tree(&unfinished)?;
+        if disk.space()?.free_bytes < FREE_BYTES_MIN {
+            return Ok(());
+        }
+        let (mut parts, mut buffer, mut offset) = (parts.peekable(), Vec::new(), 0);
+        while let Some(part) = parts.next() {
+            buffer.extend(part);
+            if buffer.len() >= UNSYNCED_BYTES_MAX || parts.peek().is_none() {
+                disk.write_at(&unfinished, offset, &buffer)?;
+                disk.sync_file(&unfinished)?;
+                offset += units::to_u64(buffer.len());
+                buffer.clear();
+            }
+        }
+        disk.rename(&unfinished, name)
+    }
+}

@@ -1,0 +1,55 @@
+//! Fills the table of stations and the filter of keys from a database that was just opened, step by step.
+//!
+//! Invariant: applying and reading give the same results before, during and after this. They only read less.
+
+use std::ops::ControlFlow;
+
+use tally::row::{Row, RowKey};
+
+use super::Machine;
+use crate::engine::{Engine, Reader as _};
+use crate::error::StoreError;
+use crate::lock::locked;
+use crate::{codec, keys};
+
+impl<E: Engine> Machine<E> {
+    /// Reads the next rows into memory. Call it regularly, from a thread that may block, until
+    /// [`Self::is_preloaded`]. Preloading restarts after a snapshot is installed.
+    pub fn preload(&self) -> Result<(), StoreError> {
+        let moment = self.shared.moment.load_full();
+        let (lookup, mut left) = (&moment.lookup, self.shared.memory.preload_rows);
+        let mut next = locked(&lookup.unread);
+        for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
+            let Some(first) = next.clone() else { return Ok(()) };
+            let mut paused = None;
+            moment.snapshot.survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {
+                if left == 0 {
+                    paused = Some(key.to_vec());
+                    return ControlFlow::Break(());
+                }
+                left -= 1;
+                lookup.filter.add(key);
+                // A damaged row is left to the reader that needs it.
+                if family == keys::STATION
+                    && let Some(key @ RowKey::Station(_)) = keys::parse_row(key)
+                    && let Ok(Row::Station(station)) = codec::decode_row(&key, value)
+                {
+                    lookup.stations.offer(&station, moment.index());
+                }
+                ControlFlow::Continue(())
+            })?;
+            if paused.is_some() {
+                *next = paused;
+                return Ok(());
+            }
+        }
+        lookup.filter.complete();
+        *next = None;
+        Ok(())
+    }
+
+    /// Whether [`Self::preload`] has read all rows.
+    pub fn is_preloaded(&self) -> bool {
+        self.shared.moment.load().lookup.filter.is_complete()
+    }
+}

@@ -1,0 +1,45 @@
+//! The stored bytes of the sums and village summaries that changed last. Only the apply thread uses them.
+//!
+//! Invariant: every write of such a row passes through here, so a row that is found equals the database's.
+
+use tally::row::{RowKey, RowMap};
+
+/// The memory of an entry besides its value.
+const ENTRY_BYTES: usize = 112;
+
+/// When the young half is full, it replaces the old one.
+pub(super) struct RecentSums {
+    young: RowMap<Box<[u8]>>,
+    old: RowMap<Box<[u8]>>,
+    young_bytes: usize,
+    bytes_max: usize,
+}
+
+impl RecentSums {
+    pub(super) fn new(bytes_max: usize) -> Self {
+        Self { young: RowMap::default(), old: RowMap::default(), young_bytes: 0, bytes_max }
+    }
+
+    /// Whether rows of this kind are kept.
+    pub(super) const fn takes(key: &RowKey) -> bool {
+        matches!(key, RowKey::Aggregate(..) | RowKey::Neighbourhood(..))
+    }
+
+    pub(super) fn get(&self, key: &RowKey) -> Option<&[u8]> {
+        self.young.get(key).or_else(|| self.old.get(key)).map(|value| &**value)
+    }
+
+    pub(super) fn change(&mut self, key: &RowKey, value: Option<&[u8]>) {
+        let replaced = if let Some(value) = value {
+            self.young_bytes += ENTRY_BYTES + value.len();
+            self.young.insert(key.clone(), value.into())
+        } else {
+            self.old.swap_remove(key);
+            self.young.swap_remove(key)
+        };
+        self.young_bytes -= replaced.map_or(0, |value| ENTRY_BYTES + value.len());
+        if self.young_bytes > self.bytes_max / 2 {
+            (self.old, self.young_bytes) = (std::mem::take(&mut self.young), 0);
+        }
+    }
+}

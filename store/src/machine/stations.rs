@@ -1,0 +1,77 @@
+//! The stations in memory, 16 bytes each. Those with a name and withdrawn ones are only in the database.
+//!
+//! Invariant: a reader gets a station only if its village is unchanged since the reader's log index. No reader waits: a
+//! table in use counts as a miss.
+
+use std::sync::{PoisonError, RwLock};
+
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
+use tally::region::{RegionCode, StationCode};
+use tally::station::{Station, StationKind};
+
+struct PlainStation {
+    number: u16,
+    kind: StationKind,
+    has_register: bool,
+    registered: u32,
+    index: u64,
+}
+
+#[derive(Default)]
+struct Village {
+    /// The last log index that changed one of its stations, since the database was opened.
+    changed: u64,
+    /// By number.
+    stations: Vec<PlainStation>,
+}
+
+impl Village {
+    fn set(&mut self, code: StationCode, station: Option<&Station>) {
+        let number = code.station_number();
+        self.stations.retain(|kept| kept.number != number);
+        if let Some(&Station { kind, name: None, registered, index, withdrawal: None, code: _ }) = station {
+            let (has_register, registered) = (registered.is_some(), registered.unwrap_or(0));
+            let place = self.stations.partition_point(|kept| kept.number < number);
+            self.stations.insert(place, PlainStation { number, kind, has_register, registered, index });
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct StationTable(RwLock<IndexMap<RegionCode, Village, FxBuildHasher>>);
+
+impl StationTable {
+    /// The station as the database has it at a log index. `None` is a cache miss.
+    pub(super) fn get(&self, code: StationCode, at: u64) -> Option<Station> {
+        let villages = self.0.try_read().ok()?;
+        let stations = &villages.get(&code.village()).filter(|village| village.changed <= at)?.stations;
+        let place = stations.binary_search_by_key(&code.station_number(), |kept| kept.number).ok()?;
+        let &PlainStation { kind, has_register, registered, index, .. } = stations.get(place)?;
+        Some(Station {
+            code,
+            kind,
+            name: None,
+            registered: has_register.then_some(registered),
+            index,
+            withdrawal: None,
+        })
+    }
+
+    /// Offers a station that was read from the database at a log index.
+    pub(super) fn offer(&self, station: &Station, at: u64) {
+        let mut villages = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let village = villages.entry(station.code.village()).or_default();
+        if village.changed <= at {
+            village.set(station.code, Some(station));
+        }
+    }
+
+    /// Records a change. Call it before anything reads that log index.
+    pub(super) fn change(&self, code: StationCode, station: Option<&Station>, at: u64) {
+        let mut villages = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let village = villages.entry(code.village()).or_default();
+        village.changed = at;
+        village.set(code, station);
+    }
+}

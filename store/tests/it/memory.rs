@@ -1,0 +1,85 @@
+//! What the machine keeps in memory changes no result, and spares a first form every read of the database.
+
+use store::{MemoryDisk, Options, StateMemory, create_on, open_on};
+use tally::command::{Command, Proposal, RequestIdentity, StationDefinition};
+use tally::ids::{Fingerprint, RequestKey};
+use tally::outcome::{Outcome, Refusal};
+use tally::query::StateQueries as _;
+use tally::sample::item;
+use tally::station::StationKind;
+
+use crate::steps::{Death, StepDisk, Steps};
+use crate::world::{IDENTITY, STATIONS, apply, entries, founding, memory, proposal, reports, station};
+
+/// A report without a photo for each station, each under a key of its own.
+fn keyed_reports() -> Vec<Proposal> {
+    let mut all = reports(STATIONS);
+    for (proposal, key) in all.iter_mut().zip(0..) {
+        let item = &mut proposal.items[0];
+        item.request =
+            Some(RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([0; 16]) });
+        if let Command::OnForm { step: tally::command::FormStep::Report { submission }, .. } =
+            &mut item.command
+        {
+            submission.attachments.clear();
+        }
+    }
+    all
+}
+
+#[test]
+fn a_first_form_reads_nothing_from_the_database() {
+    let steps = Steps::new(u64::MAX, Death::Errors);
+    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    let (_log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
+    apply(&machine, 1, &founding());
+    machine.preload().unwrap();
+    let before = steps.gets();
+    for entry in entries(5, &keyed_reports()) {
+        assert!(matches!(machine.apply(vec![entry]).unwrap()[0][0].outcome, Outcome::Tallied { .. }));
+    }
+    assert_eq!(steps.gets(), before);
+}
+
+#[test]
+fn stored_forms_and_keys_are_found_at_every_step_of_preloading() {
+    let (disk, (log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    apply(&machine, 5, &keyed_reports());
+    machine.flush().unwrap();
+    drop((log, machine));
+    let memory = StateMemory { preload_rows: 2, ..StateMemory::default() };
+    let (_log, machine) = open_on(&disk, None, Options { memory, ..Options::default() }).unwrap();
+    let again = |proposals: &[Proposal]| {
+        machine.apply(entries(machine.view().index() + 1, proposals)).unwrap().concat()
+    };
+    let mut steps = 0;
+    while !machine.is_preloaded() {
+        machine.preload().unwrap();
+        steps += 1;
+        assert!(again(&keyed_reports()).iter().all(|answer| answer.replay), "step {steps}");
+        let is_stale = |outcome: &Outcome| matches!(outcome, Outcome::Refused(Refusal::StaleRevision { .. }));
+        assert!(again(&reports(STATIONS)).iter().all(|answer| is_stale(&answer.outcome)), "step {steps}");
+    }
+    assert!(steps > 3 * STATIONS / 2);
+    assert_eq!(machine.recompute_hash().unwrap(), machine.state_hash());
+}
+
+#[test]
+fn each_view_keeps_its_version_of_a_station() {
+    let (_disk, (_log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    let versions = [(None, Some(7)), (Some("Balai".to_owned()), Some(8)), (None, None), (None, Some(0))];
+    let mut views = vec![(machine.view(), (None, Some(250)))];
+    for ((name, registered), index) in versions.into_iter().zip(5..) {
+        let definition =
+            StationDefinition { code: station(0), kind: StationKind::Home, name: name.clone(), registered };
+        apply(&machine, index, &[proposal(index, vec![item(Command::DefineStations(vec![definition]))])]);
+        machine.preload().unwrap();
+        views.push((machine.view(), (name, registered)));
+        for (view, expected) in &views {
+            let found = view.station(station(0)).unwrap().unwrap();
+            assert_eq!(&(found.name, found.registered), expected, "at {} of {index}", view.index());
+        }
+    }
+}
