@@ -10,7 +10,7 @@ mod tree;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwapOption;
 use cluster::{Cluster, Reminders};
@@ -20,6 +20,7 @@ use tally::ids::{LogTime, NodeId};
 use tally::log::{CheckpointKind, LogCommand, LogState, NodeSignature, Signatures, SignedText};
 use tally::query::StateQueries as _;
 use tlog::key::SigningKey;
+use tokio::sync::watch;
 use transparency::checkpoint::Statement;
 use transparency::keys::KeyList;
 use transparency::reader::has_history;
@@ -29,6 +30,29 @@ use self::key_file::KeyFile;
 
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// How often it checks after the state has not changed for that long. A change ends the wait.
+const IDLE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The pauses between two checks for work.
+struct Pace {
+    applied: watch::Receiver<u64>,
+    changed_at: Instant,
+}
+
+impl Pace {
+    fn new(applied: watch::Receiver<u64>) -> Self {
+        Self { applied, changed_at: Instant::now() }
+    }
+
+    async fn pause(&mut self) {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let patience = if self.changed_at.elapsed() < IDLE_INTERVAL { Duration::ZERO } else { IDLE_INTERVAL };
+        if tokio::time::timeout(patience, self.applied.changed()).await.is_ok() {
+            self.changed_at = Instant::now();
+        }
+    }
+}
 
 /// A node's part in signing the log.
 pub(crate) struct Signer {

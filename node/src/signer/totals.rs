@@ -11,22 +11,30 @@ use tally::log::{CheckpointKind, LogCommand, LogName, SignedText};
 use tlog::note::Note;
 use tokio::sync::watch;
 use transparency::checkpoint::Statement;
-use transparency::totals::{SignedTotals, TotalsTree, advance};
+use transparency::totals::{SavedTree, SignedTotals, TotalsTree, advance};
 
-use super::{POLL_INTERVAL, Round, Signer};
+use super::{Pace, Round, Signer};
 
 /// The least time between two checkpoints of totals.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The pause after a recomputation, as a multiple of its CPU time. It limits the work to a twentieth of a core.
 const PAUSE_FACTOR: u32 = 19;
-/// The longest pause.
-const INTERVAL_MAX: Duration = Duration::from_mins(5);
+/// The longest pause. Beyond some 500 scattered forms a second the work takes more than that twentieth.
+const INTERVAL_MAX: Duration = Duration::from_secs(15);
+/// The file of the saved tree, in the data directory.
+const TREE_FILE: &str = "totals.tree";
+/// The least time between two saves. A start reads the forms of that time again.
+const SAVE_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The tree at one index of one log.
 struct Progress {
     log: LogName,
     index: u64,
     tree: TotalsTree,
+    /// Whether the tree came from the file and has not given a signed root yet.
+    is_unconfirmed: bool,
+    /// The index and time of the last save.
+    saved: Option<(u64, Instant)>,
     /// When the leader may open the next checkpoint.
     due: Instant,
     refused: String,
@@ -39,11 +47,13 @@ fn thread_cpu_time() -> Duration {
 }
 
 impl Progress {
+    fn reset(&mut self, log: LogName) {
+        (self.log, self.index, self.tree, self.is_unconfirmed) = (log, 0, TotalsTree::default(), false);
+        self.saved = None;
+    }
+
     /// Returns whether the tree has reached the index. It has not if the node is stopping.
     fn advance(&mut self, round: &Round, index: u64) -> Result<bool, StoreError> {
-        if self.log != round.log.name {
-            (self.log, self.index, self.tree) = (round.log.name, 0, TotalsTree::default());
-        }
         if self.index == index {
             return Ok(true);
         }
@@ -62,8 +72,10 @@ impl Progress {
 impl Signer {
     /// Runs until the node fails or stops.
     pub(crate) async fn sign_totals(self: Arc<Self>, stop: watch::Receiver<bool>) {
-        let (log, tree, refused) = Default::default();
-        let mut progress = Progress { log, index: 0, tree, due: Instant::now(), refused, stop };
+        let (log, index, tree, is_unconfirmed, saved, refused) = Default::default();
+        let mut progress =
+            Progress { log, index, tree, is_unconfirmed, saved, due: Instant::now(), refused, stop };
+        let mut pace = Pace::new(self.cluster.applied());
         while self.cluster.failure().is_none() && !*progress.stop.borrow() {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
                 let signer = Arc::clone(&self);
@@ -74,15 +86,59 @@ impl Signer {
                     self.propose(command).await;
                 }
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            tokio::select! {
+                () = pace.pause() => {}
+                Ok(()) = progress.stop.changed() => {}
+            }
+        }
+    }
+
+    /// Starts the tree of a log, from the file if it has one of that log.
+    fn begin(&self, round: &Round, progress: &mut Progress) {
+        progress.reset(round.log.name);
+        self.totals.store(None);
+        let bytes = self.cluster.machine().read_derived(TREE_FILE).ok().flatten();
+        let usable = |saved: &SavedTree| saved.log == round.log.name.id;
+        if let Some(saved) = bytes.and_then(|bytes| SavedTree::decode(&bytes)).filter(usable) {
+            tracing::info!(index = saved.index, "read the saved totals");
+            progress.saved = Some((saved.index, Instant::now()));
+            (progress.index, progress.tree, progress.is_unconfirmed) = (saved.index, saved.tree, true);
+        }
+    }
+
+    fn save_when_due(&self, progress: &mut Progress) {
+        let Some(signed) = self.signed_totals().filter(|signed| signed.tree.contests().next().is_some())
+        else {
+            return;
+        };
+        let index = signed.statement.index;
+        if progress.saved.is_none_or(|(saved, at)| saved != index && at.elapsed() >= SAVE_INTERVAL) {
+            progress.saved = Some((index, Instant::now()));
+            let saved = SavedTree { log: progress.log.id, index, tree: signed.tree.clone() };
+            if let Err(error) = self.cluster.machine().write_derived(TREE_FILE, saved.encode()) {
+                tracing::warn!(%error, "the totals were not saved; the next start will take longer");
+            }
         }
     }
 
     fn next_totals(&self, round: &Round, progress: &mut Progress) -> Result<Option<LogCommand>, StoreError> {
+        if progress.log != round.log.name {
+            self.begin(round, progress);
+        }
+        // After a crash the state is older than the file until the log is applied again.
+        if progress.is_unconfirmed && progress.index > round.view.index() {
+            if !self.cluster.is_recovered() || self.cluster.view().index() >= progress.index {
+                return Ok(None);
+            }
+            progress.reset(round.log.name);
+        }
         let checkpoints = &round.signatures.totals;
         let note = checkpoints.signed.as_ref().and_then(|signed| Note::parse(&signed.note()).ok());
         if note.is_none() {
             self.totals.store(None);
+            if progress.is_unconfirmed {
+                progress.reset(round.log.name);
+            }
         }
         if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
             && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
@@ -110,6 +166,7 @@ impl Signer {
                 ));
             }
         }
+        self.save_when_due(progress);
         Ok(None)
     }
 
@@ -128,7 +185,14 @@ impl Signer {
             return Ok(None);
         }
         let statement = statement.filter(|statement| statement.totals == Some(progress.tree.root()));
+        let was_unconfirmed = std::mem::take(&mut progress.is_unconfirmed);
         if statement.is_none() {
+            // A wrong tree must not outlive the repair of the state that it came from.
+            progress.reset(round.log.name);
+            if was_unconfirmed {
+                tracing::warn!("the saved totals do not give the signed ones; reading all forms");
+                return self.confirm_totals(round, progress, checkpoint);
+            }
             self.refuse(&mut progress.refused, checkpoint);
         }
         Ok(statement)

@@ -16,7 +16,7 @@ use crate::checkpoint::Statement;
 use crate::forms::{self, Options};
 use crate::keys::KeyList;
 use crate::receipt::ReceiptProof;
-use crate::totals::TotalsProof;
+use crate::totals::{SavedTree, TotalsProof};
 
 fn one_spelling(parsed: Option<impl Display>, text: &str) {
     if let Some(parsed) = parsed {
@@ -36,6 +36,7 @@ fn item(bytes: &[u8]) {
 /// Gives the input to every parser. Signed and hashed formats have one spelling, and proofs survive a round trip.
 pub fn formats(data: &[u8]) {
     item(data);
+    drop(SavedTree::decode(data));
     (1..=3).filter_map(|width| tile::entries(data, width)).flatten().for_each(item);
     let Ok(text) = str::from_utf8(data) else { return };
     one_spelling(Tile::parse(text).map(|tile| tile.path()), text);

@@ -14,7 +14,7 @@ use tally::station::{EventKind, TallyState};
 use tlog::tree::{Frontier, Hash, TreeHead, leaf_hash};
 
 use crate::forms::{self, Options};
-use crate::totals::{Sums, TableRow, TotalsTree, district_of};
+use crate::totals::{Sums, TableRow, TotalsTree, district_of, villages};
 
 /// Why an entry cannot be counted.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
@@ -141,9 +141,15 @@ impl Recount {
 
     /// The sum tree. Recomputes the districts that have changed since the last call.
     pub fn totals(&mut self) -> &TotalsTree {
-        let stations = |contest, district| Ok::<_, Infallible>(rows(&self.forms, contest, district));
-        let Ok(()) = self.tree.update(std::mem::take(&mut self.changed), stations);
+        let changed: Vec<_> = std::mem::take(&mut self.changed).into_iter().collect();
+        self.recompute(&changed);
         &self.tree
+    }
+
+    fn recompute(&mut self, districts: &[(ContestId, RegionCode)]) {
+        let mut table =
+            |(contest, district), _| Ok::<_, Infallible>(villages(&rows(&self.forms, contest, district)));
+        let Ok(()) = self.tree.update(districts, &mut table);
     }
 
     /// The sums of any region; `None` if it has no form.
@@ -153,13 +159,12 @@ impl Recount {
         }
         let own = (contest, RegionCode::NATION)..;
         let below = self.changed.range(own).take_while(|(id, _)| *id == contest);
-        let below: BTreeSet<_> = below.filter(|(_, district)| region.contains(*district)).copied().collect();
+        let below: Vec<_> = below.filter(|(_, district)| region.contains(*district)).copied().collect();
         for district in &below {
             self.changed.remove(district);
         }
-        let stations = |contest, district| Ok::<_, Infallible>(rows(&self.forms, contest, district));
-        let Ok(()) = self.tree.update(below, stations);
-        self.tree.sums(contest, region).cloned()
+        self.recompute(&below);
+        self.tree.sums(contest, region)
     }
 
     /// The digest and numbers of a station's form; `None` if it has none.

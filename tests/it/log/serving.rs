@@ -1,9 +1,9 @@
 //! Nodes keep signing when one fails, and the routes of the log refuse what they cannot serve.
 
-use kit::country::{CONTEST, stations};
+use kit::country::{CONTEST, VILLAGES, stations};
 use tests::cluster::Cluster;
 use tests::program::{rakit, write_file};
-use tests::{client, wait};
+use tests::{client, register, wait};
 
 use super::go_client::{checkpoint_of, write};
 use super::verify_fixture::{command, totals_of};
@@ -59,6 +59,45 @@ async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     let replaced = cluster.public(first, "/log/keys").await.text;
     assert_eq!(replaced.lines().filter(|line| !keys.contains(line)).count(), 1, "{replaced}");
     refusals(&cluster, &stations).await;
+}
+
+#[tokio::test]
+async fn a_restarted_node_reads_its_saved_totals_and_replaces_wrong_ones() {
+    /// The place of the log index in the file.
+    const INDEX: std::ops::Range<usize> = 37..45;
+    let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    let (stations, node) = (stations(), cluster.nodes()[0].clone());
+    let file = node.dir.join("data/totals.tree");
+    write(&cluster.admin(0).await, &stations[..1], 0).await;
+    let first = wait::until("the saved totals", async || std::fs::read(&file).ok()).await;
+    // Another village, so that the old tree lacks it whole.
+    write(&cluster.admin(0).await, &stations[200..201], 0).await;
+    let signed = totals_of(&cluster, 2).await;
+    let index: u64 = signed.lines().find_map(|line| line.strip_prefix("index ")?.parse().ok()).unwrap();
+    let mut mislabelled = first.clone();
+    mislabelled[INDEX].copy_from_slice(&index.to_be_bytes());
+    let mut cut = first.clone();
+    cut.pop();
+    // The lines that the node's log has after each start.
+    for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
+        // After a kill the state may pass an older checkpoint, for which the mislabelled tree is right.
+        if rejected == 0 {
+            cluster.kill(0).await;
+        } else {
+            cluster.terminate(0).await;
+        }
+        std::io::Write::write_all(&mut std::fs::File::create(&file).unwrap(), &bytes).unwrap();
+        cluster.start(0);
+        cluster.ready(0).await;
+        assert_eq!(totals_of(&cluster, 2).await, signed);
+        let proof = format!("/log/totals/{CONTEST}/{}", stations[200]);
+        wait::until("a proof", async || (cluster.public(0, &proof).await.status == 200).then_some(())).await;
+        let log = std::fs::read_to_string(&node.log).unwrap();
+        let lines = ["read the saved totals", "do not give the signed", "contradicts"]
+            .map(|text| log.matches(text).count());
+        assert_eq!(lines, [read, rejected, 0], "{log}");
+    }
 }
 
 /// The log has the first six stations.

@@ -17,7 +17,7 @@ use crate::checkpoint::Statement;
 use crate::error::ProofError;
 use crate::forms::{self, Options};
 use crate::recount::{CheckedEntry, Recount, RecountError};
-use crate::totals::{SignedTotals, TotalsProof, TotalsTree, advance};
+use crate::totals::{SavedTree, SignedTotals, TotalsProof, TotalsTree, advance};
 
 fn entry() -> Entry {
     Entry {
@@ -119,6 +119,27 @@ fn no_number_of_a_totals_proof_can_be_changed() {
     inflated.tables[3][0].sums.totals.votes[0] += 1;
     assert_eq!(inflated.verify(), Err(ProofError::Sum(station(0).village())));
     assert!(TotalsProof { tables: proof.tables[1..].to_vec(), ..proof }.verify().is_err());
+}
+
+#[test]
+fn a_saved_tree_keeps_its_bytes_and_no_damage_to_it_passes() {
+    let mut world = World::new(16);
+    world.report(0..16);
+    let tree = advance(&world, (&TotalsTree::default(), 0), world.index(), &mut || true).unwrap().unwrap();
+    let saved = SavedTree { log: [7; 16], index: 258, tree };
+    let bytes: Vec<u8> = saved.encode().flatten().collect();
+    assert_eq!(hex(&bytes), include_str!("saved-tree-v1.hex").trim());
+    let read = SavedTree::decode(&bytes).unwrap();
+    assert_eq!((read.log, read.index, read.tree.root()), (saved.log, saved.index, saved.tree.root()));
+    for place in 0..bytes.len() {
+        assert!(SavedTree::decode(&bytes[..place]).is_none(), "cut at {place}");
+        let mut changed = bytes.clone();
+        changed[place] ^= 1;
+        // A wrong log or index shows when the tree is compared with a signed one.
+        let passes = SavedTree::decode(&changed)
+            .is_some_and(|read| (read.log, read.index) == (saved.log, saved.index));
+        assert!(!passes, "byte {place}");
+    }
 }
 
 proptest! {

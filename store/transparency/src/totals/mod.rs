@@ -4,12 +4,14 @@
 //! recount from files reach the same root.
 
 mod proof;
+mod saved;
 mod state;
 mod table;
 mod tree;
 
 pub use self::proof::{HEADER, ProvenTotals, TotalsProof};
+pub use self::saved::SavedTree;
 pub use self::state::{SignedTotals, advance};
 pub use self::table::{Sums, TableRow};
 pub use self::tree::TotalsTree;
-pub(crate) use self::tree::district_of;
+pub(crate) use self::tree::{district_of, villages};

@@ -14,7 +14,7 @@ use tlog::note::Note;
 
 use super::proof::TotalsProof;
 use super::table::TableRow;
-use super::tree::{TotalsTree, district_of, villages};
+use super::tree::{TotalsTree, district_of, replace, villages};
 use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
@@ -27,18 +27,32 @@ pub fn advance<Q: StateQueries + ?Sized>(
     to: u64,
     go_on: &mut dyn FnMut() -> bool,
 ) -> Result<Option<TotalsTree>, Q::Error> {
-    let mut districts = BTreeSet::new();
+    let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
     if from != to {
         let first = RowKey::Change(from.min(to).saturating_add(1), 0);
         state.rows(&first, &RowKey::Change(from.max(to), u16::MAX), &mut |key, row| {
-            let change = Change::in_feed(&key, &row);
-            districts.extend(change.map(|(_, change)| (change.contest, district_of(change.station))));
+            if let Some((_, Change { contest, station, .. })) = Change::in_feed(&key, &row) {
+                changed.entry((contest, district_of(station))).or_default().insert(station.village());
+            }
             ControlFlow::Continue(())
         })?;
     }
-    let mut tree = tree.clone();
-    let updated = tree.update(districts, |contest, district| {
-        if go_on() { stations(state, contest, district, to).map_err(Some) } else { Err(None) }
+    let (mut tree, districts) = (tree.clone(), changed.keys().copied().collect::<Vec<_>>());
+    let mut forms = PastForms { state, index: to, region: RegionCode::NATION, withdrawn: BTreeMap::new() };
+    let updated = tree.update(&districts, &mut |place, mut table| {
+        if !go_on() {
+            return Err(None);
+        }
+        let changed: Vec<RegionCode> = changed.remove(&place).into_iter().flatten().collect();
+        // Reading on through one unchanged village costs less than a new scan.
+        let rank = |village: &RegionCode| table.partition_point(|row| row.code <= village.number());
+        let runs: Vec<_> =
+            changed.chunk_by(|left, right| rank(right) <= rank(left).saturating_add(2)).collect();
+        for (first, last) in runs.into_iter().filter_map(|run| run.first().zip(run.last())) {
+            let rows = villages(&forms.rows(place.0, *first, *last).map_err(Some)?);
+            replace(&mut table, first.number()..=last.number(), rows);
+        }
+        Ok(table)
     });
     match updated {
         Ok(()) => Ok(Some(tree)),
@@ -47,38 +61,68 @@ pub fn advance<Q: StateQueries + ?Sized>(
     }
 }
 
-/// The rows of a district's forms at a log index.
-fn stations<Q: StateQueries + ?Sized>(
-    state: &Q,
-    contest: ContestId,
-    district: RegionCode,
+/// Reads forms as they were at a log index.
+struct PastForms<'a, Q: ?Sized> {
+    state: &'a Q,
     index: u64,
-) -> Result<Vec<TableRow>, Q::Error> {
-    let Some((first, last)) = district.station_range() else { return Ok(Vec::new()) };
-    let (mut rows, mut changed) = (BTreeMap::new(), Vec::new());
-    for family in [RowKey::Tally, RowKey::SetAside] {
-        state.rows(&family(contest, first), &family(contest, last), &mut |key, row| {
-            if let (
-                RowKey::Tally(_, station) | RowKey::SetAside(_, station),
-                Row::Tally(tally) | Row::SetAside(tally),
-            ) = (&key, &row)
-            {
-                if tally.index > index {
-                    changed.push(Change { contest, station: *station, event: tally.events });
-                } else if matches!(row, Row::Tally(_)) {
-                    rows.insert(
-                        *station,
-                        TableRow::of_station(*station, tally.digest, &tally.form, tally.state),
-                    );
+    /// The region that all reads are in.
+    region: RegionCode,
+    /// For each contest that was read: the last events of the forms that were set aside after that index.
+    withdrawn: BTreeMap<ContestId, Vec<Change>>,
+}
+
+impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
+    /// The rows of the forms from one village to another, in order.
+    fn rows(
+        &mut self,
+        contest: ContestId,
+        first: RegionCode,
+        last: RegionCode,
+    ) -> Result<Vec<TableRow>, Q::Error> {
+        let Some(((first, _), (_, last))) = first.station_range().zip(last.station_range()) else {
+            return Ok(Vec::new());
+        };
+        let (mut rows, mut changed) = (Vec::new(), self.withdrawn(contest)?.to_vec());
+        changed.retain(|change| (first..=last).contains(&change.station));
+        self.state.rows(&RowKey::Tally(contest, first), &RowKey::Tally(contest, last), &mut |key, row| {
+            if let (RowKey::Tally(_, station), Row::Tally(tally)) = (key, row) {
+                if tally.index > self.index {
+                    changed.push(Change { contest, station, event: tally.events });
+                } else {
+                    rows.push(TableRow::of_station(station, tally.digest, &tally.form, tally.state));
                 }
             }
             ControlFlow::Continue(())
         })?;
+        for last in changed {
+            rows.extend(earlier_row(self.state, last, self.index)?);
+        }
+        rows.sort_by_key(|row| row.code);
+        Ok(rows)
     }
-    for last in changed {
-        rows.extend(earlier_row(state, last, index)?.map(|row| (last.station, row)));
+
+    fn withdrawn(&mut self, contest: ContestId) -> Result<&[Change], Q::Error> {
+        let mut found = Vec::new();
+        if !self.withdrawn.contains_key(&contest)
+            && let Some((first, last)) = self.region.station_range()
+        {
+            self.state.rows(
+                &RowKey::SetAside(contest, first),
+                &RowKey::SetAside(contest, last),
+                &mut |key, row| {
+                    if let (RowKey::SetAside(_, station), Row::SetAside(tally)) = (key, row) {
+                        found.extend((tally.index > self.index).then_some(Change {
+                            contest,
+                            station,
+                            event: tally.events,
+                        }));
+                    }
+                    ControlFlow::Continue(())
+                },
+            )?;
+        }
+        Ok(self.withdrawn.entry(contest).or_insert(found))
     }
-    Ok(rows.into_values().collect())
 }
 
 /// The row of a form that has changed since a log index; `None` if the station had no form then.
@@ -134,18 +178,15 @@ impl SignedTotals {
         let Some((position, contests, path)) = self.tree.contest_path(contest).filter(|_| same_log) else {
             return Ok(None);
         };
-        let district = district_of(station);
-        let mut forms = stations(state, contest, district, *index)?;
+        let village = station.village();
+        let forms = PastForms { state, index: *index, region: village, withdrawn: BTreeMap::new() }
+            .rows(contest, village, village)?;
         if !forms.iter().any(|row| row.code == station.number()) {
             return Ok(None);
         }
         let mut tables: Vec<_> =
-            district.ancestry().skip(1).map(|region| self.tree.table(contest, region)).collect();
+            village.ancestry().skip(1).map(|region| self.tree.table(contest, region)).collect();
         tables.reverse();
-        tables.push(villages(&forms));
-        forms.retain(|row| {
-            StationCode::new(row.code).is_some_and(|other| other.village() == station.village())
-        });
         tables.push(forms);
         let note = with_cosignatures(self.note.clone(), &*state.signatures()?);
         Ok(Some(TotalsProof { contest, position, contests, station, path, tables, note }))

@@ -85,13 +85,18 @@ impl TableRow {
 
     /// The row of a region in its parent's table.
     pub(super) fn of_table(code: u64, table: &[Self]) -> Self {
-        let hash = Sha256::new_with_prefix(COMMITMENT_PREFIX).chain_update(encode(table)).finalize().into();
+        Self::of_encoded(code, table, &encode(table))
+    }
+
+    /// Like [`Self::of_table`], for a caller that has the table's bytes.
+    pub(super) fn of_encoded(code: u64, table: &[Self], bytes: &[u8]) -> Self {
+        let hash = Sha256::new_with_prefix(COMMITMENT_PREFIX).chain_update(bytes).finalize().into();
         Self { code, hash, sums: Sums::of_rows(table) }
     }
 }
 
 pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
-    let mut bytes = Vec::new();
+    let mut bytes = Vec::with_capacity(table.len().saturating_mul(128));
     for TableRow { code, hash, sums } in table {
         bytes.extend(code.to_be_bytes());
         bytes.extend(hash);

@@ -1,18 +1,19 @@
-//! The upper levels of the sum tree, from the districts to the root.
+//! The sum tree from the villages to the root.
 //!
-//! Invariant: villages and stations are not kept, because they would take 100 times the memory. The caller supplies the
-//! forms of a district when they are needed.
+//! Invariant: the rows of stations are not kept, because they would take ten times the memory. The caller reads the
+//! forms of a village when they are needed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use tally::ids::ContestId;
-use tally::region::{RegionCode, StationCode};
+use tally::region::{Level, RegionCode, StationCode};
 use tally::units::to_u64;
 use tlog::proof::inclusion_ranges;
 use tlog::tree::{Frontier, Hash, leaf_hash};
 
-use super::table::{Sums, TableRow};
+use super::table::{self, Sums, TableRow};
 
 /// The district of a station.
 pub(crate) fn district_of(station: StationCode) -> RegionCode {
@@ -26,64 +27,96 @@ pub(super) fn contest_leaf(contest: ContestId, nation: &Hash) -> Hash {
 }
 
 /// The table of a district, from the rows of its stations in order.
-pub(super) fn villages(stations: &[TableRow]) -> Vec<TableRow> {
+pub(crate) fn villages(stations: &[TableRow]) -> Vec<TableRow> {
     let village = |row: &TableRow| StationCode::new(row.code).map_or(0, |station| station.village().number());
     let tables = stations.chunk_by(|left, right| village(left) == village(right));
     tables.filter_map(|table| Some(TableRow::of_table(village(table.first()?), table))).collect()
 }
 
-/// The commitments and sums of all districts and the regions above them. A clone shares the rows.
+/// Replaces the rows of a table that have these codes.
+pub(super) fn replace(
+    table: &mut Vec<TableRow>,
+    codes: RangeInclusive<u64>,
+    rows: impl IntoIterator<Item = TableRow>,
+) {
+    let first = table.partition_point(|row| row.code < *codes.start());
+    let end = table.partition_point(|row| row.code <= *codes.end());
+    table.splice(first..end, rows);
+}
+
+/// A region in a contest.
+type Place = (ContestId, RegionCode);
+
+/// The tables of all districts and the regions above them. A clone shares them.
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
-    rows: BTreeMap<(ContestId, RegionCode), Arc<TableRow>>,
+    /// Encoded, which takes a sixth of the memory with long ballots.
+    tables: BTreeMap<Place, Arc<[u8]>>,
     leaves: BTreeMap<ContestId, Hash>,
 }
 
 impl TotalsTree {
-    /// Recomputes districts and all above them. `stations` gives the rows of a district's forms, in order. After an
-    /// error the tree is unusable.
+    /// Recomputes districts, given in order, and all above them. `renewed` turns a district's old table into its new
+    /// one. After an error the tree is unusable.
     pub(crate) fn update<E>(
         &mut self,
-        mut regions: BTreeSet<(ContestId, RegionCode)>,
-        mut stations: impl FnMut(ContestId, RegionCode) -> Result<Vec<TableRow>, E>,
+        districts: &[Place],
+        renewed: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
     ) -> Result<(), E> {
-        for &(contest, district) in &regions {
-            self.set(contest, district, &villages(&stations(contest, district)?));
-        }
-        while !regions.is_empty() {
-            regions =
-                regions.iter().filter_map(|(contest, region)| Some((*contest, region.parent()?))).collect();
-            for &(contest, region) in &regions {
-                self.set(contest, region, &self.table(contest, region));
-            }
+        for below in districts.chunk_by(|left, right| left.0 == right.0) {
+            let Some(&(contest, _)) = below.first() else { continue };
+            match self.renew((contest, RegionCode::NATION), below, renewed)? {
+                Some(nation) => self.leaves.insert(contest, contest_leaf(contest, &nation.hash)),
+                None => self.leaves.remove(&contest),
+            };
         }
         Ok(())
     }
 
-    fn set(&mut self, contest: ContestId, region: RegionCode, table: &[TableRow]) {
-        let row = (!table.is_empty()).then(|| TableRow::of_table(region.number(), table));
-        if region == RegionCode::NATION {
-            match &row {
-                Some(row) => self.leaves.insert(contest, contest_leaf(contest, &row.hash)),
-                None => self.leaves.remove(&contest),
-            };
+    /// Returns the region's new row; `None` if it has no form.
+    fn renew<E>(
+        &mut self,
+        (contest, region): Place,
+        districts: &[Place],
+        renewed: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
+    ) -> Result<Option<TableRow>, E> {
+        let mut table = self.table(contest, region);
+        if region.level() == Level::District {
+            table = renewed((contest, region), table)?;
+        } else {
+            let child =
+                |(_, district): &Place| district.ancestry().find(|above| above.parent() == Some(region));
+            for below in districts.chunk_by(|left, right| child(left) == child(right)) {
+                let Some(child) = below.first().and_then(child) else { continue };
+                let row = self.renew((contest, child), below, renewed)?;
+                replace(&mut table, child.number()..=child.number(), row);
+            }
         }
-        match row {
-            Some(row) => self.rows.insert((contest, region), Arc::new(row)),
-            None => self.rows.remove(&(contest, region)),
-        };
+        if table.is_empty() {
+            self.tables.remove(&(contest, region));
+            return Ok(None);
+        }
+        let bytes = table::encode(&table);
+        let row = TableRow::of_encoded(region.number(), &table, &bytes);
+        self.tables.insert((contest, region), bytes.into());
+        Ok(Some(row))
     }
 
-    /// The table of a regency, a province or the nation.
+    /// The table of a district or a region above.
     pub(super) fn table(&self, contest: ContestId, region: RegionCode) -> Vec<TableRow> {
-        let Some((first, last)) = region.children() else { return Vec::new() };
-        self.rows.range((contest, first)..=(contest, last)).map(|(_, row)| TableRow::clone(row)).collect()
+        self.tables.get(&(contest, region)).and_then(|bytes| table::decode(bytes)).unwrap_or_default()
+    }
+
+    /// The encoded tables of all districts, in order.
+    pub(super) fn districts(&self) -> impl Iterator<Item = (ContestId, RegionCode, &[u8])> {
+        let districts = self.tables.iter().filter(|((_, region), _)| region.level() == Level::District);
+        districts.map(|(&(contest, district), table)| (contest, district, &**table))
     }
 
     /// The sums of a district or a region above; `None` if it has no form.
     #[must_use]
-    pub fn sums(&self, contest: ContestId, region: RegionCode) -> Option<&Sums> {
-        self.rows.get(&(contest, region)).map(|row| &row.sums)
+    pub fn sums(&self, contest: ContestId, region: RegionCode) -> Option<Sums> {
+        Some(Sums::of_rows(&self.table(contest, region))).filter(|sums| sums.reported > 0)
     }
 
     /// The contests that have a form, in order.

@@ -1,0 +1,59 @@
+//! The bytes of a saved sum tree, which spares a node the reading of all forms at its start.
+//!
+//! Invariant: only the districts' tables are saved. All above them is computed again and must give the saved root.
+
+use std::collections::BTreeMap;
+
+use tally::ids::ContestId;
+use tally::region::{Level, RegionCode};
+use tally::units::to_u64;
+use tlog::tree::Hash;
+
+use super::table;
+use super::tree::TotalsTree;
+use crate::encoding::{put_varint, take, take_varint};
+
+const HEADER: &[u8] = b"rakit/totals-tree@v1\n";
+
+/// The tree at one index of one log.
+#[derive(Clone, Debug)]
+pub struct SavedTree {
+    /// The log's identifier.
+    pub log: [u8; 16],
+    /// The log index.
+    pub index: u64,
+    /// The tree.
+    pub tree: TotalsTree,
+}
+
+impl SavedTree {
+    /// The bytes, in parts: a header, and then one for each district.
+    pub fn encode(&self) -> impl Iterator<Item = Vec<u8>> {
+        let header = [HEADER, &self.log, &self.index.to_be_bytes(), &self.tree.root()].concat();
+        let districts = self.tree.districts().map(|(contest, district, table)| {
+            let mut bytes = contest.bytes().to_vec();
+            put_varint(&mut bytes, district.number());
+            put_varint(&mut bytes, to_u64(table.len()));
+            bytes.extend_from_slice(table);
+            bytes
+        });
+        std::iter::once(header).chain(districts)
+    }
+
+    /// `None` if the bytes are damaged or of another version.
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        let rest = &mut bytes.strip_prefix(HEADER)?;
+        let (log, index, root): (_, _, Hash) = (take(rest)?, u64::from_be_bytes(take(rest)?), take(rest)?);
+        let mut tables = BTreeMap::new();
+        while !rest.is_empty() {
+            let contest = ContestId::from_bytes(take(rest)?)?;
+            let district = RegionCode::new(Level::District, take_varint(rest)?)?;
+            let length = usize::try_from(take_varint(rest)?).ok()?;
+            tables.insert((contest, district), rest.split_off(..length)?);
+        }
+        let (mut tree, districts) = (TotalsTree::default(), tables.keys().copied().collect::<Vec<_>>());
+        let mut saved = |district, _| tables.get(&district).copied().and_then(table::decode).ok_or(());
+        tree.update(&districts, &mut saved).ok()?;
+        (tree.root() == root).then_some(Self { log, index, tree })
+    }
+}
