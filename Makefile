@@ -92,7 +92,7 @@ doc: compilers
 	cargo test $(cargo_flags) --doc --quiet
 
 # The load generator is optimised too, or it would measure itself.
-bench: ## writes beside etcd, public pages beside nginx, the disk; ARGS="--rounds 3"
+bench: ## writes beside etcd and PostgreSQL, public pages beside nginx, the disk; ARGS="--rounds 3"
 	@.ci/setup acceptance measure
 	cargo build --profile production $(cargo_flags) --bin rakit --bin rakit-bench
 	$(production)/rakit-bench $(ARGS)

@@ -10,12 +10,10 @@ use uuid::Uuid;
 use crate::connection::{Connection, Request};
 use crate::load::Writer;
 
-const VILLAGES: u32 = 4_000;
+const VILLAGES: u32 = 20_000;
 const STATIONS_PER_VILLAGE: u32 = 10;
 /// Forms that a station cycles through, so that each correction changes something.
 const REVISIONS: u32 = 4;
-/// Distance between the stations of two single writes of a client. Each lands in another village.
-const STRIDE: usize = 11;
 
 /// The JSON of every form. Those of a village differ from each other.
 static FORMS: LazyLock<Vec<String>> = LazyLock::new(|| {
@@ -67,6 +65,8 @@ pub(crate) fn stations() -> Vec<Station> {
 /// The stations that one client writes to, in turn.
 pub(crate) struct Share<'a> {
     stations: &'a mut [Station],
+    /// The positions of the stations in random order, first those with the fewest forms.
+    shuffled: Vec<usize>,
     place: usize,
 }
 
@@ -74,17 +74,28 @@ impl<'a> Share<'a> {
     /// Divides the stations among clients.
     pub(crate) fn divide(stations: &'a mut [Station], clients: usize) -> impl Iterator<Item = Self> {
         let count = stations.len() / clients;
-        stations.chunks_exact_mut(count).map(|stations| Self { stations, place: 0 })
+        stations.chunks_exact_mut(count).map(|stations| {
+            let mut shuffled: Vec<usize> = (0..stations.len()).collect();
+            shuffled.sort_by_cached_key(|place| (stations[*place].revision, Uuid::new_v4()));
+            Self { stations, shuffled, place: 0 }
+        })
+    }
+
+    fn advance(&mut self) -> usize {
+        let next = (self.place + 1) % self.stations.len();
+        std::mem::replace(&mut self.place, next)
     }
 
     /// The station of the next single write.
     pub(crate) fn scattered(&mut self) -> &mut Station {
-        self.advance(STRIDE)
+        let place = self.advance();
+        &mut self.stations[self.shuffled[place]]
     }
 
-    fn advance(&mut self, step: usize) -> &mut Station {
-        self.place = (self.place + step) % self.stations.len();
-        &mut self.stations[self.place]
+    /// The station of a batch's next form.
+    fn adjacent(&mut self) -> &mut Station {
+        let place = self.advance();
+        &mut self.stations[place]
     }
 }
 
@@ -119,7 +130,7 @@ impl FormWriter<'_> {
     async fn batch(&mut self) -> Result<u32, String> {
         let mut body = String::from(r#"{"items":["#);
         for _ in 0..self.rows {
-            let station = self.share.advance(1);
+            let station = self.share.adjacent();
             let (key, code, revision, form) =
                 (Uuid::new_v4(), &station.code, station.revision, station.form());
             write!(

@@ -1,4 +1,4 @@
-//! `rakit-bench` compares writes with etcd and public pages with nginx, on the same machine in the same run.
+//! `rakit-bench` compares writes with etcd and PostgreSQL, and public pages with nginx, on the same machine in the same run.
 //!
 //! Invariants: the two sides of a comparison alternate (A B A B), carry the same bytes, use TLS where Rakit does, and
 //! flush to the same real disk. The load generator's own CPU use is reported separately.
@@ -24,6 +24,7 @@ mod load;
 mod officers;
 mod pages;
 mod photos;
+mod postgres;
 mod report;
 mod servers;
 mod wire;
@@ -36,18 +37,18 @@ use clap::Parser;
 
 use report::Report;
 
-/// Compares writes with etcd and public pages with nginx, and measures the disk.
+/// Compares writes with etcd and PostgreSQL and public pages with nginx, and measures the disk.
 #[derive(Parser)]
 #[command(name = "rakit-bench")]
 struct Arguments {
-    /// Of the writes, measure only this load, such as "64 clients"
+    /// Of the writes, measure only this load, such as "64 clients"; may be repeated
     #[arg(long, value_name = "NAME")]
-    load: Option<String>,
+    load: Vec<String>,
     /// Rounds of each comparison
     #[arg(long, default_value_t = 5)]
     rounds: u32,
-    /// Seconds per side and round
-    #[arg(long, default_value_t = 4, value_name = "SECONDS")]
+    /// Seconds per side and round; with less than 10, writes miss flushes and signed totals
+    #[arg(long, default_value_t = 10, value_name = "SECONDS")]
     seconds: u64,
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]

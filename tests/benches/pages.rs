@@ -89,7 +89,7 @@ pub(crate) struct WrkResult {
     bytes: f64,
 }
 
-/// Waits until the server is idle, so that background work from loading data is not counted as the cost of pages.
+/// Waits until the server is idle, so that background work from loading data is not counted as the cost of a load.
 pub(crate) async fn rests(pid: i32) {
     const LOOK: Duration = Duration::from_secs(1);
     const BUSY_MS_MAX: u64 = 80;

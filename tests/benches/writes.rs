@@ -1,4 +1,4 @@
-//! Compares acknowledged writes with etcd puts of the same bytes.
+//! Compares acknowledged writes with etcd puts of the same bytes, and with PostgreSQL inserts.
 //!
 //! Invariant: each round starts a new cluster of each system, one after the other, so neither pays for the other's
 //! background work.
@@ -15,6 +15,8 @@ use crate::connection::{Connection, Protocol};
 use crate::etcd::{self, PutWriter};
 use crate::forms::{self, FormWriter, Share};
 use crate::load::{Sample, Writer, drive, percentile};
+use crate::pages::rests;
+use crate::postgres;
 use crate::report::{Report, Row};
 use crate::servers::Rakit;
 
@@ -44,10 +46,11 @@ const fn alike(name: &'static str, load: Load) -> Scenario {
 }
 
 const CROWD: Load = Load { clients: 64, nodes: &[0, 1, 2] };
+const CROWD_NAME: &str = "64 clients";
 const SCENARIOS: [Scenario; 6] = [
     alike("1 client at the leader", Load { clients: 1, nodes: &[0] }),
     alike("1 client at a follower", Load { clients: 1, nodes: &[1] }),
-    alike("64 clients", CROWD),
+    alike(CROWD_NAME, CROWD),
     Scenario { protocol: Protocol::Http2, ..alike("64 clients over HTTP/2", CROWD) },
     alike("16 clients", Load { clients: 16, ..CROWD }),
     Scenario {
@@ -74,6 +77,10 @@ impl Turn {
     /// `amount` for each acknowledged row; NaN if there were none.
     fn per_row(&self, amount: u64) -> f64 {
         number(amount) / f64::from(self.sample.rows)
+    }
+
+    fn rate(&self) -> f64 {
+        f64::from(self.sample.rows) / self.sample.seconds
     }
 
     fn latency_ms(&self, share: f64) -> f64 {
@@ -110,8 +117,7 @@ fn threads_since(before: &Threads, pids: &[i32]) -> Threads {
 }
 
 async fn idle_percent(pids: &[i32], time: Duration) -> f64 {
-    // Lets the work that follows the start end first.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    rests(pids[0]).await;
     let before = threads(pids);
     tokio::time::sleep(time).await;
     number(threads_since(&before, pids).values().sum()) / 3.0 / time.as_secs_f64() / 10_000.0
@@ -176,7 +182,7 @@ fn record(report: &mut Report, (part, name): (&str, &str), rakit: &[&Turn], etcd
         let [rakit, etcd] = [rakit, etcd].map(|turns| turns.iter().copied().map(figure).collect());
         report.add(Row::pair(part, &format!("{name}: {what}"), unit, rakit, etcd));
     };
-    pair("acknowledged", "rows/s", &|turn| f64::from(turn.sample.rows) / turn.sample.seconds);
+    pair("acknowledged", "rows/s", &Turn::rate);
     pair("servers' CPU", "us/row", &|turn| turn.per_row(turn.server_us));
     pair("latency p50 of a request", "ms", &|turn| turn.latency_ms(0.50));
     pair("latency p99 of a request", "ms", &|turn| turn.latency_ms(0.99));
@@ -200,20 +206,39 @@ fn record(report: &mut Report, (part, name): (&str, &str), rakit: &[&Turn], etcd
 
 /// Runs all rounds with the data in `folder`, and reports them as `part`.
 pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, report: &mut Report) {
+    let form = forms::stations()[0].form();
     report.note(format!(
         "peer of {part}: {}, three members, defaults; values of {} bytes",
         kit::etcd::version().await.unwrap_or_default(),
-        forms::stations()[0].form().len()
+        form.len()
     ));
     let time = Duration::from_secs(arguments.seconds);
     let chosen = |scenario: &&Scenario| {
-        arguments.load.as_ref().is_none_or(|name| scenario.name.split(',').next() == Some(name))
+        arguments.load.is_empty()
+            || arguments.load.iter().any(|name| scenario.name.split(',').next() == Some(name))
     };
     let scenarios: Vec<&Scenario> = SCENARIOS.iter().filter(chosen).collect();
-    let (mut rakit, mut etcd) = (Vec::new(), Vec::new());
+    let crowd = scenarios.iter().position(|scenario| scenario.name == CROWD_NAME);
+    let (mut rakit, mut etcd, mut postgres) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..arguments.rounds {
         rakit.push(rakit_round(folder, &scenarios, time).await);
         etcd.push(etcd_round(folder, &scenarios, time).await);
+        if crowd.is_some() {
+            postgres.push(postgres::round(folder, time, CROWD.clients, form).await);
+        }
+    }
+    if let Some(crowd) = crowd {
+        for (place, load) in postgres::LOADS.into_iter().enumerate() {
+            let ours = rakit.iter().map(|round| round.turns[crowd].rate()).collect();
+            let theirs = postgres.iter().map(|rates| rates[place]).collect();
+            report.add(Row::pair(
+                part,
+                &format!("{CROWD_NAME}: PostgreSQL that {load}"),
+                "rows/s",
+                ours,
+                theirs,
+            ));
+        }
     }
     for (place, scenario) in scenarios.iter().enumerate() {
         let [rakit, etcd] =
