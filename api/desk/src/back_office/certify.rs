@@ -41,7 +41,13 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         );
         let answer = visitor.client.read::<Forms>(path).await?;
         frame = frame.of(answer.node, answer.index);
-        let mut blocks = vec![Block::Form(picking(&visitor, &contests, &place, &answer.value.forms))];
+        let mut forms = Vec::new();
+        for form in answer.value.forms {
+            if !steps::lacks_photo(&visitor, contest, &form).await? {
+                forms.push(form);
+            }
+        }
+        let mut blocks = vec![Block::Form(picking(&visitor, &contests, &place, &forms))];
         if let Some(next) = &answer.value.next {
             blocks.push(Block::Links(vec![Link::new(
                 address::with(&visitor, "lanjut", next),

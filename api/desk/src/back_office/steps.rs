@@ -1,7 +1,7 @@
 //! The steps that an account is offered on a form: only those that the cluster would accept.
 
 use api_contract::dto::catalog::ContestPage;
-use api_contract::dto::forms::Forms;
+use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::dto::stations::TallyPage;
 use api_contract::limits::LIST_MAX;
 use api_site::web::level_words;
@@ -21,6 +21,24 @@ pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'stati
     allowed.map(|level| (level.name(), level_words(level.name()))).collect()
 }
 
+/// Whether a form has confirmed a broken rule and still waits for its photo.
+fn needs_awaited_photo(tally: &TallyPage) -> bool {
+    tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
+        && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name())
+}
+
+/// Whether a listed form lacks a required photo, without which it cannot be certified.
+pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
+    // The list has no severities, so the few forms in doubt are read.
+    if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
+        return Ok(false);
+    }
+    let path = format!("/api/v1/stations/{}/{contest}", form.station);
+    let tally: TallyPage = visitor.client.read(path).await?.value;
+    let page: ContestPage = visitor.client.read(format!("/api/v1/contests/{}", tally.contest)).await?.value;
+    Ok(page.contest.photo_required && needs_awaited_photo(&tally))
+}
+
 /// What an account may do with a form's revision.
 pub(super) struct Rights {
     pub(super) reads: bool,
@@ -37,9 +55,7 @@ impl Rights {
         if retired || tally.state == "withdrawn" || !visitor.covers(&tally.station) {
             return Ok(None);
         }
-        let lacks_photo = contest.photo_required
-            && tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
-            && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name());
+        let lacks_photo = contest.photo_required && needs_awaited_photo(tally);
         let is_open = matches!(tally.state.as_str(), "reported" | "reviewed" | "disputed" | "held");
         if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
             return Ok(Some(Self { reads: false, approves: false, lacks_photo }));

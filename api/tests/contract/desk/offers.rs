@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::signed_in;
-use crate::world::{FAR, SECOND, STATION, World, form, hashed, misread, tally, uuid};
+use crate::world::{FAR, SECOND, STATION, World, contest, form, hashed, misread, tally, uuid};
 
 async fn reported() -> World {
     let world = World::new().await;
@@ -69,6 +69,28 @@ async fn a_certifier_is_offered_only_levels_that_are_left_to_them() {
     assert!(!certifier.get("/meja/sahkan?keadaan=certified").await.text.contains(STATION));
     let page = signed_in(&world, "admin").await.get(&path).await.text;
     assert!(page.contains("value=\"nation\"") && !page.contains("value=\"province\""), "{page}");
+}
+
+#[tokio::test]
+async fn a_form_without_its_required_photo_is_not_offered_for_certification() {
+    let (world, mut strict) = (reported().await, contest("foto", "0"));
+    strict["photo_required"] = true.into();
+    world.define("contests", &json!({"contests": [strict]})).await;
+    let (admin, reader) = (world.token("admin").await, world.token("pembaca").await);
+    for (station, form) in [(STATION, misread(42)), (SECOND, form())] {
+        let (path, mut body) = (format!("/api/v1/tallies/foto/{station}"), tally(&form));
+        (body["confirm"], body["reason"]) = (json!(["R07", "R31"]), "sesuai kertas".into());
+        let put = world
+            .by(&admin, "PUT", &path, &[("if-none-match", "*"), ("idempotency-key", &uuid())], Some(&body))
+            .await;
+        let (path, body) = (format!("{path}/reviews"), json!({"form": form}));
+        let read = world
+            .by(&reader, "POST", &path, &[("if-match", "\"1\""), ("idempotency-key", &uuid())], Some(&body))
+            .await;
+        assert_eq!((put.status, read.body["state"].as_str()), (201, Some("reviewed")), "{put:?} {read:?}");
+    }
+    let page = signed_in(&world, "pengesah").await.get("/meja/sahkan?pemilihan=foto").await.text;
+    assert!(page.contains(SECOND) && !page.contains(STATION), "{page}");
 }
 
 #[tokio::test]
