@@ -27,7 +27,7 @@
     const stale = failures > 1 || ageMs > AGE_MS_MAX;
     document.body.classList.toggle("stale", stale);
     lost.hidden = !stale;
-    // A planned restart that takes minutes is no longer one.
+    // After two minutes, a planned restart counts as a failure.
     const planned = document.getElementById("per").hasAttribute("data-planned") && ageMs < 120_000;
     lost.className = `verdict ${planned ? "planned" : "bad"}`;
     document.getElementById("usia").textContent = Math.round(ageMs / 1000);
