@@ -6,6 +6,7 @@ use std::path::Path;
 use kit::country;
 use kit::form;
 use serde_json::{Value, json};
+use tests::client::send;
 use tests::cluster::Cluster;
 use tests::program::{path_of, rakit, run};
 use tests::releases;
@@ -98,4 +99,41 @@ async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothin
     let _stored = cluster.admin(gone).await.put(&country::stations()[0], 0, &body).await.expect_status(201);
     cluster.equal_state().await;
     assert_eq!(starts().await.len(), 3, "a restart with the same release is no news");
+}
+
+/// The releases differ in their style of compaction.
+#[tokio::test]
+async fn each_release_continues_a_state_that_the_other_one_compacted() {
+    /// More than either release lets pile up.
+    const FLUSHES: usize = 14;
+    for release in releases::with_programs() {
+        let mut cluster = Cluster::with_register_at(release.level).await;
+        let (mut stations, data) = (country::stations().into_iter(), cluster.nodes()[2].dir.join("data"));
+        let entries =
+            |dir: &Path| std::fs::read_dir(dir).unwrap().filter_map(|entry| Some(entry.ok()?.path()));
+        let tables = || {
+            let states = entries(&data).filter(|path| text(path).contains("/state-"));
+            states
+                .flat_map(|state| entries(&state))
+                .filter(|path| path.extension() == Some("sst".as_ref()))
+                .count()
+        };
+        for program in [release.program(), path_of("rakit")] {
+            for (votes, station) in (30..).zip(stations.by_ref().take(FLUSHES)) {
+                let body = form::body(&form::of_votes([votes, 20, 10], 1));
+                drop(cluster.admin(2).await.put(&station, 0, &body).await.expect_status(201));
+                cluster.equal_state().await;
+                let snapshot =
+                    cluster.http().post(format!("{}/api/v1/cluster/snapshot", cluster.nodes()[2].ops));
+                drop(send(snapshot.json(&json!({}))).await.unwrap().expect_status(200));
+            }
+            wait::until("a compaction", async || (tables() < FLUSHES).then_some(())).await;
+            cluster.terminate(2).await;
+            let mut fsck = Command::new(&program);
+            drop(run(fsck.arg("fsck").arg(&data)).await.expect_code(0));
+            cluster.start_as(2, &program);
+            cluster.ready(2).await;
+            cluster.equal_state().await;
+        }
+    }
 }

@@ -1,13 +1,12 @@
 //! Every `RocksDB` option that is set, with its reason. All others have the library's default.
 
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, LogLevel, Options,
-    WriteBufferManager,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompactionStyle, DBCompressionType, DBRecoveryMode,
+    LogLevel, Options, WriteBufferManager,
 };
 
-/// Block cache of both databases, write buffers of the state included, in bytes: one node with all 820,161
-/// stations stays below 512 MiB.
-const CACHE_BYTES: usize = 160 * 1024 * 1024;
+/// Block cache of both databases, write buffers of the state included, in bytes. Applying has caches of its own.
+const CACHE_BYTES: usize = 112 * 1024 * 1024;
 /// Write buffers of the state at most, in bytes.
 const STATE_BUFFERS_BYTES: usize = 64 * 1024 * 1024;
 /// One write buffer of the state, in bytes; the cluster layer asks for a flush at about that size anyway.
@@ -120,11 +119,15 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_write_buffer_manager(&shared.state_buffers);
     options.set_write_buffer_size(STATE_BUFFER_BYTES);
     options.set_max_write_buffer_number(4);
-    // Replay after a crash is bounded by flushing often, so small files come often: compact at eight.
-    options.set_level_zero_file_num_compaction_trigger(8);
+    // Request keys are random, so each flushed file overlaps all others. Levels would rewrite their base for every few
+    // small files. Merging runs of similar size takes three fifths of that time. Older releases open the result.
+    options.set_compaction_style(DBCompactionStyle::Universal);
+    // A scan seeks in every run. With 20 runs compaction would take only a tenth less.
+    options.set_level_zero_file_num_compaction_trigger(12);
+    // A second compaction starts only when runs pile up behind a long one.
+    options.set_max_background_jobs(3);
     options.set_level_zero_slowdown_writes_trigger(40);
     options.set_level_zero_stop_writes_trigger(80);
-    options.set_level_compaction_dynamic_level_bytes(true);
     // Fast enough not to be seen in a profile of apply; halves the state.
     options.set_compression_type(DBCompressionType::Lz4);
     // Decisions often look up absent rows, and each lookup checks the memtable first.
