@@ -240,6 +240,7 @@ impl Listeners<'_> {
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));
         runtimes.publisher.spawn(api.read_names());
+        runtimes.publisher.spawn(api.keep_trends(gateway));
         runtimes.ops.spawn(api.keep_history());
         let limits = &self.settings.limits;
         let limited = self.limited(Limits::public(), limits.public_connections);

@@ -66,7 +66,7 @@ use api_desk::intake::rescan::Rescan;
 use api_http::{AddressCounters, ListenerCounters};
 use api_reads::blocking::BlockingPool;
 use api_reads::ports::{
-    ConfirmationTime, Consistency, Ports, ReadError, ReadOptions, StateView, SubmitError,
+    ConfirmationTime, Consistency, DerivedFiles, Ports, ReadError, ReadOptions, StateView, SubmitError,
 };
 use api_reads::slots::SlotPool;
 use api_site::export::region::Exports;
@@ -232,6 +232,11 @@ impl Api {
         let shared = &self.0;
         let queries = Arc::clone(&shared.ports.queries);
         Arc::clone(&shared.search).run(queries, shared.publisher.master_data())
+    }
+
+    /// Keeps the trends current and saved. Call it before the listeners open, and run it in one task per node.
+    pub fn keep_trends(&self, files: Arc<dyn DerivedFiles>) -> impl Future<Output = ()> + Send + 'static {
+        Arc::clone(&self.0.trends).keep(Arc::clone(&self.0.ports.queries), files)
     }
 }
 

@@ -15,8 +15,8 @@ use std::sync::{Arc, OnceLock};
 
 use api_contract::dto::rollout::Rollout;
 use api_reads::ports::{
-    Commands, Consistency, DirtyPages, Freshness, Queries, ReadError, ReadOptions, ShareCache, StateView,
-    SubmitError,
+    Commands, Consistency, DerivedFiles, DirtyPages, Freshness, Queries, ReadError, ReadOptions, ShareCache,
+    StateView, SubmitError,
 };
 use api_site::publisher::Publisher;
 use arc_swap::ArcSwapOption;
@@ -118,6 +118,16 @@ impl Gateway {
     /// Marks the node as not ready because it is about to stop.
     pub fn stopping(&self) {
         self.stopping.store(true, Ordering::Relaxed);
+    }
+}
+
+impl DerivedFiles for Gateway {
+    fn read(&self, name: &str) -> std::io::Result<Option<bytes::Bytes>> {
+        self.cluster.machine().read_derived(name)
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> std::io::Result<()> {
+        self.cluster.machine().write_derived(name, bytes.chunks(64 * 1024))
     }
 }
 

@@ -22,7 +22,7 @@ impl<E: Engine> Machine<E> {
     }
 
     /// Replaces a derived file, unless the disk is nearly full.
-    pub fn write_derived(&self, name: &str, parts: impl Iterator<Item = Vec<u8>>) -> io::Result<()> {
+    pub fn write_derived(&self, name: &str, parts: impl Iterator<Item = impl AsRef<[u8]>>) -> io::Result<()> {
         let (disk, unfinished) = (self.disk(), format!("{name}.new"));
         disk.remove_tree(&unfinished)?;
         if disk.space()?.free_bytes < FREE_BYTES_MIN {
@@ -30,7 +30,7 @@ impl<E: Engine> Machine<E> {
         }
         let (mut parts, mut buffer, mut offset) = (parts.peekable(), Vec::new(), 0);
         while let Some(part) = parts.next() {
-            buffer.extend(part);
+            buffer.extend_from_slice(part.as_ref());
             if buffer.len() >= UNSYNCED_BYTES_MAX || parts.peek().is_none() {
                 disk.write_at(&unfinished, offset, &buffer)?;
                 disk.sync_file(&unfinished)?;

@@ -6,7 +6,7 @@
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod checkpoint;
-mod encoding;
+pub mod encoding;
 pub mod error;
 pub mod forms;
 #[cfg(any(test, fuzzing))]

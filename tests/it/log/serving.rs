@@ -100,6 +100,28 @@ async fn a_restarted_node_reads_its_saved_totals_and_replaces_wrong_ones() {
     }
 }
 
+#[tokio::test]
+async fn a_restarted_node_continues_its_saved_trends() {
+    let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    let (stations, node, path) =
+        (stations(), cluster.nodes()[0].clone(), format!("/api/v1/trend/{CONTEST}/0"));
+    write(&cluster.admin(0).await, &stations[..2], 0).await;
+    wait::until("the saved trends", async || node.dir.join("data/trends").exists().then_some(())).await;
+    write(&cluster.admin(0).await, &stations[2..5], 0).await;
+    let before = cluster.public(0, &path).await.expect_status(200).json();
+    assert_eq!(before["points"].as_array().unwrap().len(), 5);
+    cluster.kill(0).await;
+    cluster.start(0);
+    cluster.ready(0).await;
+    let after = wait::until("the trend", async || {
+        Some(cluster.public(0, &path).await).filter(|page| page.status == 200)
+    });
+    assert_eq!(after.await.json()["points"], before["points"]);
+    let log = std::fs::read_to_string(&node.log).unwrap();
+    assert!(log.contains("read the saved trends") && !log.contains("reading the whole feed"), "{log}");
+}
+
 /// The log has the first six stations.
 async fn refusals(cluster: &Cluster, stations: &[String]) {
     let (reported, silent) = (&stations[0], &stations[6]);

@@ -161,6 +161,14 @@ pub enum DirtyPages {
     All,
 }
 
+/// Files in the node's data directory that only shorten a start. Their reader must check them. Both methods block.
+pub trait DerivedFiles: Send + Sync + 'static {
+    /// `None` if there is no such file.
+    fn read(&self, name: &str) -> std::io::Result<Option<bytes::Bytes>>;
+    /// Replaces a file.
+    fn write(&self, name: &str, bytes: &[u8]) -> std::io::Result<()>;
+}
+
 /// Reading the state.
 pub trait Queries: Send + Sync + 'static {
     /// Returns a view as fresh as requested, or fails within the deadlines of `docs/api.md`.

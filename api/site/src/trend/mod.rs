@@ -1,202 +1,40 @@
 //! Time series of the count, computed from the change feed.
 //!
 //! Invariant: a series depends only on the feed up to the index that was read, so all nodes draw the same lines. The
-//! feed is read only after a reader asks, and never on the path of a write.
+//! feed is never read on the path of a write.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+mod history;
+mod series;
+#[cfg(test)]
+mod tests;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api_contract::dto::text::time;
 use api_contract::dto::trend::{Trend, TrendPoint};
-use api_reads::elections;
-use api_reads::ports::{ChangeEntry, Queries, ReadError, StateView};
+use api_reads::ports::{DerivedFiles, Queries, ReadError, StateView};
 use tally::contest::Contest;
-use tally::election::Election;
-use tally::form::Form;
-use tally::ids::{ContestId, LogTime};
-use tally::region::{Level, RegionCode};
-use tally::station::EventKind;
+use tally::ids::ContestId;
+use tally::region::RegionCode;
 use tokio::sync::{Semaphore, watch};
+use tokio::task::spawn_blocking;
+use tokio::time::Instant;
 
-/// A series that reaches this many points drops every second one.
-const POINTS_MAX: usize = 64;
-/// Longer ballots have no series.
-const OPTIONS_MAX: usize = 64;
-/// A general election needs about 3,000.
-const SERIES_MAX: usize = 8_192;
-/// Events read under one hold of the lock.
-const BATCH_EVENTS: usize = 2_000;
+use self::history::History;
+pub use self::history::find;
+pub(crate) use self::history::{is_kept, subject};
+pub(crate) use self::series::Point;
+use self::series::Series;
+
 /// How long a request waits for the feed to be read. The reading goes on afterwards.
 const WAIT: Duration = Duration::from_secs(3);
-
-/// The sums of a region at one moment.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub(crate) struct Point {
-    pub(crate) at: LogTime,
-    /// Stations whose forms are in the sums.
-    pub(crate) stations: u64,
-    /// In the order of the options.
-    pub(crate) votes: Vec<u64>,
-}
-
-/// One point after every `step` changes: dense while forms arrive, whatever the length of the count.
-#[derive(Default)]
-struct Series {
-    points: Vec<Point>,
-    newest: Point,
-    changes: u64,
-    /// The step is two to this power.
-    halvings: u32,
-}
-
-impl Series {
-    fn change(&mut self, at: LogTime, before: Option<&[u64]>, after: Option<&[u64]>) {
-        let newest = &mut self.newest;
-        let options = newest.votes.len().max(after.map_or(0, <[u64]>::len));
-        newest.votes.resize(options, 0);
-        for (position, sum) in newest.votes.iter_mut().enumerate() {
-            let of =
-                |votes: Option<&[u64]>| votes.and_then(|votes| votes.get(position)).copied().unwrap_or(0);
-            *sum = sum.saturating_add(of(after)).saturating_sub(of(before));
-        }
-        newest.stations =
-            newest.stations.saturating_add(after.is_some().into()).saturating_sub(before.is_some().into());
-        newest.at = at;
-        self.changes = self.changes.saturating_add(1);
-        if self.changes.trailing_zeros() >= self.halvings {
-            self.points.push(newest.clone());
-        }
-        if self.points.len() >= POINTS_MAX {
-            self.points = std::mem::take(&mut self.points).into_iter().skip(1).step_by(2).collect();
-            self.halvings = self.halvings.saturating_add(1);
-        }
-    }
-
-    fn points(&self) -> Vec<Point> {
-        let mut points = self.points.clone();
-        points.extend(Some(self.newest.clone()).filter(|newest| self.points.last() != Some(newest)));
-        points
-    }
-}
-
-/// The inputs that the series depend on. When they change, the feed is read again from its start.
-#[derive(Default, Eq, PartialEq)]
-struct Basis {
-    epoch: u64,
-    rehearsal: Option<u64>,
-    constituencies: Vec<ContestId>,
-    parties: Vec<String>,
-    disqualified: Vec<(ContestId, String)>,
-}
-
-impl Basis {
-    fn of(view: &dyn StateView) -> Result<Self, ReadError> {
-        let ledger = view.ledger()?;
-        let elections = || view.catalog().elections();
-        let constituencies =
-            || elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
-        let parties = elections().flat_map(|election| &election.summary().options);
-        let contests = constituencies().map(|part| &part.contest).chain(view.catalog().singles());
-        let disqualified = contests.flat_map(|contest| {
-            contest.status.disqualified.iter().map(|mark| (contest.id, mark.option.clone()))
-        });
-        Ok(Self {
-            disqualified: disqualified.collect(),
-            epoch: ledger.epoch,
-            rehearsal: ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index),
-            constituencies: constituencies().map(|part| part.contest.id).collect(),
-            parties: parties.map(|party| party.id.clone()).collect(),
-        })
-    }
-}
-
-fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'v Election> {
-    view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
-}
-
-/// The contest whose series a contest's forms count towards: its election, if that sums by party.
-pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
-    party_election(view, &contest.id).map_or(contest, Election::summary)
-}
-
-/// Whether a subject has a series for a region. Series exist from the subject's own region down to regencies.
-pub(crate) fn is_kept(subject: &Contest, region: RegionCode) -> bool {
-    let whole = subject.region();
-    (1..=OPTIONS_MAX).contains(&subject.options.len())
-        && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
-}
-
-/// The contest of that name, if it has a series in the region.
-pub fn find(
-    view: &dyn StateView,
-    (id, region): (ContestId, RegionCode),
-) -> Result<Option<Arc<Contest>>, ReadError> {
-    let contest = elections::find(view, &id)?;
-    Ok(contest.filter(|contest| subject(view, contest).id == id && is_kept(contest, region)))
-}
-
-/// The form that counted before an event.
-fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
-    if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
-        return Ok(None);
-    }
-    let mut earlier = view.events(&entry.contest, entry.station)?;
-    earlier.retain(|event| (event.index, event.item) < (entry.event.index, entry.event.item));
-    let counted = earlier.last().is_some_and(|event| event.state.counted());
-    Ok(earlier.into_iter().rev().find_map(|event| event.form).filter(|_| counted))
-}
-
-#[derive(Default)]
-struct History {
-    basis: Basis,
-    /// The feed is read up to this log index.
-    index: u64,
-    series: BTreeMap<(ContestId, RegionCode), Series>,
-}
-
-impl History {
-    /// Reads one batch.
-    fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
-        let basis = Basis::of(view)?;
-        if basis != self.basis {
-            *self = Self { basis, ..Self::default() };
-        }
-        let page = view.changes(self.index, BATCH_EVENTS)?;
-        for entry in &page.changes {
-            self.enter(view, entry)?;
-        }
-        self.index = self.index.max(page.next_after);
-        Ok(())
-    }
-
-    fn enter(&mut self, view: &dyn StateView, entry: &ChangeEntry) -> Result<(), ReadError> {
-        let before = counted_before(view, entry)?;
-        let after = Some(&entry.form).filter(|_| entry.event.state.counted());
-        if before.as_ref().map(|form| &form.votes) == after.map(|form| &form.votes) {
-            return Ok(());
-        }
-        let Some(contest) = view.contest(&entry.contest)? else { return Ok(()) };
-        let part = party_election(view, &contest.id).and_then(|election| election.constituency(&contest.id));
-        let votes = |form: &Form| {
-            let votes = contest.counted_votes(form.votes.iter().copied().map(u64::from));
-            part.map(|part| part.by_party(votes.iter().copied())).unwrap_or(votes)
-        };
-        let (before, after) = (before.as_ref().map(votes), after.map(votes));
-        let subject = subject(view, &contest);
-        for region in entry.station.village().ancestry().filter(|region| is_kept(subject, *region)) {
-            let key = (subject.id, region);
-            if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
-                self.series.entry(key).or_default().change(
-                    entry.event.at,
-                    before.as_deref(),
-                    after.as_deref(),
-                );
-            }
-        }
-        Ok(())
-    }
-}
+/// The pause between two readings without a request. Events of that age are still in memory.
+const READ_INTERVAL: Duration = Duration::from_secs(4);
+/// The least time between two saves. A start reads the events of that time again.
+const SAVE_INTERVAL: Duration = Duration::from_mins(1);
+/// The file of the saved series, in the data directory.
+const FILE: &str = "trends";
 
 /// The series of one node.
 pub struct Trends {
@@ -212,6 +50,68 @@ impl Default for Trends {
 }
 
 impl Trends {
+    /// Starts from the saved series, follows the feed and saves them again. Call it once, before the first request.
+    pub fn keep(
+        self: Arc<Self>,
+        queries: Arc<dyn Queries>,
+        files: Arc<dyn DerivedFiles>,
+    ) -> impl Future<Output = ()> {
+        // No request may read the feed from its start while the file is being loaded.
+        let loading = Arc::clone(&self.reader).try_acquire_owned();
+        async move {
+            let (trends, disk) = (Arc::clone(&self), Arc::clone(&files));
+            drop(spawn_blocking(move || trends.load(&*disk)).await);
+            drop(loading);
+            self.follow(queries, files).await;
+        }
+    }
+
+    async fn follow(self: Arc<Self>, queries: Arc<dyn Queries>, files: Arc<dyn DerivedFiles>) {
+        let mut saved_at: Option<Instant> = None;
+        loop {
+            let reading = self.reader.acquire().await;
+            // Series from a wrong state must not outlive its repair.
+            if queries.withheld() && *self.index.borrow() > 0 {
+                *self.history() = History::default();
+                self.index.send_replace(0);
+            }
+            let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
+            let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
+            // Under the permit no batch holds the lock.
+            let bytes = (is_read && is_due).then(|| self.take_unsaved()).flatten();
+            drop(reading);
+            if let Some(bytes) = bytes {
+                saved_at = Some(Instant::now());
+                let disk = Arc::clone(&files);
+                if let Ok(Err(error)) = spawn_blocking(move || disk.write(FILE, &bytes)).await {
+                    tracing::warn!(%error, "the trends were not saved; the next start will take longer");
+                }
+            }
+            tokio::time::sleep(READ_INTERVAL).await;
+        }
+    }
+
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn load(&self, files: &dyn DerivedFiles) {
+        match files.read(FILE).map(|bytes| bytes.map(|bytes| History::decode(&bytes))) {
+            Ok(None) => {}
+            Ok(Some(Some(saved))) => {
+                tracing::info!(index = saved.index, "read the saved trends");
+                *self.history() = saved;
+            }
+            Ok(Some(None)) => tracing::warn!("the saved trends are damaged; reading the whole feed"),
+            Err(error) => tracing::warn!(%error, "the saved trends cannot be read; reading the whole feed"),
+        }
+    }
+
+    fn take_unsaved(&self) -> Option<Vec<u8>> {
+        let mut history = self.history();
+        std::mem::take(&mut history.is_unsaved).then(|| history.encode())
+    }
+
     /// Reads the feed up to a log index. Returns whether it finished in time.
     pub async fn reach(self: &Arc<Self>, queries: &Arc<dyn Queries>, index: u64) -> bool {
         let mut read = self.index.subscribe();
@@ -236,20 +136,20 @@ impl Trends {
     async fn read_until(self: Arc<Self>, queries: Arc<dyn Queries>, index: u64) -> bool {
         while *self.index.borrow() < index {
             let (trends, queries) = (Arc::clone(&self), Arc::clone(&queries));
-            let batch = tokio::task::spawn_blocking(move || trends.advance(&*queries.local()?));
-            if !matches!(batch.await, Ok(Ok(()))) {
+            let batch = spawn_blocking(move || trends.advance(&*queries.local()?));
+            if !matches!(batch.await, Ok(Ok(true))) {
                 return false;
             }
         }
         true
     }
 
-    fn advance(&self, view: &dyn StateView) -> Result<(), ReadError> {
-        let mut history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
-        // Start over after an error, so that a partial batch is not counted twice.
-        let advanced = history.advance(view).inspect_err(|_| *history = History::default());
-        self.index.send_replace(history.index);
-        advanced
+    /// Reads one batch. Returns `false` while the state is older than the saved series.
+    fn advance(&self, view: &dyn StateView) -> Result<bool, ReadError> {
+        let mut history = self.history();
+        let advanced = history.advance(view);
+        self.index.send_replace(if history.is_unconfirmed { 0 } else { history.index });
+        advanced.map(|()| history.index <= view.index())
     }
 
     /// A region's series for the API; `None` if there is no such region.
@@ -272,28 +172,6 @@ impl Trends {
 
     /// The points of a region, oldest first. May wait for one batch.
     pub(crate) fn points(&self, subject: ContestId, region: RegionCode) -> Vec<Point> {
-        let history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
-        history.series.get(&(subject, region)).map(Series::points).unwrap_or_default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_count_keeps_few_evenly_spaced_points_and_its_end() {
-        let mut series = Series::default();
-        for time in 1..=100_001 {
-            series.change(LogTime(time), None, Some(&[2, 1]));
-        }
-        let stations: Vec<u64> = series.points().iter().map(|point| point.stations).collect();
-        let expected: Vec<u64> = (1..=48).map(|step| step * 2_048).chain([100_001]).collect();
-        assert_eq!(stations, expected);
-        series.change(LogTime(200_000), Some(&[2, 1]), None);
-        assert_eq!(
-            series.newest,
-            Point { at: LogTime(200_000), stations: 100_000, votes: vec![200_000, 100_000] }
-        );
+        self.history().series.get(&(subject, region)).map(Series::points).unwrap_or_default()
     }
 }

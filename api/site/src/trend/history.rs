@@ -1,0 +1,234 @@
+//! Reads the change feed into series, and saves them.
+//!
+//! Invariant: series from a file are served only after they have given the sums of the state.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api_reads::elections;
+use api_reads::ports::{ChangeEntry, ReadError, StateView};
+use sha2::{Digest as _, Sha256};
+use tally::contest::Contest;
+use tally::election::Election;
+use tally::form::Form;
+use tally::ids::ContestId;
+use tally::region::{Level, RegionCode};
+use tally::station::EventKind;
+use transparency::encoding::{put_varint, take, take_varint};
+
+use super::series::Series;
+
+/// Longer ballots have no series.
+const OPTIONS_MAX: usize = 64;
+/// A general election needs about 3,000.
+const SERIES_MAX: usize = 8_192;
+/// Events read under one hold of the lock.
+const BATCH_EVENTS: usize = 2_000;
+const FILE_HEADER: &[u8] = b"rakit/trends@v1\n";
+
+/// All contests that have series of their own or are part of one.
+fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
+    let parts =
+        view.catalog().elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
+    parts.map(|part| &part.contest).chain(view.catalog().singles())
+}
+
+/// The hash of all that the series depend on besides the feed. When it changes, the feed is read again from its start.
+fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
+    let ledger = view.ledger()?;
+    let mut hash = Sha256::new_with_prefix(ledger.cluster);
+    hash.update(ledger.epoch.to_be_bytes());
+    hash.update(ledger.master_data.rehearsal.map_or(0, |rehearsal| rehearsal.index).to_be_bytes());
+    // No identifier holds a control character.
+    let mut add =
+        |kind: u8, id: &str| [&[kind], id.as_bytes()].into_iter().for_each(|part| hash.update(part));
+    for election in view.catalog().elections() {
+        election
+            .constituencies_in(RegionCode::NATION)
+            .iter()
+            .for_each(|part| add(1, part.contest.id.as_str()));
+        election.summary().options.iter().for_each(|party| add(2, &party.id));
+    }
+    for contest in contests(view) {
+        // A moved region can change the top region of a contest, and so the series that it has.
+        add(5, &contest.region().to_string());
+        for mark in &contest.status.disqualified {
+            add(3, contest.id.as_str());
+            add(4, &mark.option);
+        }
+    }
+    Ok(hash.finalize().into())
+}
+
+fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'v Election> {
+    view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
+}
+
+/// The contest whose series a contest's forms count towards: its election, if that sums by party.
+pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
+    party_election(view, &contest.id).map_or(contest, Election::summary)
+}
+
+/// Whether a subject has a series for a region. Series exist from the subject's own region down to regencies.
+pub(crate) fn is_kept(subject: &Contest, region: RegionCode) -> bool {
+    let whole = subject.region();
+    (1..=OPTIONS_MAX).contains(&subject.options.len())
+        && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
+}
+
+/// The contest of that name, if it has a series in the region.
+pub fn find(
+    view: &dyn StateView,
+    (id, region): (ContestId, RegionCode),
+) -> Result<Option<Arc<Contest>>, ReadError> {
+    let contest = elections::find(view, &id)?;
+    Ok(contest.filter(|contest| subject(view, contest).id == id && is_kept(contest, region)))
+}
+
+/// The form that counted before an event.
+fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
+    if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
+        return Ok(None);
+    }
+    let mut earlier = view.events(&entry.contest, entry.station)?;
+    earlier.retain(|event| (event.index, event.item) < (entry.event.index, entry.event.item));
+    let counted = earlier.last().is_some_and(|event| event.state.counted());
+    Ok(earlier.into_iter().rev().find_map(|event| event.form).filter(|_| counted))
+}
+
+fn checksum(bytes: &[u8]) -> [u8; 4] {
+    let mut checksum = flate2::Crc::new();
+    checksum.update(bytes);
+    checksum.sum().to_be_bytes()
+}
+
+/// All series at one log index.
+#[derive(Debug, Default)]
+pub(super) struct History {
+    basis: [u8; 32],
+    /// The feed is read up to this log index.
+    pub(super) index: u64,
+    pub(super) series: BTreeMap<(ContestId, RegionCode), Series>,
+    /// Whether the series came from a file and were not compared with the state yet.
+    pub(super) is_unconfirmed: bool,
+    /// Whether the file lacks an event that was read.
+    pub(super) is_unsaved: bool,
+}
+
+impl History {
+    /// Reads one batch, whole or not at all. It reads nothing while the state is older than the file.
+    pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
+        let is_ahead = self.is_unconfirmed && self.index > view.index();
+        // After a crash the state has caught up once a leader has confirmed it.
+        if is_ahead && view.confirmed().age_ms() < 0 {
+            return Ok(());
+        }
+        let basis = basis(view)?;
+        if is_ahead || basis != self.basis || self.has_moved_contest(view)? {
+            *self = Self { basis, ..Self::default() };
+        }
+        let page = view.changes(self.index, BATCH_EVENTS)?;
+        let read = |entry: &ChangeEntry| Ok((view.contest(&entry.contest)?, counted_before(view, entry)?));
+        let rows: Vec<_> = page.changes.iter().map(read).collect::<Result<_, ReadError>>()?;
+        for (entry, (contest, before)) in page.changes.iter().zip(rows) {
+            if let Some(contest) = contest {
+                self.enter(view, &contest, before.as_ref(), entry);
+            }
+        }
+        self.index = self.index.max(page.next_after);
+        self.is_unsaved |= !page.changes.is_empty();
+        if self.is_unconfirmed && self.index == view.index() {
+            if self.has_sums_of(view)? {
+                self.is_unconfirmed = false;
+            } else {
+                tracing::warn!("the saved trends do not give the stored sums; reading the whole feed");
+                *self = Self::default();
+            }
+        }
+        Ok(())
+    }
+
+    fn enter(&mut self, view: &dyn StateView, contest: &Contest, before: Option<&Form>, entry: &ChangeEntry) {
+        let after = Some(&entry.form).filter(|_| entry.event.state.counted());
+        if before.map(|form| &form.votes) == after.map(|form| &form.votes) {
+            return;
+        }
+        let part = party_election(view, &contest.id).and_then(|election| election.constituency(&contest.id));
+        let votes = |form: &Form| {
+            let votes = contest.counted_votes(form.votes.iter().copied().map(u64::from));
+            part.map(|part| part.by_party(votes.iter().copied())).unwrap_or(votes)
+        };
+        let (before, after) = (before.map(votes), after.map(votes));
+        let subject = subject(view, contest);
+        for region in entry.station.village().ancestry().filter(|region| is_kept(subject, *region)) {
+            let key = (subject.id, region);
+            if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
+                self.series.entry(key).or_default().change(
+                    entry.event.at,
+                    before.as_deref(),
+                    after.as_deref(),
+                );
+            }
+        }
+    }
+
+    /// Whether a contest has another top region than its series. The basis shows that too, but not for retired ones.
+    fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
+        let mut last = None;
+        // A subject's first series is its top one, unless the limit left that out.
+        for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
+            if last.replace(subject) != Some(subject)
+                && view
+                    .contest(&subject)?
+                    .is_some_and(|contest| contest.status.retired && contest.region() != top)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether each series ends at the sums of its region.
+    pub(super) fn has_sums_of(&self, view: &dyn StateView) -> Result<bool, ReadError> {
+        // The stored sums include the votes of a disqualified option.
+        let counts_all = contests(view).all(|contest| contest.status.disqualified.is_empty());
+        let nonzero = |votes: &[u64]| -> Vec<_> {
+            votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0).collect()
+        };
+        for ((subject, region), Series { newest, .. }) in &self.series {
+            let sums = elections::aggregate(view, subject, *region)?.unwrap_or_default();
+            if sums.reported.checked_sub(sums.held) != Some(newest.stations)
+                || (counts_all && nonzero(&sums.totals.votes) != nonzero(&newest.votes))
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// The bytes of the file.
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut bytes = [FILE_HEADER, &self.basis, &self.index.to_be_bytes()].concat();
+        for ((subject, region), series) in &self.series {
+            bytes.extend(subject.bytes());
+            bytes.push(region.level().number());
+            put_varint(&mut bytes, region.number());
+            series.encode(&mut bytes);
+        }
+        bytes.extend(checksum(&bytes));
+        bytes
+    }
+
+    /// `None` if the bytes are damaged or of another version.
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+        let (content, _) = bytes.split_last_chunk().filter(|(content, sum)| checksum(content) == **sum)?;
+        let rest = &mut content.strip_prefix(FILE_HEADER)?;
+        let (basis, index, mut series) = (take(rest)?, u64::from_be_bytes(take(rest)?), BTreeMap::new());
+        while !rest.is_empty() {
+            let (subject, [level]) = (ContestId::from_bytes(take(rest)?)?, take(rest)?);
+            let region = RegionCode::new(Level::from_number(level)?, take_varint(rest)?)?;
+            series.insert((subject, region), Series::decode(rest)?);
+        }
+        Some(Self { basis, index, series, is_unconfirmed: true, is_unsaved: false })
+    }
+}

@@ -1,0 +1,116 @@
+//! The points of one region in one contest.
+
+use tally::ids::LogTime;
+use tally::units::to_u64;
+use transparency::encoding::{put_varint, take_varint};
+
+/// A series that reaches this many points drops every second one.
+const POINTS_MAX: usize = 64;
+
+/// The sums of a region at one moment.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub(crate) struct Point {
+    pub(crate) at: LogTime,
+    /// Stations whose forms are in the sums.
+    pub(crate) stations: u64,
+    /// In the order of the options.
+    pub(crate) votes: Vec<u64>,
+}
+
+impl Point {
+    fn encode(&self) -> Box<[u8]> {
+        let mut bytes = Vec::new();
+        for number in [self.at.0, self.stations, to_u64(self.votes.len())].iter().chain(&self.votes) {
+            put_varint(&mut bytes, *number);
+        }
+        bytes.into()
+    }
+
+    fn decode(bytes: &mut &[u8]) -> Option<Self> {
+        let (at, stations) = (LogTime(take_varint(bytes)?), take_varint(bytes)?);
+        let votes = (0..take_varint(bytes)?).map(|_| take_varint(bytes)).collect::<Option<_>>()?;
+        Some(Self { at, stations, votes })
+    }
+}
+
+/// One point after every `step` changes: dense while forms arrive, whatever the length of the count.
+#[derive(Debug, Default, Eq, PartialEq)]
+pub(super) struct Series {
+    /// Encoded, which takes a third of the memory.
+    points: Vec<Box<[u8]>>,
+    pub(super) newest: Point,
+    changes: u64,
+    /// The step is two to this power.
+    halvings: u32,
+}
+
+impl Series {
+    pub(super) fn change(&mut self, at: LogTime, before: Option<&[u64]>, after: Option<&[u64]>) {
+        let newest = &mut self.newest;
+        let options = newest.votes.len().max(after.map_or(0, <[u64]>::len));
+        newest.votes.resize(options, 0);
+        for (position, sum) in newest.votes.iter_mut().enumerate() {
+            let of =
+                |votes: Option<&[u64]>| votes.and_then(|votes| votes.get(position)).copied().unwrap_or(0);
+            *sum = sum.saturating_add(of(after)).saturating_sub(of(before));
+        }
+        newest.stations =
+            newest.stations.saturating_add(after.is_some().into()).saturating_sub(before.is_some().into());
+        newest.at = at;
+        self.changes = self.changes.saturating_add(1);
+        if self.changes.trailing_zeros() >= self.halvings {
+            self.points.push(newest.encode());
+        }
+        if self.points.len() >= POINTS_MAX {
+            self.points = std::mem::take(&mut self.points).into_iter().skip(1).step_by(2).collect();
+            self.halvings = self.halvings.saturating_add(1);
+        }
+    }
+
+    /// Oldest first.
+    pub(super) fn points(&self) -> Vec<Point> {
+        let mut points: Vec<_> =
+            self.points.iter().filter_map(|bytes| Point::decode(&mut &**bytes)).collect();
+        if points.last() != Some(&self.newest) {
+            points.push(self.newest.clone());
+        }
+        points
+    }
+
+    pub(super) fn encode(&self, bytes: &mut Vec<u8>) {
+        for number in [self.changes, self.halvings.into(), to_u64(self.points.len())] {
+            put_varint(bytes, number);
+        }
+        for point in self.points.iter().chain([&self.newest.encode()]) {
+            bytes.extend_from_slice(point);
+        }
+    }
+
+    pub(super) fn decode(bytes: &mut &[u8]) -> Option<Self> {
+        let (changes, halvings) = (take_varint(bytes)?, take_varint(bytes)?.try_into().ok()?);
+        let count = take_varint(bytes).filter(|count| *count < to_u64(POINTS_MAX))?;
+        let points = (0..count).map(|_| Some(Point::decode(bytes)?.encode())).collect::<Option<_>>()?;
+        Some(Self { points, newest: Point::decode(bytes)?, changes, halvings })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_count_keeps_few_evenly_spaced_points_and_its_end() {
+        let mut series = Series::default();
+        for time in 1..=100_001 {
+            series.change(LogTime(time), None, Some(&[2, 1]));
+        }
+        let stations: Vec<u64> = series.points().iter().map(|point| point.stations).collect();
+        let expected: Vec<u64> = (1..=48).map(|step| step * 2_048).chain([100_001]).collect();
+        assert_eq!(stations, expected);
+        series.change(LogTime(200_000), Some(&[2, 1]), None);
+        assert_eq!(
+            series.newest,
+            Point { at: LogTime(200_000), stations: 100_000, votes: vec![200_000, 100_000] }
+        );
+    }
+}

@@ -1,0 +1,150 @@
+//! Tests of the saved series.
+
+use std::io;
+use std::sync::atomic::Ordering;
+
+use api_reads::fixture::{Country, ModelView, form, ppwp, station_codes};
+use bytes::Bytes;
+use sha2::{Digest as _, Sha256};
+use tally::model::Model;
+
+use super::*;
+
+/// The file of one node.
+struct Disk(watch::Sender<Option<Bytes>>);
+
+impl DerivedFiles for Disk {
+    fn read(&self, _name: &str) -> io::Result<Option<Bytes>> {
+        Ok(self.0.borrow().clone())
+    }
+
+    fn write(&self, _name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.0.send_replace(Some(Bytes::copy_from_slice(bytes)));
+        Ok(())
+    }
+}
+
+/// A country with one form for each of these first votes.
+fn country(votes: &[u32]) -> Arc<Country> {
+    let country = Country::new();
+    station_codes()
+        .into_iter()
+        .zip(votes)
+        .for_each(|(code, votes)| country.report(code, form([*votes, 40, 20])));
+    country
+}
+
+fn file_of(country: &Country) -> Vec<u8> {
+    let mut history = History::default();
+    history.advance(&*country.local().unwrap()).unwrap();
+    history.encode()
+}
+
+fn started(country: &Arc<Country>, file: Option<Vec<u8>>) -> (Arc<Trends>, Arc<Disk>) {
+    let (trends, disk) =
+        (Arc::new(Trends::default()), Arc::new(Disk(watch::channel(file.map(Bytes::from)).0)));
+    tokio::spawn(Arc::clone(&trends).keep(country.clone(), disk.clone()));
+    (trends, disk)
+}
+
+/// The first option's votes in the nation's series; `None` while the node does not serve it.
+async fn line(trends: &Arc<Trends>, country: &Arc<Country>) -> Option<Vec<u64>> {
+    let queries: Arc<dyn Queries> = country.clone();
+    let is_read = trends.reach(&queries, country.freshness().index).await;
+    is_read.then(|| trends.points(ppwp(), RegionCode::NATION).iter().map(|point| point.votes[0]).collect())
+}
+
+#[tokio::test(start_paused = true)]
+async fn series_are_saved_without_a_request_and_only_after_new_events() {
+    let country = country(&[100, 110]);
+    let (_trends, disk) = started(&country, None);
+    let mut saves = disk.0.subscribe();
+    saves.wait_for(Option::is_some).await.unwrap();
+    assert_eq!(disk.read(FILE).unwrap().unwrap(), file_of(&country));
+    assert!(tokio::time::timeout(SAVE_INTERVAL * 3, saves.changed()).await.is_err());
+    country.report(station_codes()[9], form([120, 40, 20]));
+    saves.changed().await.unwrap();
+    assert_eq!(disk.read(FILE).unwrap().unwrap(), file_of(&country));
+}
+
+#[tokio::test(start_paused = true)]
+async fn start_continues_a_file_that_gives_the_sums_and_replaces_any_other() {
+    let current = country(&[100, 110, 120]);
+    let mut damaged = file_of(&country(&[110, 100]));
+    damaged[70] ^= 1;
+    let from_feed = [100, 210, 330];
+    let cases = [
+        // The same sums in another order show that the first events were not read again.
+        (file_of(&country(&[110, 100])), [110, 210, 330]),
+        (damaged, from_feed),
+        (file_of(&country(&[110, 101])), from_feed),
+        (file_of(&country(&[110, 100, 120, 130])), from_feed),
+        (Vec::new(), from_feed),
+    ];
+    for (file, expected) in cases {
+        assert_eq!(line(&started(&current, Some(file)).0, &current).await.unwrap(), expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn file_ahead_of_a_recovering_state_is_kept_but_not_served() {
+    let recovering = country(&[100]);
+    recovering.leader_age_ms.store(-1, Ordering::Relaxed);
+    let (trends, _disk) = started(&recovering, Some(file_of(&country(&[110, 100]))));
+    assert_eq!(line(&trends, &recovering).await, None);
+    recovering.report(station_codes()[1], form([110, 40, 20]));
+    assert_eq!(line(&trends, &recovering).await.unwrap(), [110, 210]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn quarantine_discards_the_series() {
+    let country = country(&[100, 110]);
+    let (trends, _disk) = started(&country, None);
+    assert_eq!(line(&trends, &country).await.unwrap(), [100, 210]);
+    country.withheld.store(true, Ordering::Relaxed);
+    trends.index.subscribe().wait_for(|index| *index == 0).await.unwrap();
+    assert_eq!(trends.points(ppwp(), RegionCode::NATION), []);
+    country.withheld.store(false, Ordering::Relaxed);
+    assert_eq!(line(&trends, &country).await.unwrap(), [100, 210]);
+}
+
+#[test]
+fn file_matches_golden_bytes_and_refuses_every_cut_and_flipped_bit() {
+    let file = file_of(&country(&[100]));
+    assert_eq!(tally::ids::hex(&file), include_str!("trends.hex").split_whitespace().collect::<String>());
+    assert_eq!(History::decode(&file).unwrap().encode(), file);
+    for place in 0..file.len() {
+        let mut changed = file.clone();
+        changed[place] ^= 1 << (place % 8);
+        assert!(History::decode(&changed).is_none() && History::decode(&file[..place]).is_none(), "{place}");
+    }
+}
+
+/// Restarts after every eighth entry of histories with amendments, rehearsals and elections.
+#[test]
+fn restarts_in_generated_histories_give_the_series_of_the_whole_feed() {
+    let mut points = 0;
+    for seed in 0..64_u32 {
+        let block = |number: u32| Sha256::digest([seed, number].map(u32::to_be_bytes).concat());
+        let script: Vec<u8> = (0..48).flat_map(block).collect();
+        let (mut model, mut restarted) = (Model::default(), History::default());
+        for (index, proposal) in (1..).zip(tally::fuzzing::history(tally::LEVEL_NEWEST, &script)) {
+            model.apply(&proposal, index, 3).unwrap();
+            if index % 8 != 0 {
+                continue;
+            }
+            let (view, mut whole) = (ModelView::new(model.rows().clone(), index, 0, ""), History::default());
+            whole.advance(&view).unwrap();
+            // A rehearsal's forms are removed in several steps, and the sums follow them.
+            if model.ledger().master_data.clearing() {
+                continue;
+            }
+            assert!(whole.has_sums_of(&view).unwrap(), "seed {seed}, index {index}: {whole:?}");
+            restarted = History::decode(&restarted.encode()).unwrap();
+            restarted.advance(&view).unwrap();
+            assert_eq!((restarted.index, &restarted.series), (index, &whole.series), "seed {seed}");
+            points += whole.series.values().map(|series| series.points().len()).sum::<usize>();
+        }
+    }
+    assert!(points > 1_000, "{points}");
+}
