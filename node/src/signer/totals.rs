@@ -24,7 +24,7 @@ const INTERVAL_MAX: Duration = Duration::from_secs(15);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
 /// The least time between two saves. A start reads the forms of that time again.
-const SAVE_INTERVAL: Duration = Duration::from_mins(1);
+const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The tree at one index of one log.
 struct Progress {
@@ -97,12 +97,16 @@ impl Signer {
     fn begin(&self, round: &Round, progress: &mut Progress) {
         progress.reset(round.log.name);
         self.totals.store(None);
-        let bytes = self.cluster.machine().read_derived(TREE_FILE).ok().flatten();
-        let usable = |saved: &SavedTree| saved.log == round.log.name.id;
-        if let Some(saved) = bytes.and_then(|bytes| SavedTree::decode(&bytes)).filter(usable) {
-            tracing::info!(index = saved.index, "read the saved totals");
-            progress.saved = Some((saved.index, Instant::now()));
-            (progress.index, progress.tree, progress.is_unconfirmed) = (saved.index, saved.tree, true);
+        let file = self.cluster.machine().read_derived(TREE_FILE);
+        match file.map(|bytes| bytes.map(|bytes| SavedTree::decode(&bytes))) {
+            Ok(Some(Some(saved))) if saved.log == round.log.name.id => {
+                tracing::info!(index = saved.index, "read the saved totals");
+                progress.saved = Some((saved.index, Instant::now()));
+                (progress.index, progress.tree, progress.is_unconfirmed) = (saved.index, saved.tree, true);
+            }
+            Ok(None | Some(Some(_))) => {}
+            Ok(Some(None)) => tracing::warn!("the saved totals are damaged; reading all forms"),
+            Err(error) => tracing::warn!(%error, "the saved totals cannot be read; reading all forms"),
         }
     }
 

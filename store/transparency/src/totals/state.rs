@@ -86,10 +86,10 @@ impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
         changed.retain(|change| (first..=last).contains(&change.station));
         self.state.rows(&RowKey::Tally(contest, first), &RowKey::Tally(contest, last), &mut |key, row| {
             if let (RowKey::Tally(_, station), Row::Tally(tally)) = (key, row) {
-                if tally.index > self.index {
-                    changed.push(Change { contest, station, event: tally.events });
-                } else {
+                if tally.index <= self.index {
                     rows.push(TableRow::of_station(station, tally.digest, &tally.form, tally.state));
+                } else if tally.events > 1 {
+                    changed.push(Change { contest, station, event: tally.events });
                 }
             }
             ControlFlow::Continue(())
