@@ -16,6 +16,8 @@ use crate::local::LocalNode;
 use crate::{runtime, simulation};
 
 const ROUND: Duration = Duration::from_millis(50);
+/// The round while no write waits. The first step comes after twice the election timeout, 300 ms at the earliest.
+const IDLE_ROUND: Duration = Duration::from_millis(200);
 /// A round that is this late means that the process was paused. Load alone does not explain it.
 const OVERSLEPT: Duration = Duration::from_millis(500);
 /// A write stalled for this long ends the process. Only that guarantees that another node takes over.
@@ -75,12 +77,14 @@ impl<E: Engine> Watchdog<E> {
         }
         std::thread::Builder::new().name("rakit-watchdog".into()).spawn(move || {
             let mut before = Step::Fine;
-            let mut pauses = PauseTime::default();
+            let (mut pauses, mut round) = (PauseTime::default(), ROUND);
             while !self.node.is_stopping() {
                 let began = runtime::now();
-                std::thread::park_timeout(ROUND);
+                std::thread::park_timeout(round);
                 let unsynced_ms = self.node.log().oldest_unsynced_ms();
-                let unsynced_ms = pauses.correct(unsynced_ms, runtime::since(began));
+                let late = runtime::since(began).saturating_sub(round);
+                round = if unsynced_ms == 0 { IDLE_ROUND } else { ROUND };
+                let unsynced_ms = pauses.correct(unsynced_ms, late);
                 before = self.watch(before, unsynced_ms, election_max_ms);
             }
         })?;
@@ -122,8 +126,7 @@ struct PauseTime(u64);
 
 impl PauseTime {
     /// The age of the oldest unsynced write, minus the pauses since it was issued.
-    fn correct(&mut self, unsynced_ms: u64, round: Duration) -> u64 {
-        let late = round.saturating_sub(ROUND);
+    fn correct(&mut self, unsynced_ms: u64, late: Duration) -> u64 {
         if late >= OVERSLEPT {
             self.0 = self.0.saturating_add(units::millis(late));
         }
@@ -141,12 +144,12 @@ mod tests {
     #[test]
     fn a_process_that_slept_does_not_blame_its_disk() {
         let mut pauses = PauseTime::default();
-        assert_eq!(pauses.correct(40, ROUND), 40);
-        assert_eq!(pauses.correct(10_040, ROUND + Duration::from_secs(10)), 40);
+        assert_eq!(pauses.correct(40, Duration::ZERO), 40);
+        assert_eq!(pauses.correct(10_040, Duration::from_secs(10)), 40);
         // From here on the disk really stalls, and the time counts.
-        assert_eq!(pauses.correct(10_540, ROUND * 2), 540);
-        assert_eq!(pauses.correct(0, ROUND), 0);
-        assert_eq!(pauses.correct(700, ROUND), 700);
+        assert_eq!(pauses.correct(10_540, ROUND), 540);
+        assert_eq!(pauses.correct(0, Duration::ZERO), 0);
+        assert_eq!(pauses.correct(700, Duration::ZERO), 700);
     }
 
     #[test]

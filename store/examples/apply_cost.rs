@@ -24,6 +24,10 @@ use tally::sample::{ADMIN, CLUSTER, Country, item, ppwp, proposal};
 use tally::station::Submission;
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
+/// As in a node.
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 const ROUND_ENTRIES: usize = 16;
 const FLUSH_ENTRIES: usize = 20_000;
 

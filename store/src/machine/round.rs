@@ -39,11 +39,11 @@ impl<E: Engine> Base<'_, E> {
     fn slot(&self, key: &RowKey) -> Result<Slot, StoreError> {
         if RecentSums::takes(key) || matches!(key, RowKey::Tally(..) | RowKey::Request(..)) {
             let key_bytes = keys::row(key);
+            if let Some(value) = RecentSums::takes(key).then(|| self.recent.get(key)).flatten() {
+                return slot_of(key, &key_bytes, value);
+            }
             if self.lookup.filter.excludes(&key_bytes) {
                 return Ok(Slot::default());
-            }
-            if let Some(value) = self.recent.get(key) {
-                return slot_of(key, &key_bytes, value);
             }
         }
         self.lookup.slot(self.engine, self.index, key)
@@ -115,12 +115,14 @@ impl<'a, E: Engine> Round<'a, E> {
             let (key_bytes, value) = (keys::row(key), slot.row.as_deref().map(codec::encode_row));
             let hash = value.as_ref().map_or(0, |value| contribution(&mut scratch, &key_bytes, value));
             sums.exchange(bucket_of(key), slot.stored_hash, hash);
+            if slot.stored_hash == 0 {
+                self.base.lookup.filter.add(&key_bytes);
+            }
             (slot.stored_hash, *status) = (hash, Status::Encoded);
             if RecentSums::takes(key) {
                 self.base.recent.change(key, value.as_deref());
             }
             if let Some(value) = value {
-                self.base.lookup.filter.add(&key_bytes);
                 bytes += key_bytes.len() + value.len();
                 batch.put(key_bytes, value);
             } else {
