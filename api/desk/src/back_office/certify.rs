@@ -47,7 +47,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
                 forms.push(form);
             }
         }
-        let mut blocks = vec![Block::Form(picking(&visitor, &contests, &place, &forms))];
+        let mut blocks = vec![picking(&visitor, &contests, &place, &forms)];
         if let Some(next) = &answer.value.next {
             blocks.push(Block::Links(vec![Link::new(
                 address::with(&visitor, "lanjut", next),
@@ -60,7 +60,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
 }
 
 /// Offers only the forms that the account can certify.
-fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Form {
+fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Block {
     let (contest, region) = (&contests.chosen, &place.code);
     let is_ready = |form: &&FormEntry| {
         let levels = steps::levels(visitor, form.certified_level.as_deref());
@@ -84,6 +84,9 @@ fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry
         rows: rows.collect(),
         empty: "Tidak ada formulir yang siap disahkan di bagian ini.".to_owned(),
     };
+    if table.rows.is_empty() {
+        return Block::Table(table);
+    }
     let fields = vec![
         Field::hidden("pemilihan", contest),
         Field::hidden("wilayah", region),
@@ -91,7 +94,8 @@ fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry
         Field::new("alasan", "Dasar pengesahan", Kind::Text)
             .with_hint("misalnya nomor berita acara rapat pleno"),
     ];
-    Form { table: Some(table), grave: true, ..Form::posting("/meja/sahkan", "Sahkan yang dipilih", fields) }
+    let form = Form::posting("/meja/sahkan", "Sahkan yang dipilih", fields);
+    Block::Form(Form { table: Some(table), grave: true, ..form })
 }
 
 /// `POST /meja/sahkan`.

@@ -10,20 +10,22 @@ use http::Method;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
 use super::frame::{self, Failure, Frame, Notice};
+use super::places::scope_name;
 use super::session::{self, FormPost, Visitor};
 
 /// `GET /meja/profil`.
 pub(super) async fn page(visitor: Visitor) -> Response {
     let frame = Frame::inside("Profil", &visitor);
-    frame::page(frame, "Profil", sections(&visitor))
+    frame::page(frame, "Profil", sections(&visitor).await)
 }
 
-fn sections(visitor: &Visitor) -> Vec<Section> {
+async fn sections(visitor: &Visitor) -> Vec<Section> {
     let account = &visitor.account;
+    let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [
         ("Nama akun", account.username.as_str()),
         ("Peran", role_words(&account.role)),
-        ("Lingkup", account.scope.as_str()),
+        ("Lingkup", scope.as_str()),
     ];
     let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     let password = vec![
@@ -97,7 +99,7 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
             }
             let mut frame = Frame::inside("Profil", &posted.visitor);
             frame.notice = Some(Notice { text: failure.text(), bad: true });
-            let mut response = frame::page(frame, "Profil", sections(&posted.visitor));
+            let mut response = frame::page(frame, "Profil", sections(&posted.visitor).await);
             *response.status_mut() = failure.status();
             Ok(response)
         }

@@ -13,9 +13,9 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 
 use super::address;
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
-use super::places::region_of;
+use super::places::Place;
 use super::session::{FormPost, Visitor};
 
 /// Contests on one page.
@@ -25,12 +25,8 @@ const CONTESTS_MAX: usize = 50;
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let title = "Data dan perawatan";
     let rescanned = visitor.client.read::<Rescanned>("/api/v1/attachments/rescan").await?;
-    let region = match visitor.query_value("wilayah") {
-        "" => region_of(&visitor.account.scope).to_owned(),
-        region => region.to_owned(),
-    };
     let mut sections = vec![contests(&visitor).await?];
-    sections.push(regions(&visitor, &region).await?);
+    sections.push(regions(&visitor).await?);
     if visitor.is(&["super_admin"]) {
         sections.push(super::master::section());
     }
@@ -83,11 +79,10 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
     Ok(Section::new("Pemilihan", [Block::Table(table)].into_iter().chain(more).collect()))
 }
 
-async fn regions(visitor: &Visitor, region: &str) -> Result<Section, Failure> {
-    let field =
-        Field::new("wilayah", "Kode wilayah", Kind::Text).holding(region).with_hint("0 = seluruh negeri");
-    let mut blocks = vec![Block::Form(Form::query("/meja/perawatan", vec![field]))];
-    let path = format!("/api/v1/regions/{}", address::escaped(region));
+async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
+    let place = Place::read(visitor).await?;
+    let mut blocks = vec![Block::Form(Form::query("/meja/perawatan", place.fields().into()))];
+    let path = format!("/api/v1/regions/{}", address::escaped(&place.code));
     let page = match visitor.client.read::<RegionPage>(path).await {
         Ok(answer) => answer.value,
         // Nothing is loaded yet, or nothing under that code.

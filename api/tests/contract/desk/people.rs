@@ -80,6 +80,7 @@ async fn an_own_password_is_changed_and_a_second_factor_is_offered() {
     let world = World::new().await;
     let mut browser = signed_in(&world, "pembaca").await;
     let profile = "/meja/profil";
+    assert!(browser.get(profile).await.text.contains("<dd>DKI JAKARTA</dd>"), "the scope has its name");
     let short = [("lama", PASSWORD), ("baru", "pendek")];
     let refused = browser.fill(profile, (profile, "\"sandi\""), &short).await;
     assert_eq!(refused.status, 400);

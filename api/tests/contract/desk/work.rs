@@ -205,13 +205,15 @@ async fn a_form_is_held_released_and_certified_with_others() {
         (state(&world, STATION).await, state(&world, SECOND).await),
         (json!("certified"), json!("reviewed"))
     );
+    let nothing = certifier.fill(list, ("/meja/sahkan", "Sahkan yang dipilih"), &[("alasan", "x")]).await;
+    assert_eq!(nothing.status, 400);
     let right = format!("{SECOND}:1");
     let fields = [("alasan", "berita acara 12"), ("pilih", right.as_str())];
     let done = certifier.fill(list, ("/meja/sahkan", "Sahkan yang dipilih"), &fields).await;
     assert!(done.header("location").contains("pesan=disahkan"), "{done:?}");
     assert_eq!(state(&world, SECOND).await, "certified");
-    let nothing = certifier.fill(list, ("/meja/sahkan", "Sahkan yang dipilih"), &[("alasan", "x")]).await;
-    assert_eq!(nothing.status, 400);
+    let empty = certifier.get(list).await.text;
+    assert!(empty.contains("Tidak ada formulir") && !empty.contains("Sahkan yang dipilih"), "{empty}");
 }
 
 #[tokio::test]
