@@ -17,6 +17,7 @@ mod connection;
 mod country;
 mod crowd;
 mod disk;
+mod election;
 mod etcd;
 mod flood;
 mod forms;
@@ -53,21 +54,27 @@ struct Arguments {
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
-    /// Only these parts: disk, writes, pages; writes-journal, photos, forms, logins, flood and country only when named
+    /// Only these parts: disk, writes, pages; writes-journal, photos, forms, logins, flood, country and election only when named
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
-    /// Forms: rate per second
+    /// Forms and election: rate per second
     #[arg(long, default_value_t = 500, value_name = "N")]
     forms: u32,
-    /// Forms: number of clients
+    /// Forms and election: number of clients
     #[arg(long, default_value_t = 200, value_name = "N")]
     clients: usize,
     /// Logins: rate per second
     #[arg(long, default_value_t = 1_000, value_name = "N")]
     logins: u32,
-    /// Forms, logins and flood: duration in seconds
+    /// Forms, logins, flood and election: duration in seconds
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     duration: u64,
+    /// Election: stations, with five ballots each
+    #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
+    stations: u64,
+    /// Election: keep the demo in this directory; a later run then skips the first forms
+    #[arg(long, value_name = "DIR")]
+    demo: Option<PathBuf>,
     /// Crowd: public addresses
     #[arg(long, value_delimiter = ',', value_name = "ADDRESSES", hide = true)]
     public: Vec<String>,
@@ -128,6 +135,9 @@ async fn main() {
     }
     if wanted("country") {
         country::measure(&arguments.dir, arguments.seconds, &mut report).await;
+    }
+    if wanted("election") {
+        election::measure(&arguments, &mut report).await;
     }
     if wanted("flood") {
         let rakit = servers::Rakit::start(&arguments.dir).await;
