@@ -15,12 +15,13 @@ use transparency::totals::{SavedTree, SignedTotals, TotalsTree, advance};
 
 use super::{Pace, Round, Signer};
 
-/// The least time between two checkpoints of totals.
+/// The least time from the start of one recomputation to the start of the next.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The pause after a recomputation, as a multiple of its CPU time. It limits the work to a twentieth of a core.
-const PAUSE_FACTOR: u32 = 19;
-/// The longest pause. Beyond some 500 scattered forms a second the work takes more than that twentieth.
-const INTERVAL_MAX: Duration = Duration::from_secs(15);
+/// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
+const INTERVAL_FACTOR: u32 = 20;
+/// The longest interval. It keeps the signed totals younger than 25 s while a recomputation takes no longer. Under a heavy
+/// load only the thread's low priority limits the work.
+const INTERVAL_MAX: Duration = Duration::from_secs(8);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
 /// The least time between two saves. A start reads the forms of that time again.
@@ -35,13 +36,15 @@ struct Progress {
     is_unconfirmed: bool,
     /// The index and time of the last save.
     saved: Option<(u64, Instant)>,
-    /// When the leader may open the next checkpoint.
+    /// The leader's next checkpoint. It is computed while the followers confirm the one before.
+    next: Option<(Statement, TotalsTree)>,
+    /// When the leader may compute it.
     due: Instant,
     refused: String,
     stop: watch::Receiver<bool>,
 }
 
-/// On a busy machine this thread mostly waits. The wall clock would count that as work and lengthen the pause.
+/// On a busy machine this thread mostly waits. The wall clock would count that as work and lengthen the interval.
 fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
@@ -49,32 +52,54 @@ fn thread_cpu_time() -> Duration {
 impl Progress {
     fn reset(&mut self, log: LogName) {
         (self.log, self.index, self.tree, self.is_unconfirmed) = (log, 0, TotalsTree::default(), false);
-        self.saved = None;
+        (self.saved, self.next) = (None, None);
     }
 
-    /// Returns whether the tree has reached the index. It has not if the node is stopping.
-    fn advance(&mut self, round: &Round, index: u64) -> Result<bool, StoreError> {
+    /// The tree at an index; `None` if the node is stopping.
+    fn tree_at(&mut self, round: &Round, index: u64) -> Result<Option<TotalsTree>, StoreError> {
         if self.index == index {
-            return Ok(true);
+            return Ok(Some(self.tree.clone()));
         }
-        let began = thread_cpu_time();
-        let advanced = advance(&round.view, (&self.tree, self.index), index, &mut || !*self.stop.borrow())?;
-        let Some(tree) = advanced else { return Ok(false) };
-        (self.index, self.tree) = (index, tree);
-        let cpu_time = thread_cpu_time().saturating_sub(began);
-        let pause = cpu_time.saturating_mul(PAUSE_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
-        self.due = Instant::now().checked_add(pause).unwrap_or_else(Instant::now);
-        tracing::debug!(index, cpu_ms = cpu_time.as_millis(), "recomputed the totals");
-        Ok(true)
+        let (began, cpu_before) = (Instant::now(), thread_cpu_time());
+        let tree = advance(&round.view, (&self.tree, self.index), index, &mut || !*self.stop.borrow())?;
+        let cpu_time = thread_cpu_time().saturating_sub(cpu_before);
+        self.due = began + (cpu_time * INTERVAL_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
+        let (cpu_ms, took_ms) = (cpu_time.as_millis(), began.elapsed().as_millis());
+        tracing::debug!(index, cpu_ms, took_ms, "recomputed the totals");
+        Ok(tree)
+    }
+
+    /// The leader's part: computes the next checkpoint when it is due, and opens it once the one before is signed.
+    fn lead(&mut self, round: &Round) -> Result<Option<LogCommand>, StoreError> {
+        let (checkpoints, now) = (&round.signatures.totals, round.statement());
+        let may_open = round.needs_draft(CheckpointKind::Totals, &self.refused);
+        let newest = checkpoints.draft.as_ref().or(checkpoints.signed.as_ref());
+        // The keys may have changed, or another leader may have opened a later checkpoint.
+        self.next.take_if(|(next, _)| {
+            next.keys != now.keys || newest.is_some_and(|newest| newest.index >= next.index)
+        });
+        let has_grown = || {
+            newest
+                .and_then(|newest| Statement::parse(&newest.text))
+                .is_some_and(|newest| newest.head != now.head)
+        };
+        let is_due = newest.is_none() || Instant::now() >= self.due;
+        if self.next.is_none() && is_due && (may_open || has_grown()) {
+            let tree = self.tree_at(round, now.index)?;
+            self.next = tree.map(|tree| (Statement { totals: Some(tree.root()), ..now }, tree));
+        }
+        let Some((statement, tree)) = self.next.take_if(|_| may_open) else { return Ok(None) };
+        (self.index, self.tree) = (statement.index, tree);
+        Ok(Some(round.sign(&statement, true)))
     }
 }
 
 impl Signer {
     /// Runs until the node fails or stops.
     pub(crate) async fn sign_totals(self: Arc<Self>, stop: watch::Receiver<bool>) {
-        let (log, index, tree, is_unconfirmed, saved, refused) = Default::default();
+        let (log, index, tree, is_unconfirmed, saved, next, refused) = Default::default();
         let mut progress =
-            Progress { log, index, tree, is_unconfirmed, saved, due: Instant::now(), refused, stop };
+            Progress { log, index, tree, is_unconfirmed, saved, next, due: Instant::now(), refused, stop };
         let mut pace = Pace::new(self.cluster.applied());
         while self.cluster.failure().is_none() && !*progress.stop.borrow() {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
@@ -146,10 +171,10 @@ impl Signer {
         }
         if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
             && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
-            && let Some(statement) = self.confirm_totals(round, progress, signed)?
+            && let Some((statement, tree)) = self.confirm_signed(round, progress, signed)?
         {
             let late = round.may_sign(signed).then(|| round.sign(&statement, false));
-            self.totals.store(Some(Arc::new(SignedTotals { note, statement, tree: progress.tree.clone() })));
+            self.totals.store(Some(Arc::new(SignedTotals { note, statement, tree })));
             return Ok(late);
         }
         if let Some(draft) = checkpoints.draft.as_ref().filter(|draft| round.may_sign(draft))
@@ -157,21 +182,25 @@ impl Signer {
         {
             return Ok(Some(round.sign(&statement, false)));
         }
-        let due = checkpoints.signed.is_none() || Instant::now() >= progress.due;
-        if due
-            && self.cluster.is_leader()
-            && self.is_sound()
-            && round.needs_draft(CheckpointKind::Totals, &progress.refused)
-        {
-            let statement = round.statement();
-            if progress.advance(round, statement.index)? {
-                return Ok(Some(
-                    round.sign(&Statement { totals: Some(progress.tree.root()), ..statement }, true),
-                ));
-            }
-        }
         self.save_when_due(progress);
+        if self.cluster.is_leader() && self.is_sound() {
+            return progress.lead(round);
+        }
+        progress.next = None;
         Ok(None)
+    }
+
+    /// Like [`Self::confirm_totals`], with the tree. A late signature needs no recomputation, which might go backwards.
+    fn confirm_signed(
+        &self,
+        round: &Round,
+        progress: &mut Progress,
+        signed: &SignedText,
+    ) -> Result<Option<(Statement, TotalsTree)>, StoreError> {
+        if let Some(kept) = self.signed_totals().filter(|kept| kept.statement.to_string() == signed.text) {
+            return Ok(Some((kept.statement.clone(), kept.tree.clone())));
+        }
+        Ok(self.confirm_totals(round, progress, signed)?.map(|statement| (statement, progress.tree.clone())))
     }
 
     /// The statement of a checkpoint if this node's forms give the same totals. The tree is then that of the checkpoint.
@@ -185,8 +214,9 @@ impl Signer {
             return Ok(None);
         }
         let statement = round.confirm(checkpoint)?;
-        if statement.is_some() && !progress.advance(round, checkpoint.index)? {
-            return Ok(None);
+        if statement.is_some() {
+            let Some(tree) = progress.tree_at(round, checkpoint.index)? else { return Ok(None) };
+            (progress.index, progress.tree) = (checkpoint.index, tree);
         }
         let statement = statement.filter(|statement| statement.totals == Some(progress.tree.root()));
         let was_unconfirmed = std::mem::take(&mut progress.is_unconfirmed);
