@@ -12,9 +12,9 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::header::{
     ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
     ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, ALLOW,
-    CACHE_CONTROL, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH,
+    CACHE_CONTROL, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH, X_CONTENT_TYPE_OPTIONS,
 };
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use futures_util::FutureExt as _;
@@ -183,22 +183,27 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     let is_unavailable = response.status() == StatusCode::SERVICE_UNAVAILABLE;
     let is_cut_off = is_unavailable && !(0..CUT_OFF_MS).contains(&freshness.leader_age_ms);
     let headers = response.headers_mut();
+    headers.reserve(8);
     // A phone retries on its open connection. Only a new one can reach another node.
     if state.listener == Listener::Officer && (freshness.draining || is_cut_off) {
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
     }
-    headers.insert("rakit-node", HeaderValue::from(freshness.node.0));
-    headers.insert("rakit-index", HeaderValue::from(index));
-    headers.insert("rakit-leader-age-ms", HeaderValue::from(age_ms));
+    headers.insert(const { HeaderName::from_static("rakit-node") }, HeaderValue::from(freshness.node.0));
+    headers.insert(const { HeaderName::from_static("rakit-index") }, HeaderValue::from(index));
+    headers.insert(const { HeaderName::from_static("rakit-leader-age-ms") }, HeaderValue::from(age_ms));
     // Operators address a specific node, so they are not sent elsewhere.
     if freshness.draining && state.listener != Listener::Ops {
-        headers.insert("rakit-draining", HeaderValue::from_static("true"));
+        headers.insert(const { HeaderName::from_static("rakit-draining") }, HeaderValue::from_static("true"));
     }
     if freshness.demo {
-        headers.insert("rakit-demo", HeaderValue::from_static(api_contract::demo::NOTICE));
+        headers.insert(
+            const { HeaderName::from_static("rakit-demo") },
+            HeaderValue::from_static(api_contract::demo::NOTICE),
+        );
     }
-    headers
-        .extend(HeaderValue::from_str(id).ok().map(|id| (http::HeaderName::from_static("request-id"), id)));
+    headers.extend(
+        HeaderValue::from_str(id).ok().map(|id| (const { HeaderName::from_static("request-id") }, id)),
+    );
     if state.listener == Listener::Public {
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
@@ -211,7 +216,7 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
         };
         headers.insert(CACHE_CONTROL, HeaderValue::from_static(caching));
     }
-    headers.insert("x-content-type-options", HeaderValue::from_static("nosniff"));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
 }
 
 #[cfg(test)]

@@ -72,12 +72,12 @@ impl Marks {
         match dirty {
             DirtyPages::All => self.all = true,
             DirtyPages::Regions(regions) => {
-                for (contest, region) in regions {
-                    self.regions.insert((region, contest));
-                    self.regions.extend(
-                        catalog.election_of(&contest).map(|election| (region, election.summary().id)),
-                    );
-                }
+                let places = regions.into_iter().flat_map(|(contest, region)| {
+                    let election = catalog.election_of(&contest).map(|election| election.summary().id);
+                    [Some(contest), election].into_iter().flatten().map(move |subject| (region, subject))
+                });
+                // Collecting sorts once, which costs less than inserting each.
+                self.regions.append(&mut places.collect());
             }
         }
     }
