@@ -26,6 +26,8 @@ pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
 /// How much of the state is kept in memory, in front of its database.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct StateMemory {
+    /// Bytes of rows that are not flushed yet. Beyond them, applying waits for a flush.
+    pub buffer_bytes_max: usize,
     /// Accounts and sessions that stay decoded.
     pub cached_rows_max: usize,
     /// Bytes of the sums that changed last.
@@ -40,6 +42,7 @@ impl Default for StateMemory {
     /// The filter has 14 bits for each key of a general election. A step of preloading takes about 0.1 s.
     fn default() -> Self {
         Self {
+            buffer_bytes_max: 64 << 20,
             cached_rows_max: 16_384,
             recent_sums_bytes_max: 32 << 20,
             filter_bytes: 16 << 20,

@@ -133,6 +133,7 @@ impl DiskState {
         Options {
             segment_bytes: (!self.planted).then_some(SEGMENT_BYTES),
             memory: StateMemory {
+                buffer_bytes_max: rows() * 1024,
                 cached_rows_max: rows(),
                 recent_sums_bytes_max: rows() * 256,
                 filter_bytes: rows(),

@@ -190,6 +190,8 @@ impl<E: Engine> Features<E> {
         runtime::spawn(monitor().watch_quorum(self.tracker.clone(), self.drain.clone()));
         let housekeeping = self.housekeeping.clone();
         runtime::spawn(async move { housekeeping.run().await });
+        let housekeeping = self.housekeeping.clone();
+        runtime::spawn(async move { housekeeping.flush_regularly().await });
         let (watcher, transfers) = (node.clone(), self.replication.transfers.clone());
         runtime::spawn(async move {
             watcher.watch_for_stop().await;

@@ -58,7 +58,6 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Runs until the node stops.
     pub(crate) async fn run(&self) {
-        let mut flushed_at = runtime::now();
         let mut marks = self.earlier_marks().await;
         while !self.node.is_stopping() {
             self.rest_a_round(&mut marks).await;
@@ -71,7 +70,6 @@ impl<E: Engine> Housekeeping<E> {
                 return;
             }
             self.begin_segments_when_due().await;
-            self.flush_when_due(&mut flushed_at).await;
             self.cut_log_when_due(&marks).await;
             self.preload().await;
         }
@@ -140,6 +138,14 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
+    /// Runs until the node stops. It is a task of its own, because a snapshot can take minutes.
+    pub(crate) async fn flush_regularly(&self) {
+        let mut flushed_at = runtime::now();
+        while self.node.pause(ROUND).await && !self.node.is_over() {
+            self.flush_when_due(&mut flushed_at).await;
+        }
+    }
+
     async fn flush_when_due(&self, flushed_at: &mut Instant) {
         let machine = self.node.machine();
         let entries = machine.entries_since_flush();
@@ -153,8 +159,8 @@ impl<E: Engine> Housekeeping<E> {
         let flushed = TypeConfig::spawn_blocking(move || machine.flush()).await;
         *flushed_at = runtime::now();
         if let Ok(Err(error)) = flushed {
-            // The database now refuses writes, so the next round stops the node.
             tracing::error!(%error, "the state could not be flushed");
+            self.node.set_failed_flush(format!("{error}; check the disk before starting this node again"));
         }
     }
 

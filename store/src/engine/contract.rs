@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use proptest::prelude::*;
 
-use super::{Batch, Direction, Disk, Engine, OpenMode, Purpose, Reader};
+use super::{Batch, Direction, Disk, Engine, OpenMode, Purpose, Reader, SortedRow};
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
@@ -91,6 +91,21 @@ fn durable_rows_survive<D: Disk>(disk: &D, purpose: Purpose) {
     assert_eq!(engine.get(b"a").unwrap().as_deref(), Some(b"1".as_slice()));
     assert!(engine.sequence() >= sequence);
     assert!(disk.open("elsewhere", purpose, OpenMode::Open).is_err(), "never made by opening");
+}
+
+/// Ingested rows replace and delete stored ones, stay out of earlier snapshots, and survive a reopen.
+fn ingested_rows_are_durable<D: Disk>(disk: &D) {
+    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    engine.write(&batch(&[(b"a", b"1"), (b"b", b"2")])).unwrap();
+    engine.flush().unwrap();
+    let before = engine.snapshot();
+    let rows: [SortedRow<'_>; 3] = [(b"a", None), (b"b", Some(b"3")), (b"c", Some(b"4"))];
+    engine.ingest(&mut rows.into_iter()).unwrap();
+    engine.ingest(&mut std::iter::empty()).unwrap();
+    assert_eq!(all(&before), [(b"a".to_vec(), b"1".to_vec()), (b"b".to_vec(), b"2".to_vec())]);
+    drop((before, engine));
+    let engine = disk.open("database", Purpose::State, OpenMode::Open).unwrap();
+    assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
 }
 
 /// A checkpoint holds all earlier writes, flushed or not, and no later ones.
@@ -207,6 +222,12 @@ macro_rules! contract {
             }
 
             #[test]
+            fn ingested_rows_are_durable() {
+                let fresh = $fresh;
+                super::ingested_rows_are_durable(&fresh.0);
+            }
+
+            #[test]
             fn checkpoints_are_complete() {
                 let fresh = $fresh;
                 super::checkpoints_are_complete(&fresh.0);
@@ -250,4 +271,21 @@ fn memory_loses_what_was_not_durable() {
     disk.crash();
     assert_eq!(all(&engine), [(b"a".to_vec(), b"1".to_vec())]);
     assert_eq!(disk.read("file").unwrap(), None);
+}
+
+#[cfg(feature = "rocks")]
+#[test]
+fn link_left_by_a_crash_during_ingest_does_not_destroy_its_table() {
+    let directory = tempfile::tempdir().unwrap();
+    let (disk, folder) = (super::rocks::RocksDisk::new(directory.path()), directory.path().join("state"));
+    let ingest = |mode, key: &[u8]| {
+        let engine = disk.open("state", Purpose::State, mode).unwrap();
+        engine.ingest(&mut std::iter::once((key, Some(key)))).unwrap();
+    };
+    ingest(OpenMode::Create, b"a");
+    let table = disk.list("state").unwrap().into_iter().find(|name| name.contains(".sst")).unwrap();
+    std::fs::hard_link(folder.join(table), folder.join(super::rocks::INCOMING)).unwrap();
+    ingest(OpenMode::Open, b"b");
+    let engine = disk.open("state", Purpose::State, OpenMode::Open).unwrap();
+    assert_eq!(all(&engine), [(b"a".to_vec(), b"a".to_vec()), (b"b".to_vec(), b"b".to_vec())]);
 }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use crate::engine::memory_disk::MemoryDisk;
 use crate::engine::memory_faults::{InjectedFault, InjectedFaults};
-use crate::engine::{Batch, Change, Direction, Engine, EngineError, Reader, Visit};
+use crate::engine::{Batch, Change, Direction, Engine, EngineError, Reader, SortedRow, Visit};
 
 /// One version of a value: the sequence that wrote it, and the value, or `None` once deleted.
 type Version = (u64, Option<Bytes>);
@@ -151,7 +151,8 @@ impl Database {
         if self.plants.lies() {
             return Ok(());
         }
-        for batch in std::mem::take(&mut self.pending) {
+        let torn = self.pending.pop_if(|batch| self.plants.torn(batch).is_some());
+        for batch in std::mem::replace(&mut self.pending, torn.into_iter().collect()) {
             self.durable.take_in(batch);
         }
         self.durable.sequence = self.rows.sequence;
@@ -268,6 +269,15 @@ impl Engine for MemoryEngine {
 
     fn flush(&self) -> Result<(), EngineError> {
         locked(&self.database).make_durable("flush")
+    }
+
+    fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
+        let change = |(key, value): SortedRow<'_>| match value {
+            Some(value) => Change::Put(key.to_vec(), value.to_vec()),
+            None => Change::Delete(key.to_vec()),
+        };
+        self.write(&Batch { changes: rows.map(change).collect() })?;
+        self.flush()
     }
 
     fn snapshot(&self) -> MemorySnapshot {

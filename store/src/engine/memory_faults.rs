@@ -15,7 +15,7 @@ pub enum InjectedFault {
     Drops(Vec<u8>, u64),
     /// Checkpoints omit keys with this prefix.
     Omits(Vec<u8>),
-    /// A crash rolls back only keys with this prefix. Other keys keep their last write.
+    /// A crash rolls back the last batch, even after a flush, but only its keys with this prefix.
     Tears(Vec<u8>),
 }
 

@@ -40,7 +40,7 @@ pub struct EngineError {
 pub enum Purpose {
     /// Raft log, vote and marks: every write goes to a write-ahead log that [`Engine::sync`] makes durable.
     Log,
-    /// The state: no write-ahead log; [`Engine::flush`] makes durable, a crash goes back to the last flush.
+    /// The state: no write-ahead log. A crash goes back to the last [`Engine::ingest`] or [`Engine::flush`].
     State,
 }
 
@@ -110,6 +110,9 @@ impl Batch {
     }
 }
 
+/// A key with its value, or with `None` if it is deleted.
+pub type SortedRow<'a> = (&'a [u8], Option<&'a [u8]>);
+
 /// The callback of a scan. It gets each key and value, and may end the scan.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>;
 
@@ -150,6 +153,9 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
 
     /// Moves all earlier writes to table files, durably.
     fn flush(&self) -> Result<(), EngineError>;
+
+    /// Stores rows durably, all or none. They come in key order, each key once. One call may run at a time.
+    fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError>;
 
     /// Frees the space of deleted rows now. Slow.
     fn compact(&self) {}

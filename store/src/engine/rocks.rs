@@ -3,6 +3,7 @@
 //! Invariant: the log database is written with a write-ahead log, the state database never is.
 
 use std::any::Any;
+use std::fs::File;
 use std::io;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -11,13 +12,16 @@ use std::sync::{Arc, LazyLock, OnceLock, Weak};
 use bytes::Bytes;
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
-    DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, ReadOptions, Snapshot, WriteBatch, WriteOptions,
+    DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, IngestExternalFileOptions, Options, ReadOptions,
+    Snapshot, SstFileWriter, WaitForCompactOptions, WriteBatch, WriteOptions,
 };
 
 use crate::engine::disk::{DataFile, Space};
-use crate::engine::files::{FileLock, Files};
+use crate::engine::files::{FileLock, Files, found};
 use crate::engine::rocks_options::{self, Shared};
-use crate::engine::{Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, Visit};
+use crate::engine::{
+    Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
+};
 
 /// Converts a library error.
 fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
@@ -44,12 +48,32 @@ impl Damage {
 /// Bytes read ahead by a survey.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
+/// The table that is being written for [`Engine::ingest`], in the database's directory. RocksDB ignores the name.
+pub(super) const INCOMING: &str = "incoming";
+
+/// The longest that a flush waits for compaction, in microseconds.
+const COMPACTION_WAIT_US_MAX: u64 = 2_000_000;
+
 /// An [`Engine`] on `RocksDB`. Clones share the database.
 #[derive(Clone)]
 pub struct RocksEngine {
     database: Arc<DB>,
+    options: Arc<Options>,
     purpose: Purpose,
     damage: Damage,
+}
+
+impl RocksEngine {
+    /// Slows flushes down while compaction is behind. RocksDB's own stalls do not apply to ingested tables.
+    fn wait_for_compaction(&self) {
+        let runs = self.database.property_int_value("rocksdb.num-files-at-level0").ok().flatten();
+        if runs.is_some_and(|runs| runs >= rocks_options::SLOW_RUNS.into()) {
+            let mut options = WaitForCompactOptions::default();
+            options.set_timeout(COMPACTION_WAIT_US_MAX);
+            // After a timeout the flush goes on. A failed compaction fails it too.
+            drop(self.database.wait_for_compact(&options));
+        }
+    }
 }
 
 fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {
@@ -135,6 +159,30 @@ impl Engine for RocksEngine {
 
     fn flush(&self) -> Result<(), EngineError> {
         self.database.flush().map_err(failed("flush"))
+    }
+
+    fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
+        let (path, mut rows) = (self.database.path().join(INCOMING), rows.peekable());
+        // After a crash the name may be a second link to a live table. Writing through it would destroy that table.
+        let refused = |error: io::Error| EngineError { operation: "flush", message: error.to_string() };
+        found(std::fs::remove_file(&path)).map_err(refused)?;
+        if rows.peek().is_none() {
+            return Ok(());
+        }
+        self.wait_for_compaction();
+        let file_options = rocks_options::table_file();
+        let mut table = SstFileWriter::create_with_env_options(&self.options, &file_options);
+        table.open(&path).map_err(failed("flush"))?;
+        for (key, value) in rows {
+            if let Some(value) = value { table.put(key, value) } else { table.delete(key) }
+                .map_err(failed("flush"))?;
+        }
+        table.finish().map_err(failed("flush"))?;
+        // The writer has dropped the file from the page cache, but its rows are the next to be read.
+        io::copy(&mut File::open(&path).map_err(refused)?, &mut io::sink()).map_err(refused)?;
+        let mut options = IngestExternalFileOptions::default();
+        options.set_move_files(true);
+        self.database.ingest_external_file_opts(&options, vec![path]).map_err(failed("flush"))
     }
 
     fn compact(&self) {
@@ -324,7 +372,7 @@ impl Disk for RocksDisk {
         let database = Arc::new(opened.map_err(failed("open"))?);
         // A read-only database is not this node's state, so its damage is reported only to its reader.
         let damage = if mode == OpenMode::ReadOnly { Damage::default() } else { self.damage.clone() };
-        Ok(RocksEngine { database, purpose, damage })
+        Ok(RocksEngine { database, options: Arc::new(options), purpose, damage })
     }
 
     fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {

@@ -2,21 +2,19 @@
 
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompactionStyle, DBCompressionType, DBRecoveryMode,
-    LogLevel, Options, WriteBufferManager,
+    EnvOptions, LogLevel, Options,
 };
 
-/// Block cache of both databases, write buffers of the state included, in bytes. Applying has caches of its own.
-const CACHE_BYTES: usize = 112 * 1024 * 1024;
-/// Write buffers of the state at most, in bytes.
-const STATE_BUFFERS_BYTES: usize = 64 * 1024 * 1024;
-/// One write buffer of the state, in bytes; the cluster layer asks for a flush at about that size anyway.
-const STATE_BUFFER_BYTES: usize = 32 * 1024 * 1024;
+/// Block cache of both databases, in bytes. Applying has caches of its own.
+const CACHE_BYTES: usize = 80 * 1024 * 1024;
 /// One write buffer of the log, in bytes.
 const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum of log write buffers: enough for 30 s of writes without a stall while the disk hangs.
 const LOG_BUFFERS: i32 = 8;
 /// Bytes of a table file that are handed to the disk at a time.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
+/// From this many sorted runs of the state on, flushes slow down.
+pub(super) const SLOW_RUNS: u8 = 40;
 /// Information logs of the library, in bytes each; two are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 
@@ -24,19 +22,11 @@ const INFO_LOG_BYTES: usize = 1024 * 1024;
 #[derive(Clone)]
 pub(super) struct Shared {
     cache: Cache,
-    state_buffers: WriteBufferManager,
 }
 
 impl Shared {
     pub(super) fn new() -> Self {
-        let cache = Cache::new_lru_cache(CACHE_BYTES);
-        // Charged to the cache, so that the sum has one limit. Stalls are off: admission is the cluster's task.
-        let state_buffers = WriteBufferManager::new_write_buffer_manager_with_cache(
-            STATE_BUFFERS_BYTES,
-            false,
-            cache.clone(),
-        );
-        Self { cache, state_buffers }
+        Self { cache: Cache::new_lru_cache(CACHE_BYTES) }
     }
 }
 
@@ -82,6 +72,14 @@ fn common(create: bool) -> Options {
     options
 }
 
+/// How a flush writes its table. Like [`common`], it syncs incrementally.
+pub(super) fn table_file() -> EnvOptions {
+    let mut options = EnvOptions::default();
+    options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
+    options.set_strict_bytes_per_sync(true);
+    options
+}
+
 /// Options of the log database.
 pub(super) fn log(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
@@ -96,7 +94,7 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     // Required by the recovery mode.
     options.set_recycle_log_file_num(0);
     options.set_wal_bytes_per_sync(0);
-    // The log never stalls: own buffers (not the state's), no stop at any number of files or bytes.
+    // The log never stalls: no stop at any number of files or bytes.
     options.set_write_buffer_size(LOG_BUFFER_BYTES);
     options.set_max_write_buffer_number(LOG_BUFFERS);
     options.set_level_zero_slowdown_writes_trigger(i32::MAX);
@@ -112,13 +110,10 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
 pub(super) fn state(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));
-    // Written without a write-ahead log: the Raft log is one. A flush must then be all or nothing.
+    // A restore writes without a write-ahead log. A flush must then be all or nothing.
     options.set_atomic_flush(true);
-    // After a clean shutdown, as after a crash, the next start applies unflushed entries again.
+    // A restore that is interrupted must leave none of its writes.
     options.set_avoid_flush_during_shutdown(true);
-    options.set_write_buffer_manager(&shared.state_buffers);
-    options.set_write_buffer_size(STATE_BUFFER_BYTES);
-    options.set_max_write_buffer_number(4);
     // Request keys are random, so each flushed file overlaps all others. Levels would rewrite their base for every few
     // small files. Merging runs of similar size takes three fifths of that time. Older releases open the result.
     options.set_compaction_style(DBCompactionStyle::Universal);
@@ -126,12 +121,9 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_level_zero_file_num_compaction_trigger(12);
     // A second compaction starts only when runs pile up behind a long one.
     options.set_max_background_jobs(3);
-    options.set_level_zero_slowdown_writes_trigger(40);
+    options.set_level_zero_slowdown_writes_trigger(SLOW_RUNS.into());
     options.set_level_zero_stop_writes_trigger(80);
-    // Fast enough not to be seen in a profile of apply; halves the state.
+    // Takes a thirtieth of applying, and halves the state.
     options.set_compression_type(DBCompressionType::Lz4);
-    // Decisions often look up absent rows, and each lookup checks the memtable first.
-    options.set_memtable_whole_key_filtering(true);
-    options.set_memtable_prefix_bloom_ratio(0.02);
     options
 }

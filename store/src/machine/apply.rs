@@ -1,6 +1,6 @@
-//! One apply round: decide each item, write the changed rows, then publish a view.
+//! One apply round: decide each item, add the changed rows to the write buffer, then publish a view.
 //!
-//! Invariant: one batch holds the rows, the applied position, the sums and the hash points of one log index.
+//! Invariant: a view has the rows, the applied position, the sums and the hash points of one log index.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,13 +15,14 @@ use tally::row::{Row, RowKey};
 use tally::state::{Contests, State as _};
 use tally::{ItemPosition, Levels, decide, units};
 
+use super::buffer::Chunk;
 use super::hash::{POINTS_MAX, SumsPoint};
 use super::open::{check_level, read_catalog};
 use super::round::{Base, Round};
 use super::view::{StateSnapshot, View};
-use super::{AppliedPosition, Core, Dirty, Machine};
-use crate::codec::{self, AppliedRecord};
-use crate::engine::{Batch, Engine, EngineError};
+use super::{Core, DirtyRegions, Machine};
+use crate::codec;
+use crate::engine::{Engine, EngineError};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::keys;
@@ -52,11 +53,11 @@ fn decide_all<E: Engine>(
 }
 
 /// Adds a hash point, and drops the oldest beyond the limit.
-fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint, batch: &mut Batch) {
-    batch.put(keys::hash_point(point.index), codec::encode_sums(&point.sums));
+fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chunk) {
+    chunk.add(&keys::hash_point(point.index), Some(&codec::encode_sums(&point.sums)));
     points.push(point);
     for dropped in points.drain(..points.len().saturating_sub(POINTS_MAX)) {
-        batch.delete(keys::hash_point(dropped.index));
+        chunk.add(&keys::hash_point(dropped.index), None);
     }
 }
 
@@ -93,9 +94,10 @@ impl<E: Engine> Machine<E> {
     /// Applies committed entries in order, each once, and returns the answers to their items. Their effects are visible
     /// in the view on return. Any error stops the machine permanently, and the caller must stop the node.
     pub fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
+        self.flush_if_full()?;
         let mut core = locked(&self.shared.core);
         if let Some(cause) = &core.failure {
-            let message = format!("an earlier round failed: {cause}");
+            let message = format!("an earlier round or flush failed: {cause}");
             return Err(EngineError { operation: "apply", message }.into());
         }
         self.run_round(&mut core, entries).inspect_err(|error| core.failure = Some(error.to_string()))
@@ -103,9 +105,9 @@ impl<E: Engine> Machine<E> {
 
     fn run_round(&self, core: &mut Core<E>, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
         let view = self.view();
-        let StateSnapshot { lookup, contests, catalog, .. } = &*view.moment;
+        let StateSnapshot { stored, buffer, lookup, contests, catalog, .. } = &*view.moment;
         let base = Base {
-            engine: &core.engine,
+            rows: buffer.over(&core.engine),
             index: view.index(),
             lookup,
             recent: &mut core.recent,
@@ -114,7 +116,7 @@ impl<E: Engine> Machine<E> {
         };
         let mut round = Round::new(base, entries.len());
         let (mut applied, mut sums) = (view.applied().clone(), view.moment.sums.clone());
-        let (mut points, mut batch, mut bytes) = (Arc::clone(&view.moment.points), Batch::new(), 0);
+        let (mut points, mut chunks) = (Arc::clone(&view.moment.points), Vec::new());
         let before = round.row(&RowKey::Ledger).map_err(|source| {
             round.failure.take().unwrap_or(StoreError::Rules { index: view.index(), source: source.into() })
         })?;
@@ -136,29 +138,24 @@ impl<E: Engine> Machine<E> {
             answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
             // Nodes compare their hashes right after an entry with a mark.
             if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
-                bytes += round.encode(&mut batch, &mut sums);
-                remember(
-                    Arc::make_mut(&mut points),
-                    SumsPoint { index: id.index, sums: sums.clone() },
-                    &mut batch,
-                );
+                let mut chunk = round.encode(&mut sums);
+                let point = SumsPoint { index: id.index, sums: sums.clone() };
+                remember(Arc::make_mut(&mut points), point, &mut chunk);
+                chunks.push(chunk);
             }
         }
-        bytes += round.encode(&mut batch, &mut sums);
-        let AppliedPosition { id, membership_id, membership } = applied.clone();
-        let record = AppliedRecord { id, membership_id, membership, hash: sums.hash };
-        batch.put(keys::APPLIED, codec::encode_applied(&record));
-        batch.put(keys::SUMS, codec::encode_sums(&sums));
-        core.engine.write(&batch)?;
+        chunks.push(round.encode(&mut sums));
+        let (bytes, mut buffer) = (chunks.iter().map(Chunk::bytes).sum(), buffer.clone());
+        chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
         let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
         // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
         let catalog = followed_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());
-        let catalog = catalog.map_or_else(|| read_catalog(&core.engine, &contests), Ok)?;
-        let (snapshot, lookup) = (core.engine.snapshot(), Arc::clone(lookup));
-        let next = StateSnapshot { snapshot, sums, lookup, applied, points, contests, catalog };
+        let catalog = catalog.map_or_else(|| read_catalog(&buffer.over(&core.engine), &contests), Ok)?;
+        let (stored, lookup) = (Arc::clone(stored), Arc::clone(lookup));
+        let next = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
         self.publish(next, &round, cleared || before.rehearsal != after.rehearsal);
         self.shared.entries_since_flush.fetch_add(units::to_u64(answers.len()), Ordering::AcqRel);
         self.shared.bytes_since_flush.fetch_add(units::to_u64(bytes), Ordering::AcqRel);
@@ -169,7 +166,7 @@ impl<E: Engine> Machine<E> {
     fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
         let (mut dirty, mut named) = (locked(&self.shared.dirty), locked(&self.shared.named));
         if rehearsal_changed {
-            *dirty = Dirty::All;
+            *dirty = DirtyRegions::ALL;
         }
         for (key, slot) in round.changed() {
             dirty.add(key);

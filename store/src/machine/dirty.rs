@@ -18,33 +18,43 @@ pub enum Dirty {
     All,
 }
 
-impl Default for Dirty {
-    fn default() -> Self {
-        Self::Regions(BTreeSet::new())
-    }
+/// Collects the regions unsorted, so that their reader sorts them and applying does not.
+pub(super) struct DirtyRegions {
+    /// `None` stands for everything.
+    regions: Option<Vec<(ContestId, RegionCode)>>,
 }
 
-impl Dirty {
+impl DirtyRegions {
+    pub(super) const ALL: Self = Self { regions: None };
+    pub(super) const EMPTY: Self = Self { regions: Some(Vec::new()) };
+
+    pub(super) fn finish(self) -> Dirty {
+        let regions = self.regions.map(BTreeSet::from_iter).filter(|regions| regions.len() <= REGIONS_MAX);
+        regions.map_or(Dirty::All, Dirty::Regions)
+    }
+
     /// Adds the regions that a changed row invalidates.
     pub(super) fn add(&mut self, key: &RowKey) {
-        let Self::Regions(regions) = self else { return };
-        match key {
-            RowKey::Aggregate(contest, region) => {
-                regions.insert((*contest, *region));
+        let Some(regions) = &mut self.regions else { return };
+        if regions.len() >= 2 * REGIONS_MAX {
+            regions.sort_unstable();
+            regions.dedup();
+            if regions.len() > REGIONS_MAX {
+                *self = Self::ALL;
+                return;
             }
+        }
+        match key {
+            RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
             // A station's page is checked along with its village. The version shows whether the village's own page
             // changed.
-            RowKey::Complaints(station, contest) => {
-                regions.insert((*contest, station.village()));
-            }
+            RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
             RowKey::Region(_)
             | RowKey::Station(_)
             | RowKey::Contest(_)
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
-            | RowKey::Amendment(..) => {
-                *self = Self::All;
-            }
+            | RowKey::Amendment(..) => *self = Self::ALL,
             // Forms and events change sums, or at least the version of them, in the same round.
             RowKey::Ledger
             | RowKey::Account(_)
@@ -65,9 +75,6 @@ impl Dirty {
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Complaint(..) => {}
-        }
-        if matches!(self, Self::Regions(regions) if regions.len() > REGIONS_MAX) {
-            *self = Self::All;
         }
     }
 }

@@ -104,7 +104,12 @@ pub(super) fn contribution(scratch: &mut Vec<u8>, key: &[u8], value: &[u8]) -> u
     scratch.clear();
     scratch.extend_from_slice(key);
     scratch.extend_from_slice(value);
-    xxhash_rust::xxh3::xxh3_128(scratch)
+    contribution_of(scratch)
+}
+
+/// Like [`contribution`], for a key and value in one piece.
+pub(super) fn contribution_of(row: &[u8]) -> u128 {
+    xxhash_rust::xxh3::xxh3_128(row)
 }
 
 /// Accumulates the sums row by row.

@@ -4,10 +4,12 @@
 //! view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
+mod buffer;
 mod cache;
 mod derived;
 mod dirty;
 mod filter;
+mod flush;
 mod hash;
 mod named;
 mod open;
@@ -23,7 +25,7 @@ mod verify;
 mod view;
 
 use std::any::Any;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, Weak};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -45,13 +47,14 @@ pub use view::View;
 
 use crate::blobs::Blobs;
 use crate::codec::AppliedRecord;
-use crate::engine::{Disk, Engine};
+use crate::engine::{Disk, Engine, EngineError};
 use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::lock::locked;
 use crate::options::StateMemory;
 use crate::snapshot::Library;
+use dirty::DirtyRegions;
 use recent::RecentSums;
 use view::StateSnapshot;
 
@@ -92,11 +95,10 @@ struct Shared<E: Engine> {
     memory: StateMemory,
     core: Mutex<Core<E>>,
     moment: ArcSwap<StateSnapshot<E>>,
-    dirty: Mutex<Dirty>,
+    dirty: Mutex<DirtyRegions>,
     named: Mutex<NewAttachments>,
-    persisted: Mutex<Option<LogId>>,
-    /// Held by a flush: two at once would count the same entries as flushed twice.
-    flushing: Mutex<()>,
+    /// Held by a flush. Keeps the error of a failed one.
+    flushing: Mutex<Option<EngineError>>,
     /// Directories of states replaced by snapshots, each with a handle that shows whether it is still open.
     retired: Mutex<Vec<(String, Weak<dyn Any + Send + Sync>)>>,
     entries_since_flush: AtomicU64,
@@ -117,11 +119,6 @@ impl<E: Engine> Clone for Machine<E> {
     fn clone(&self) -> Self {
         Self { shared: Arc::clone(&self.shared) }
     }
-}
-
-/// Subtracts what a flush covered. Saturates, because installing a snapshot may have reset the counter.
-fn subtract(counter: &AtomicU64, covered: u64) {
-    counter.update(Ordering::AcqRel, Ordering::Acquire, |count| count.saturating_sub(covered));
 }
 
 impl<E: Engine> Machine<E> {
@@ -165,18 +162,19 @@ impl<E: Engine> Machine<E> {
     /// state is damaged.
     pub fn recompute_hash(&self) -> Result<HashPoint, StoreError> {
         let moment = self.shared.moment.load_full();
-        Ok(HashPoint { index: moment.index(), hash: recompute(&moment.snapshot)?.hash })
+        Ok(HashPoint { index: moment.index(), hash: recompute(&moment.rows())?.hash })
     }
 
     /// Takes the regions invalidated since the last call.
     #[must_use]
     pub fn take_dirty(&self) -> Dirty {
-        std::mem::take(&mut *locked(&self.shared.dirty))
+        let log = std::mem::replace(&mut *locked(&self.shared.dirty), DirtyRegions::EMPTY);
+        log.finish()
     }
 
     /// Makes the next [`Self::take_dirty`] return everything.
     pub fn mark_dirty(&self) {
-        *locked(&self.shared.dirty) = Dirty::All;
+        *locked(&self.shared.dirty) = DirtyRegions::ALL;
     }
 
     /// Takes the attachments that forms referenced since the last call.
@@ -185,70 +183,13 @@ impl<E: Engine> Machine<E> {
         std::mem::take(&mut *locked(&self.shared.named))
     }
 
-    /// Makes the current state durable and returns its last entry. Applying continues meanwhile.
-    pub fn flush(&self) -> Result<Option<LogId>, StoreError> {
-        let _flushing = locked(&self.shared.flushing);
-        let (engine, id, entries, bytes) = {
-            let core = locked(&self.shared.core);
-            let entries = self.shared.entries_since_flush.load(Ordering::Acquire);
-            let bytes = self.shared.bytes_since_flush.load(Ordering::Acquire);
-            (core.engine.clone(), self.applied().id, entries, bytes)
-        };
-        engine.flush()?;
-        // Only now: purging the log relies on it.
-        let persisted = {
-            let mut persisted = locked(&self.shared.persisted);
-            *persisted = (*persisted).max(id);
-            subtract(&self.shared.entries_since_flush, entries);
-            subtract(&self.shared.bytes_since_flush, bytes);
-            *persisted
-        };
-        self.remove_retired();
-        Ok(persisted)
-    }
-
-    /// Removes replaced states after their last reader has closed them.
-    fn remove_retired(&self) {
-        // Removal is slow, so do it without holding the lock.
-        let mut retired = std::mem::take(&mut *locked(&self.shared.retired));
-        retired.retain(|(directory, life)| {
-            if life.strong_count() > 0 {
-                return true;
-            }
-            let removed = self.disk().remove_tree(directory);
-            if let Err(error) = &removed {
-                tracing::warn!(directory, %error, "cannot remove an old state directory; will retry");
-            }
-            removed.is_err()
-        });
-        locked(&self.shared.retired).extend(retired);
-    }
-
-    /// The last entry known to be durable in the state. A restart resumes there or later.
-    #[must_use]
-    pub fn persisted_applied(&self) -> Option<LogId> {
-        *locked(&self.shared.persisted)
-    }
-
-    /// Entries applied since the last flush began.
-    #[must_use]
-    pub fn entries_since_flush(&self) -> u64 {
-        self.shared.entries_since_flush.load(Ordering::Acquire)
-    }
-
-    /// Bytes of rows written since the last flush began.
-    #[must_use]
-    pub fn bytes_since_flush(&self) -> u64 {
-        self.shared.bytes_since_flush.load(Ordering::Acquire)
-    }
-
     /// The attachment store. It is in the same directory but not part of the state.
     #[must_use]
     pub fn blobs(&self) -> &Blobs<E::Disk> {
         &self.shared.blobs
     }
 
-    /// The database. It has all rows that were applied so far.
+    /// The database. It has the state of the last flush.
     pub(crate) fn engine(&self) -> E {
         locked(&self.shared.core).engine.clone()
     }

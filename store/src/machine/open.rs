@@ -12,12 +12,14 @@ use tally::election::Catalog;
 use tally::ids::ContestId;
 use tally::row::{Ledger, Row, RowKey};
 use tally::state::Contests;
+use xxhash_rust::xxh3::xxh3_64;
 
+use super::buffer::Buffer;
 use super::hash::SumsPoint;
 use super::recent::RecentSums;
 use super::rows::{Lookup, between};
-use super::view::StateSnapshot;
-use super::{AppliedPosition, Core, Dirty, Machine, NewAttachments, Shared};
+use super::view::{FlushedState, StateSnapshot};
+use super::{AppliedPosition, Core, DirtyRegions, Machine, NewAttachments, Shared};
 use crate::blobs::Blobs;
 use crate::codec::{self, AppliedRecord};
 use crate::engine::{Batch, Direction, Disk, Engine, Reader};
@@ -28,6 +30,9 @@ use crate::lock::locked;
 use crate::options::StateMemory;
 use crate::records::StateSums;
 use crate::snapshot::Library;
+
+/// Sizes a table of the write buffer for the keys between two regular flushes.
+const BUFFER_BYTES_PER_KEY: usize = 384;
 
 fn damaged(what: impl Into<String>) -> impl FnOnce(codec::CodecError) -> StoreError {
     let what = what.into();
@@ -121,6 +126,7 @@ fn core<E: Engine>(
     engine: E,
     (root, directory): (&Path, String),
     (levels, memory): (Levels, StateMemory),
+    identity: &Identity,
 ) -> Result<(Core<E>, Arc<StateSnapshot<E>>), StoreError> {
     check_level_of(&engine, (root, &directory), levels)?;
     let applied = read_applied(&engine)?;
@@ -128,9 +134,10 @@ fn core<E: Engine>(
     let points = Arc::new(read_points(&engine)?);
     let contests = read_contests(&engine)?;
     let catalog = read_catalog(&engine, &contests)?;
-    let (snapshot, lookup, applied) =
-        (engine.snapshot(), Arc::new(Lookup::new(memory)), AppliedPosition::of(&applied));
-    let moment = StateSnapshot { snapshot, sums, lookup, applied, points, contests, catalog };
+    let stored = Arc::new(FlushedState { snapshot: engine.snapshot(), id: applied.id, sums: sums.clone() });
+    let buffer = Buffer::new(memory.buffer_bytes_max / BUFFER_BYTES_PER_KEY, xxh3_64(&identity.incarnation));
+    let (lookup, applied) = (Arc::new(Lookup::new(memory)), AppliedPosition::of(&applied));
+    let moment = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
     let recent = RecentSums::new(memory.recent_sums_bytes_max);
     Ok((Core { engine, directory, recent, failure: None }, Arc::new(moment)))
 }
@@ -169,7 +176,7 @@ pub(crate) fn open<E: Engine>(
     (levels, memory): (Levels, StateMemory),
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Machine<E>, StoreError> {
-    let (core, moment) = core(engine, (disk.root(), directory), (levels, memory))?;
+    let (core, moment) = core(engine, (disk.root(), directory), (levels, memory), &identity)?;
     let library = Library::open(disk)?;
     let blobs = Blobs::open(disk.clone())?;
     let shared = Shared {
@@ -177,10 +184,8 @@ pub(crate) fn open<E: Engine>(
         identity,
         levels,
         memory,
-        dirty: Mutex::new(Dirty::All),
+        dirty: Mutex::new(DirtyRegions::ALL),
         named: Mutex::new(NewAttachments::Any),
-        // Everything found at opening is durable.
-        persisted: Mutex::new(moment.applied.id),
         moment: ArcSwap::new(moment),
         core: Mutex::new(core),
         flushing: Mutex::default(),
@@ -203,15 +208,18 @@ impl<E: Engine> Machine<E> {
 
     /// Switches to another state database, which must be durable already. The old one closes with its last view.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
-        let (fresh, moment) =
-            core(engine, (self.disk().root(), directory), (self.levels(), self.shared.memory))?;
+        let (fresh, moment) = core(
+            engine,
+            (self.disk().root(), directory),
+            (self.levels(), self.shared.memory),
+            &self.identity(),
+        )?;
         let mut core = locked(&self.shared.core);
         locked(&self.shared.retired).push((core.directory.clone(), core.engine.life()));
-        *core = fresh;
-        *locked(&self.shared.persisted) = moment.applied.id;
+        *core = Core { failure: core.failure.take(), ..fresh };
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
-        *locked(&self.shared.dirty) = Dirty::All;
+        *locked(&self.shared.dirty) = DirtyRegions::ALL;
         *locked(&self.shared.named) = NewAttachments::Any;
         self.shared.moment.store(moment);
         Ok(self.applied())

@@ -22,7 +22,7 @@ impl<E: Engine> Machine<E> {
         for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
             let Some(first) = next.clone() else { return Ok(()) };
             let mut paused = None;
-            moment.snapshot.survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {
+            moment.rows().survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {
                 if left == 0 {
                     paused = Some(key.to_vec());
                     return ControlFlow::Break(());

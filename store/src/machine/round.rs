@@ -13,11 +13,12 @@ use tally::log::FeedPosition;
 use tally::row::{Change, Row, RowKey, RowMap, row_map};
 use tally::state::{Contests, RowError, State};
 
+use super::buffer::{BufferedReader, Chunk};
 use super::cache::Slot;
-use super::hash::{bucket_of, contribution};
+use super::hash::{bucket_of, contribution_of};
 use super::recent::RecentSums;
 use super::rows::{Lookup, between, slot_of};
-use crate::engine::{Batch, Engine};
+use crate::engine::Engine;
 use crate::error::StoreError;
 use crate::records::StateSums;
 use crate::{codec, keys};
@@ -27,7 +28,7 @@ const FORM_ROWS: usize = 12;
 
 /// The state before a round.
 pub(super) struct Base<'a, E> {
-    pub(super) engine: &'a E,
+    pub(super) rows: BufferedReader<'a, E>,
     pub(super) index: u64,
     pub(super) lookup: &'a Lookup,
     pub(super) recent: &'a mut RecentSums,
@@ -46,7 +47,7 @@ impl<E: Engine> Base<'_, E> {
                 return Ok(Slot::default());
             }
         }
-        self.lookup.slot(self.engine, self.index, key)
+        self.lookup.slot(&self.rows, self.index, key)
     }
 
     /// A row that memory has without its hash.
@@ -63,7 +64,7 @@ impl<E: Engine> Base<'_, E> {
 enum Status {
     Read,
     Changed,
-    /// Changed, and in the batch as it is now.
+    /// Changed, and in a chunk as it is now.
     Encoded,
 }
 
@@ -106,14 +107,14 @@ impl<'a, E: Engine> Round<'a, E> {
             .map(|(key, (slot, _))| (key, slot))
     }
 
-    /// Adds the changes since the last call to a batch and to the sums of the state hash. Returns their bytes.
-    pub(super) fn encode(&mut self, batch: &mut Batch, sums: &mut StateSums) -> usize {
-        let (mut scratch, mut bytes) = (Vec::new(), 0);
-        for (key, (slot, status)) in
-            self.rows.iter_mut().filter(|(_, (_, status))| *status == Status::Changed)
-        {
+    /// Returns the changes since the last call, and adds them to the sums of the state hash.
+    pub(super) fn encode(&mut self, sums: &mut StateSums) -> Chunk {
+        let is_changed = |(_, status): &(Slot, Status)| *status == Status::Changed;
+        let mut chunk = Chunk::with_capacity(self.rows.values().filter(|row| is_changed(row)).count());
+        for (key, (slot, status)) in self.rows.iter_mut().filter(|(_, row)| is_changed(row)) {
             let (key_bytes, value) = (keys::row(key), slot.row.as_deref().map(codec::encode_row));
-            let hash = value.as_ref().map_or(0, |value| contribution(&mut scratch, &key_bytes, value));
+            let row = chunk.add(&key_bytes, value.as_deref());
+            let hash = if value.is_some() { contribution_of(row) } else { 0 };
             sums.exchange(bucket_of(key), slot.stored_hash, hash);
             if slot.stored_hash == 0 {
                 self.base.lookup.filter.add(&key_bytes);
@@ -122,14 +123,8 @@ impl<'a, E: Engine> Round<'a, E> {
             if RecentSums::takes(key) {
                 self.base.recent.change(key, value.as_deref());
             }
-            if let Some(value) = value {
-                bytes += key_bytes.len() + value.len();
-                batch.put(key_bytes, value);
-            } else {
-                batch.delete(key_bytes);
-            }
         }
-        bytes
+        chunk
     }
 }
 
@@ -183,7 +178,7 @@ impl<E: Engine> State for Round<'_, E> {
     fn feed(&mut self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError> {
         let range = RowKey::Change(first.index, first.item)..=RowKey::Change(u64::MAX, u16::MAX);
         let mut found = BTreeMap::new();
-        let scanned = between(self.base.engine, (range.start(), range.end()), |key, row| {
+        let scanned = between(&self.base.rows, (range.start(), range.end()), |key, row| {
             if self.rows.get(&key).is_none_or(|(_, status)| *status == Status::Read) {
                 found.extend(Change::in_feed(&key, &row));
             }

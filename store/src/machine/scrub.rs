@@ -1,6 +1,7 @@
 //! Scrubs the state: recomputes its hash from the rows and compares it with the running hash.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use super::hash::{SumsBuilder, bucket_name};
 use super::{Machine, StateSums};
@@ -17,16 +18,17 @@ pub fn differing_parts(one: &StateSums, other: &StateSums) -> String {
 }
 
 impl<E: Engine> Machine<E> {
-    /// Reads every row of the newest view. Each checksum must hold, and the rows must add up to the running sums of
-    /// that index.
+    /// Reads every row of the last flush. Each checksum must hold, and the rows must add up to the running sums of that
+    /// index.
     pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
-        let moment = self.shared.moment.load_full();
-        let index = moment.index();
+        // A view would keep its write buffer in memory for the whole pass.
+        let stored = Arc::clone(&self.shared.moment.load().stored);
+        let index = stored.id.map_or(0, |id| id.index);
         let mut turns = RowCounter::new(rest);
         let mut summing = SumsBuilder::default();
         let mut wrong = None;
         let mut interrupted = false;
-        let scanned = walk(&moment.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
+        let scanned = walk(&stored.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
             let row = keys::parse_row(key);
             if let Err(error) = codec::check_row(value) {
                 wrong = Some(format!("row {row:?} at index {index}: {error}"));
@@ -51,10 +53,10 @@ impl<E: Engine> Machine<E> {
             return ScrubResult::Wrong(wrong);
         }
         let found = summing.finish();
-        if found == moment.sums {
+        if found == stored.sums {
             return ScrubResult::Sound { index, rows: turns.rows };
         }
-        let parts = differing_parts(&found, &moment.sums);
+        let parts = differing_parts(&found, &stored.sums);
         ScrubResult::Wrong(format!(
             "the rows at index {index} do not have the running hash; they differ in: {parts}"
         ))

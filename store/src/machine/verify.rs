@@ -47,7 +47,7 @@ impl<E: Engine> Machine<E> {
         spawned.map(drop).map_err(StoreError::file("starting thread rakit-verify"))
     }
 
-    /// Reads all rows and snapshots. Removes damaged snapshots and returns their damaged files.
+    /// Reads all flushed rows and all snapshots. Removes damaged snapshots and returns their damaged files.
     pub fn verify(&self, go_on: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
         let mut bytes: usize = 0;
         self.engine().survey(&[], &[0xff; 64], &mut |key, value| {

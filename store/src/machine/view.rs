@@ -11,15 +11,26 @@ use tally::query::{RowVisitor, StateQueries};
 use tally::row::{Change, Row, RowKey};
 use tally::state::Contests;
 
+use super::buffer::{Buffer, BufferedReader};
 use super::rows::{Lookup, between};
 use super::{AppliedPosition, HashPoint, Points, StateSums};
 use crate::codec;
 use crate::engine::Engine;
+use crate::entry::LogId;
 use crate::error::StoreError;
 
-/// A database snapshot with the matching in-memory state.
-pub(super) struct StateSnapshot<E: Engine> {
+/// The state as the last flush left it in the database.
+pub(super) struct FlushedState<E: Engine> {
     pub(super) snapshot: E::Snapshot,
+    pub(super) id: Option<LogId>,
+    pub(super) sums: StateSums,
+}
+
+/// A database snapshot, the later changes, and the matching in-memory state.
+#[derive(Clone)]
+pub(super) struct StateSnapshot<E: Engine> {
+    pub(super) stored: Arc<FlushedState<E>>,
+    pub(super) buffer: Buffer,
     pub(super) sums: StateSums,
     pub(super) lookup: Arc<Lookup>,
     pub(super) applied: AppliedPosition,
@@ -29,6 +40,10 @@ pub(super) struct StateSnapshot<E: Engine> {
 }
 
 impl<E: Engine> StateSnapshot<E> {
+    pub(super) fn rows(&self) -> BufferedReader<'_, E::Snapshot> {
+        self.buffer.over(&self.stored.snapshot)
+    }
+
     pub(super) fn index(&self) -> u64 {
         self.applied.id.map_or(0, |id| id.index)
     }
@@ -38,7 +53,7 @@ impl<E: Engine> StateSnapshot<E> {
     }
 }
 
-/// A consistent view of the state. Keeps the database's old versions while it lives: hold it for one request.
+/// A consistent view of the state. Keeps its write buffer in memory while it lives: hold it for one request.
 pub struct View<E: Engine> {
     pub(super) moment: Arc<StateSnapshot<E>>,
 }
@@ -81,11 +96,11 @@ impl<E: Engine> StateQueries for View<E> {
     }
 
     fn row(&self, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        self.moment.lookup.row(&self.moment.snapshot, self.index(), key)
+        self.moment.lookup.row(&self.moment.rows(), self.index(), key)
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
-        between(&self.moment.snapshot, (first, last), visit)
+        between(&self.moment.rows(), (first, last), visit)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {

@@ -186,10 +186,12 @@ fn a_flipped_bit_in_a_row_is_found_by_fsck_and_by_the_scrubber() {
 fn a_scrubber_that_is_told_to_rest_for_good_says_nothing() {
     let (_disk, (log, machine)) = memory();
     fill(&log, &machine);
+    machine.flush().unwrap();
     let mut rest = || ControlFlow::Continue(());
     assert!(matches!(machine.scrub(&mut rest), ScrubResult::Sound { index: 14, rows } if rows > 40));
     let accounts = usize::try_from(store::scrub::ROWS_BETWEEN_RESTS).unwrap();
     apply(&machine, 15, &[crate::world::accounts(accounts)]);
+    machine.flush().unwrap();
     let mut stop = || ControlFlow::Break(());
     assert_eq!(machine.scrub(&mut stop), ScrubResult::Interrupted);
 }

@@ -130,11 +130,13 @@ fn a_failed_write_stops_the_machine_and_blames_no_row() {
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
+    machine.apply(entries(1, &founding())).unwrap();
     steps.arm(0);
-    machine.flush().unwrap_err();
-    let error = machine.apply(entries(1, &founding())).unwrap_err();
+    let error = machine.flush().unwrap_err();
+    assert_eq!(machine.persisted_applied(), None);
     assert!(matches!(machine.scrub(&mut || ControlFlow::Continue(())), ScrubResult::Sound { index: 0, .. }));
-    assert!(machine.apply(entries(1, &founding())).unwrap_err().to_string().ends_with(&error.to_string()));
+    assert!(machine.apply(entries(5, &reports(1))).unwrap_err().to_string().ends_with(&error.to_string()));
+    assert_eq!(machine.flush().unwrap_err().to_string(), error.to_string());
 }
 
 #[test]

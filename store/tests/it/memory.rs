@@ -1,5 +1,8 @@
 //! What the machine keeps in memory changes no result, and spares a first form every read of the database.
 
+use std::ops::ControlFlow;
+
+use store::scrub::ScrubResult;
 use store::{MemoryDisk, Options, StateMemory, create_on, open_on};
 use tally::command::{Command, Proposal, RequestIdentity, StationDefinition};
 use tally::ids::{Fingerprint, RequestKey};
@@ -9,7 +12,9 @@ use tally::sample::item;
 use tally::station::StationKind;
 
 use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{IDENTITY, STATIONS, apply, entries, founding, memory, proposal, reports, station};
+use crate::world::{
+    IDENTITY, STATIONS, apply, entries, founding, machine_with, memory, proposal, reports, rocks, station,
+};
 
 /// A report without a photo for each station, each under a key of its own.
 fn keyed_reports() -> Vec<Proposal> {
@@ -82,4 +87,49 @@ fn each_view_keeps_its_version_of_a_station() {
             assert_eq!(&(found.name, found.registered), expected, "at {} of {index}", view.index());
         }
     }
+}
+
+#[test]
+fn full_write_buffer_is_flushed_before_the_next_round() {
+    let machine = machine_with(StateMemory { buffer_bytes_max: 4_000, ..StateMemory::default() });
+    apply(&machine, 1, &founding());
+    for entry in entries(5, &keyed_reports()) {
+        machine.apply(vec![entry]).unwrap();
+        assert!(machine.bytes_since_flush() < 6_000);
+    }
+    assert!(machine.persisted_applied().unwrap().index > 5);
+    assert_eq!(machine.recompute_hash().unwrap(), machine.state_hash());
+}
+
+#[test]
+fn failed_flush_stops_applying_and_is_not_retried() {
+    let (disk, (_log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    disk.database("state-000001").unwrap().fail_next_sync();
+    assert!(machine.flush().is_err() && machine.flush().is_err());
+    assert_eq!(machine.persisted_applied(), None);
+    assert!(machine.apply(entries(5, &keyed_reports())).is_err());
+}
+
+#[test]
+fn flush_during_applying_stores_the_state_of_one_index() {
+    let (_disk, (_log, machine)) = rocks();
+    apply(&machine, 1, &founding());
+    std::thread::scope(|scope| {
+        let applying = scope.spawn(|| {
+            let forms = [keyed_reports(), reports(STATIONS)].concat();
+            for entry in entries(5, &forms) {
+                machine.apply(vec![entry]).unwrap();
+            }
+        });
+        let mut is_last = false;
+        while !is_last {
+            is_last = applying.is_finished();
+            let flushed = machine.flush().unwrap().unwrap().index;
+            let scrubbed = machine.scrub(&mut || ControlFlow::Continue(()));
+            assert!(matches!(scrubbed, ScrubResult::Sound { index, .. } if index == flushed), "{scrubbed:?}");
+        }
+    });
+    assert_eq!(machine.persisted_applied(), machine.applied().id);
+    assert_eq!(machine.recompute_hash().unwrap(), machine.state_hash());
 }

@@ -11,7 +11,9 @@ use std::sync::{Arc, Mutex, Weak};
 
 use bytes::Bytes;
 use store::engine::disk::Space;
-use store::engine::{Batch, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, Visit};
+use store::engine::{
+    Batch, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
+};
 
 /// What happens at the fatal step.
 #[derive(Clone, Copy, Debug)]
@@ -143,6 +145,11 @@ impl<D: Disk> Engine for StepEngine<D> {
     fn flush(&self) -> Result<(), EngineError> {
         self.steps.step().map_err(database)?;
         self.inner.flush()
+    }
+
+    fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
+        self.steps.step().map_err(database)?;
+        self.inner.ingest(rows)
     }
 
     fn snapshot(&self) -> Self::Snapshot {

@@ -44,14 +44,15 @@ pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> 
 
 /// From nothing in memory to everything.
 pub(crate) fn state_memory() -> impl Strategy<Value = StateMemory> {
-    [(); 3].map(|()| proptest::sample::select(&[0, 4, 20, 60, 10_000])).prop_map(|[rows, sums, words]| {
-        StateMemory {
+    [(); 4].map(|()| proptest::sample::select(&[0, 4, 20, 60, 10_000])).prop_map(
+        |[buffer, rows, sums, words]| StateMemory {
+            buffer_bytes_max: buffer * 400,
             cached_rows_max: rows,
             recent_sums_bytes_max: sums * 200,
             filter_bytes: words * 8,
             preload_rows: 3,
-        }
-    })
+        },
+    )
 }
 
 pub(crate) struct Rocks {

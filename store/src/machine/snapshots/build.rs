@@ -41,6 +41,7 @@ impl<E: Engine> Machine<E> {
         disk.remove_tree(&unfinished).map_err(failed())?;
         disk.make_directory(&unfinished).map_err(failed())?;
         let state = path(&[&unfinished, STATE]);
+        self.flush()?;
         disk.checkpoint(&self.engine(), &state)?;
         // Entries may have been applied since the check above, so read the position from the checkpoint.
         let meta = describe(&disk.open(&state, Purpose::State, OpenMode::ReadOnly)?, &self.identity())?;

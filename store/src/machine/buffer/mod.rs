@@ -1,0 +1,159 @@
+//! The write buffer: the rows that changed since the last flush. Unlike a memtable, it sorts no key when a row is added.
+//!
+//! Invariant: a clone never changes, whatever is added to the original. A reader never waits and never delays applying.
+
+mod order;
+mod table;
+#[cfg(test)]
+mod tests;
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+pub(super) use self::table::Chunk;
+use self::table::Table;
+use crate::engine::{Direction, EngineError, Reader, SortedRow, Visit};
+
+/// A table, as far as one buffer sees it.
+#[derive(Clone)]
+struct Part {
+    table: Arc<Table>,
+    chunks: usize,
+    keys: usize,
+    is_closed: bool,
+}
+
+#[derive(Clone)]
+pub(super) struct Buffer {
+    /// Oldest first.
+    parts: Vec<Part>,
+    table_keys: usize,
+    seed: u64,
+}
+
+impl Buffer {
+    /// Clients choose some keys. A seed that they do not know keeps them from choosing keys that collide.
+    pub(super) const fn new(table_keys: usize, seed: u64) -> Self {
+        Self { parts: Vec::new(), table_keys, seed }
+    }
+
+    /// Adds changes. Only the newest clone may do that.
+    pub(super) fn push(&mut self, chunk: Chunk) -> Result<(), EngineError> {
+        if chunk.rows == 0 {
+            return Ok(());
+        }
+        let is_open =
+            |part: &mut Part| !part.is_closed && part.table.holds(part.chunks + 1, part.keys + chunk.rows);
+        let mut part = self.parts.pop_if(is_open).unwrap_or_else(|| {
+            let table = Arc::new(Table::new(self.table_keys.max(chunk.rows), self.seed));
+            Part { table, chunks: 0, keys: 0, is_closed: false }
+        });
+        let refused =
+            || EngineError { operation: "apply", message: "the write buffer is damaged".to_owned() };
+        part.keys += part.table.push(part.chunks, chunk).ok_or_else(refused)?;
+        part.chunks += 1;
+        self.parts.push(part);
+        Ok(())
+    }
+
+    /// Sends later changes to a new table, so that [`Self::forget`] can drop the present ones.
+    pub(super) fn close(&mut self) {
+        self.parts.iter_mut().for_each(|part| part.is_closed = true);
+    }
+
+    /// Drops the rows of a closed clone, once the database has them.
+    pub(super) fn forget(&mut self, stored: &Self) {
+        self.parts.retain(|part| !stored.parts.iter().any(|old| Arc::ptr_eq(&old.table, &part.table)));
+    }
+
+    fn get<'a: 'k, 'k>(&'a self, key: &'k [u8]) -> Option<SortedRow<'k>> {
+        self.parts.iter().rev().find_map(|part| Some((key, part.table.get(key, part.chunks)?)))
+    }
+
+    /// The rows and deletions from `lower` (included) to `upper` (excluded).
+    pub(super) fn rows<'a>(
+        &'a self,
+        bounds: (&[u8], &[u8]),
+        direction: Direction,
+    ) -> impl Iterator<Item = SortedRow<'a>> + use<'a> {
+        let runs = self.parts.iter().flat_map(|part| part.table.keys(part.chunks, bounds, direction));
+        let mut runs: Vec<_> = runs.map(Iterator::peekable).collect();
+        let keys = std::iter::from_fn(move || {
+            let heads = runs.iter_mut().filter_map(|run| run.peek().copied());
+            let next = if direction == Direction::Forward { heads.min() } else { heads.max() }?;
+            for run in &mut runs {
+                run.next_if_eq(&next);
+            }
+            Some(next)
+        });
+        keys.filter_map(|key| self.get(key))
+    }
+
+    /// Reads through the buffer. The database must have all earlier rows, and no later ones.
+    pub(super) const fn over<'a, R>(&'a self, stored: &'a R) -> BufferedReader<'a, R> {
+        BufferedReader { buffer: self, stored }
+    }
+}
+
+/// A database with a buffer on top.
+pub(super) struct BufferedReader<'a, R> {
+    buffer: &'a Buffer,
+    stored: &'a R,
+}
+
+impl<R> BufferedReader<'_, R> {
+    /// Merges the buffer's rows into a scan of the database.
+    fn merge(
+        &self,
+        (bounds, direction): ((&[u8], &[u8]), Direction),
+        visit: Visit<'_>,
+        scan: impl FnOnce(Visit<'_>) -> Result<(), EngineError>,
+    ) -> Result<(), EngineError> {
+        let mut newer = self.buffer.rows(bounds, direction).peekable();
+        let mut show =
+            |(key, value): SortedRow<'_>| value.map_or(ControlFlow::Continue(()), |value| visit(key, value));
+        let mut flow = ControlFlow::Continue(());
+        scan(&mut |key, value| {
+            let is_earlier =
+                |row: &SortedRow<'_>| if direction == Direction::Forward { row.0 < key } else { row.0 > key };
+            flow = std::iter::from_fn(|| newer.next_if(is_earlier)).try_for_each(&mut show);
+            if flow.is_continue() {
+                flow = show(newer.next_if(|row| row.0 == key).unwrap_or((key, Some(value))));
+            }
+            flow
+        })?;
+        if flow.is_continue() {
+            let _ended = newer.try_for_each(show);
+        }
+        Ok(())
+    }
+}
+
+impl<R: Reader> Reader for BufferedReader<'_, R> {
+    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
+        match self.buffer.get(key) {
+            Some((_, value)) => Ok(value.map(Bytes::copy_from_slice)),
+            None => self.stored.get(key),
+        }
+    }
+
+    fn scan(
+        &self,
+        lower: &[u8],
+        upper: &[u8],
+        direction: Direction,
+        visit: Visit<'_>,
+    ) -> Result<(), EngineError> {
+        self.merge(((lower, upper), direction), visit, |visit| {
+            self.stored.scan(lower, upper, direction, visit)
+        })
+    }
+
+    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        self.merge(((lower, upper), Direction::Forward), visit, |visit| {
+            self.stored.survey(lower, upper, visit)
+        })
+    }
+}

@@ -1,0 +1,81 @@
+//! The keys of a table in order. The first scan or flush after a round sorts its keys. Applying a form needs no scan.
+//!
+//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: two that lack the same
+//! keys both sort them.
+
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
+
+use super::table::{Place, Table};
+use crate::engine::Direction;
+
+/// The first 40 bytes of a key. Only names of users are longer, so sorting seldom reads a chunk.
+type Prefix = [u64; 5];
+
+fn prefix(key: &[u8]) -> Prefix {
+    let mut words = [[0; 8]; 5];
+    words.as_flattened_mut().iter_mut().zip(key).for_each(|(byte, from)| *byte = *from);
+    words.map(u64::from_be_bytes)
+}
+
+type Run = Vec<(Prefix, Place)>;
+
+#[derive(Default)]
+struct Runs {
+    chunks: usize,
+    /// Each is less than half as long as the one before it.
+    runs: Vec<Arc<Run>>,
+}
+
+#[derive(Default)]
+pub(super) struct Order(ArcSwap<Runs>);
+
+impl Table {
+    /// Runs that have the keys of at least the first `chunks` chunks.
+    fn runs(&self, chunks: usize) -> Arc<Runs> {
+        let known = self.order.0.load_full();
+        if known.chunks >= chunks {
+            return known;
+        }
+        let compare = |left: &(Prefix, Place), right: &(Prefix, Place)| {
+            left.0.cmp(&right.0).then_with(|| self.key(left.1).cmp(self.key(right.1)))
+        };
+        let keys = (known.chunks..chunks).flat_map(|chunk| self.new_keys(chunk));
+        let (mut run, mut runs): (Run, _) =
+            (keys.map(|(place, key)| (prefix(key), place)).collect(), known.runs.clone());
+        run.sort_unstable_by(compare);
+        while let Some(last) = runs.pop_if(|last| last.len() <= 2 * run.len()) {
+            // The stable sort finds the two runs and merges them.
+            run.extend_from_slice(&last);
+            run.sort_by(compare);
+        }
+        run.shrink_to_fit();
+        runs.extend((!run.is_empty()).then(|| Arc::new(run)));
+        let sorted = Arc::new(Runs { chunks, runs });
+        self.order.0.rcu(|now| Arc::clone(if now.chunks < chunks { &sorted } else { now }));
+        sorted
+    }
+
+    /// The keys from `lower` (included) to `upper` (excluded), as one sequence for each run. They may include keys of
+    /// later chunks.
+    pub(super) fn keys<'a>(
+        &'a self,
+        chunks: usize,
+        (lower, upper): (&[u8], &[u8]),
+        direction: Direction,
+    ) -> Vec<impl Iterator<Item = &'a [u8]> + use<'a>> {
+        let bounds = [lower, upper].map(|bound| (prefix(bound), bound));
+        let within = |run: &Arc<Run>| {
+            let [first, end] = bounds.map(|(start, bound)| {
+                run.partition_point(|key| key.0.cmp(&start).then_with(|| self.key(key.1).cmp(bound)).is_lt())
+            });
+            let (run, mut ranks) = (Arc::clone(run), first..end);
+            (first < end).then_some(std::iter::from_fn(move || {
+                let rank = if direction == Direction::Forward { ranks.next() } else { ranks.next_back() };
+                Some(self.key(run.get(rank?)?.1))
+            }))
+        };
+        self.runs(chunks).runs.iter().filter_map(within).collect()
+    }
+}

@@ -1,0 +1,119 @@
+//! Moves the write buffer to the database.
+//!
+//! Invariant: the rows, their position and their sums are stored together or not at all. So the database always holds the
+//! state of one log index. After a failed flush nothing more is flushed or applied.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use super::buffer::Chunk;
+use super::view::{FlushedState, StateSnapshot};
+use super::{AppliedPosition, Machine};
+use crate::codec::{self, AppliedRecord};
+use crate::engine::{Direction, Disk as _, Engine, EngineError};
+use crate::entry::LogId;
+use crate::error::StoreError;
+use crate::keys;
+use crate::lock::locked;
+
+impl<E: Engine> StateSnapshot<E> {
+    /// The same state, with its position and sums in the closed buffer.
+    fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
+        let AppliedPosition { id, membership_id, membership } = self.applied.clone();
+        let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };
+        let (mut closed, mut chunk) = (self.clone(), Chunk::with_capacity(2));
+        chunk.add(&keys::APPLIED, Some(&codec::encode_applied(&record)));
+        chunk.add(&keys::SUMS, Some(&codec::encode_sums(&self.sums)));
+        // A failed round may have added to the open table.
+        if has_failed {
+            closed.buffer.close();
+        }
+        closed.buffer.push(chunk)?;
+        closed.buffer.close();
+        Ok(closed)
+    }
+}
+
+impl<E: Engine> Machine<E> {
+    /// Makes the current state durable and returns its last entry. Applying continues meanwhile.
+    pub fn flush(&self) -> Result<Option<LogId>, StoreError> {
+        self.flush_if(|| self.applied().id != self.persisted_applied())?;
+        self.remove_retired();
+        Ok(self.persisted_applied())
+    }
+
+    /// Bounds the buffer when the regular flushes are too slow, or do not run.
+    pub(super) fn flush_if_full(&self) -> Result<(), StoreError> {
+        let is_full = || self.bytes_since_flush() > tally::units::to_u64(self.shared.memory.buffer_bytes_max);
+        if is_full() { self.flush_if(is_full) } else { Ok(()) }
+    }
+
+    /// Waits for a running flush, and then flushes if that is still due.
+    fn flush_if(&self, is_due: impl Fn() -> bool) -> Result<(), StoreError> {
+        let mut failure = locked(&self.shared.flushing);
+        if failure.is_none()
+            && is_due()
+            && let Err(error) = self.store_buffer()
+        {
+            locked(&self.shared.core).failure.get_or_insert_with(|| error.to_string());
+            *failure = Some(error);
+        }
+        failure.clone().map_or(Ok(()), |error| Err(error.into()))
+    }
+
+    fn store_buffer(&self) -> Result<(), EngineError> {
+        let shared = &*self.shared;
+        let (engine, closed, entries, bytes) = {
+            let core = locked(&shared.core);
+            let closed = Arc::new(shared.moment.load().closed(core.failure.is_some())?);
+            shared.moment.store(Arc::clone(&closed));
+            (core.engine.clone(), closed, self.entries_since_flush(), self.bytes_since_flush())
+        };
+        engine.ingest(&mut closed.buffer.rows((&[], &keys::ROWS_END), Direction::Forward))?;
+        let stored =
+            FlushedState { snapshot: engine.snapshot(), id: closed.applied.id, sums: closed.sums.clone() };
+        let _core = locked(&shared.core);
+        let mut next = StateSnapshot::clone(&shared.moment.load());
+        // A snapshot may have replaced the database meanwhile.
+        if Arc::ptr_eq(&next.stored, &closed.stored) {
+            next.stored = Arc::new(stored);
+            next.buffer.forget(&closed.buffer);
+            shared.moment.store(Arc::new(next));
+            shared.entries_since_flush.fetch_sub(entries, Ordering::AcqRel);
+            shared.bytes_since_flush.fetch_sub(bytes, Ordering::AcqRel);
+        }
+        Ok(())
+    }
+
+    /// Removes replaced states after their last reader has closed them.
+    fn remove_retired(&self) {
+        // Removal is slow, so do it without holding the lock.
+        let mut retired = std::mem::take(&mut *locked(&self.shared.retired));
+        retired.retain(|(directory, life)| {
+            if life.strong_count() > 0 {
+                return true;
+            }
+            let removed = self.disk().remove_tree(directory);
+            if let Err(error) = &removed {
+                tracing::warn!(directory, %error, "cannot remove an old state directory; will retry");
+            }
+            removed.is_err()
+        });
+        locked(&self.shared.retired).extend(retired);
+    }
+
+    /// The last entry that is durable in the state. A restart resumes there or later.
+    pub fn persisted_applied(&self) -> Option<LogId> {
+        self.shared.moment.load().stored.id
+    }
+
+    /// Applied entries that are not durable in the state yet.
+    pub fn entries_since_flush(&self) -> u64 {
+        self.shared.entries_since_flush.load(Ordering::Acquire)
+    }
+
+    /// The size of their rows in the write buffer.
+    pub fn bytes_since_flush(&self) -> u64 {
+        self.shared.bytes_since_flush.load(Ordering::Acquire)
+    }
+}
