@@ -19,8 +19,7 @@ use super::{Pace, Round, Signer};
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
 const INTERVAL_FACTOR: u32 = 20;
-/// The longest interval. It keeps the signed totals younger than 25 s while a recomputation takes no longer. Under a heavy
-/// load only the thread's low priority limits the work.
+/// The longest interval. Under a heavy load, only the thread's low priority limits the work.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
