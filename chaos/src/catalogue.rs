@@ -121,7 +121,7 @@ mod tests {
         assert!(all.iter().all(|entries| entries.len() >= 6), "{catalogue:?}");
         let named = |entry: &Entry| !entry.name.is_empty() && !entry.what.is_empty();
         assert!(all.into_iter().flatten().chain(&catalogue.crash_plants).all(named), "{catalogue:?}");
-        assert_eq!(catalogue.sim_faults.len(), 24);
+        assert_eq!(catalogue.sim_faults.len(), 25);
         assert!(catalogue.live_faults.iter().any(|name| name == "roll-out interrupted"), "{catalogue:?}");
         assert!(catalogue.to_text().contains("linearizability"));
     }

@@ -26,6 +26,8 @@ pub enum Fault {
     Power(FaultTarget, u64),
     /// All machines lose their power and get it back one after the other.
     PowerAll(u64),
+    /// The leader's flushes hang. It then loses its power, and is back before an election: hang, time down.
+    PowerDip(u64, u64),
     /// A process is paused.
     Pause(FaultTarget, u64),
     /// A node is partitioned from all others.
@@ -78,6 +80,7 @@ impl Fault {
             Self::Kill(..) => "kill",
             Self::Power(..) => "power",
             Self::PowerAll(_) => "power-all",
+            Self::PowerDip(..) => "power-dip",
             Self::Pause(..) => "pause",
             Self::Isolate(..) => "isolate",
             Self::Mute(..) => "mute",
@@ -165,9 +168,18 @@ impl Plan {
             }
             steps.push(Step { at_ms, fault: draw(&mut chance) });
         }
+        steps.push(power_dip(seed, end_ms));
+        steps.sort_by_key(|step| step.at_ms);
         let outdated = releases(seed, nodes, end_ms, &mut steps);
         Self { seed, nodes, end_ms, latency_ms, loss_percent, outdated, steps }
     }
+}
+
+/// Every plan has one: other faults seldom make a leader lose entries that its followers have committed.
+fn power_dip(seed: u64, end_ms: u64) -> Step {
+    let mut chance = Chance::of(seed, 79);
+    let at_ms = chance.between(BEGIN_MS, end_ms.saturating_sub(LAST_MS).max(BEGIN_MS.saturating_add(1)));
+    Step { at_ms, fault: Fault::PowerDip(chance.between(30, 150), chance.between(5, 80)) }
 }
 
 /// Adds a rollout to most plans, and downgrades before and after it. Returns the nodes that start with the old release.
@@ -256,6 +268,6 @@ mod tests {
 
     #[test]
     fn every_kind_is_drawn() {
-        assert_eq!(kinds().len(), 24, "{:?}", kinds());
+        assert_eq!(kinds().len(), 25, "{:?}", kinds());
     }
 }

@@ -93,10 +93,9 @@ impl Plant {
             Self::SkippedDeduplication | Self::DoubleApply | Self::UnevenApply => "equality",
             Self::WrongAggregate => "sums",
             Self::ForgottenVote => "agreement",
-            // The store validates a received snapshot before using it.
-            Self::SnapshotLacksRequests | Self::SnapshotLacksSums => "start",
             Self::ForgottenAge => "age",
-            Self::SlowElection => "liveness",
+            // A node refuses a snapshot that lacks rows, so it never catches up.
+            Self::SlowElection | Self::SnapshotLacksRequests | Self::SnapshotLacksSums => "liveness",
             Self::ForgottenLevel => "level",
         }
     }

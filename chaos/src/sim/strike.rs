@@ -73,6 +73,7 @@ async fn strike(world: &Arc<World>, fault: Fault, chance: Chance, operator: &tok
         Fault::Kill(who, down_ms) => down(world, who, down_ms, false).await,
         Fault::Power(who, down_ms) => down(world, who, down_ms, true).await,
         Fault::PowerAll(down_ms) => all_down(world, down_ms, chance).await,
+        Fault::PowerDip(hang_ms, down_ms) => power_dip(world, hang_ms, down_ms).await,
         Fault::Pause(who, during_ms) => pause(world, who, during_ms, chance).await,
         Fault::Isolate(who, during_ms) => surround(world, who, (true, true), during_ms).await,
         Fault::Mute(who, during_ms) => surround(world, who, (true, false), during_ms).await,
@@ -155,6 +156,16 @@ async fn down(world: &World, who: FaultTarget, down_ms: u64, silently: bool) {
     world.keep_down(id, silently);
     sleep_ms(down_ms).await;
     world.let_up(id).await;
+}
+
+async fn power_dip(world: &World, hang_ms: u64, down_ms: u64) {
+    let Some(site) = world.leader().and_then(|id| world.site(id)) else { return };
+    site.disk.set_hangs(true);
+    sleep_ms(hang_ms).await;
+    world.keep_down(site.id, true);
+    site.disk.set_hangs(false);
+    sleep_ms(down_ms).await;
+    world.let_up(site.id).await;
 }
 
 async fn all_down(world: &Arc<World>, down_ms: u64, mut chance: Chance) {
