@@ -23,6 +23,8 @@ use crate::space::DiskLevel;
 
 /// Interval between checks of the free disk space.
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
+/// A leader gives way after this many checks of the disk with a full write buffer and nothing applied.
+const STALLED_CHECKS_MAX: u32 = 3;
 /// Interval between state comparisons: several per hash point, which comes every ten seconds.
 const STATE_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -105,9 +107,19 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Measures the free disk space, and transfers leadership away from a nearly full disk.
+    /// Transfers leadership away from a nearly full disk, and from one that does not take the state's flushes.
     pub(crate) async fn watch_disk(self, disk: Arc<DiskMonitor<E>>) {
+        let (mut applied, mut stalled_checks) = (0, 0_u32);
         while !self.node.is_over() {
+            let before = std::mem::replace(&mut applied, self.node.applied_index());
+            let is_stalled =
+                applied == before && self.node.machine().is_buffer_full() && self.node.apply_lag() > 0;
+            stalled_checks = if is_stalled { stalled_checks.saturating_add(1) } else { 0 };
+            if stalled_checks >= STALLED_CHECKS_MAX && self.node.is_leader() {
+                tracing::warn!("writes wait for a flush of the state; this node gives up leadership");
+                self.transfer.request();
+                stalled_checks = 0;
+            }
             disk.refresh().await;
             if disk.room() >= DiskLevel::Scarce
                 && self.node.is_leader()

@@ -42,7 +42,7 @@ impl Default for StateMemory {
     /// The filter has 14 bits for each key of a general election. A step of preloading takes about 0.1 s.
     fn default() -> Self {
         Self {
-            buffer_bytes_max: 64 << 20,
+            buffer_bytes_max: 48 << 20,
             cached_rows_max: 16_384,
             recent_sums_bytes_max: 32 << 20,
             filter_bytes: 16 << 20,

@@ -34,7 +34,7 @@ use crate::{latency, runtime, simulation};
 
 /// Longest wait for Raft's first response at startup.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
-/// Longest wait for Raft to stop.
+/// Longest wait for each step of a shutdown.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
 /// Up to this many unflushed bytes, replaying at the next start is faster than flushing at shutdown.
 pub(crate) const REPLAYED_BYTES_MAX: u64 = 256 * 1024;
@@ -114,13 +114,13 @@ impl<E: Engine> Cluster<E> {
             }
             if machine.bytes_since_flush() > REPLAYED_BYTES_MAX { machine.flush().map(drop) } else { Ok(()) }
         });
-        outcome(flushed.await)
+        in_time(flushed).await
     }
 
-    /// Makes the current state durable. Call it before a shutdown, while the node still serves requests.
+    /// Shortens the next start. Call it before a shutdown, while the node still serves requests.
     pub async fn flush(&self) -> Result<(), OperateError> {
         let machine = self.features().node.machine().clone();
-        outcome(TypeConfig::spawn_blocking(move || machine.flush().map(drop)).await)
+        in_time(TypeConfig::spawn_blocking(move || machine.flush().map(drop))).await
     }
 
     /// Verifies all data once in the background. Skipped in the simulator, which has no threads and no bit rot.
@@ -154,8 +154,14 @@ fn storage(error: impl ToString) -> StartError {
     StartError::Storage(error.to_string())
 }
 
-/// Flattens the result of a blocking task.
-fn outcome(result: io::Result<Result<(), StoreError>>) -> Result<(), OperateError> {
+/// Waits for a flush before a shutdown. The next start replays what a late one misses.
+async fn in_time(
+    flush: impl Future<Output = io::Result<Result<(), StoreError>>> + Send,
+) -> Result<(), OperateError> {
+    let Ok(result) = runtime::timeout(STOP_DEADLINE, flush).await else {
+        tracing::warn!("the state was not flushed in time");
+        return Ok(());
+    };
     let result = result.map_err(|error| OperateError::Failed(error.to_string()))?;
     result.map_err(|error| OperateError::Failed(error.to_string()))
 }

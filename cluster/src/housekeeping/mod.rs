@@ -24,8 +24,8 @@ use crate::runtime::{self, Instant};
 use crate::settings::LogRetention;
 use crate::types::{RaftLogId, RaftMetrics, TypeConfig};
 
-/// The state is flushed after this many bytes,
-const FLUSH_BYTES: u64 = 32 * 1024 * 1024;
+/// The state is flushed after this many bytes, which a node may hold three times: open, in a flush and in a long scan,
+const FLUSH_BYTES: u64 = 20 * 1024 * 1024;
 /// or this many entries,
 const FLUSH_ENTRIES: u64 = 20_000;
 /// or this time after the last flush, if anything was applied.

@@ -22,7 +22,7 @@ pub(super) struct Lifecycle {
     stopping: AtomicBool,
     /// Set when a leader proved that this node lost entries.
     lost_entries: OnceLock<String>,
-    /// Set when the flush of a received snapshot failed.
+    /// Set when a flush of the state or of a received snapshot failed.
     failed_flush: OnceLock<String>,
     /// Why Raft has stopped, once it has.
     end: watch::Sender<Option<String>>,

@@ -1,9 +1,10 @@
-//! Nodes that must not lead or must be ignored: a wrong clock, or a log that was rolled back.
+//! Nodes that must not lead or must be ignored: a wrong clock, a state that is not flushed, or a log that was rolled back.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use store::MemoryDisk;
+use tally::command::Principal;
 use tally::ids::{LogTime, NodeId};
 use tally::query::StateQueries as _;
 
@@ -167,4 +168,34 @@ async fn to_promote_who_votes_already_changes_nothing_whatever_it_runs() {
     world.kill(gone).await;
     leader.promote(NodeId(gone)).await.unwrap();
     leader.promote(leader.settings().node).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_whose_state_cannot_be_flushed_hands_over_and_catches_up_later() {
+    let mut world = World::of(3).await;
+    let id = world.follower().await;
+    world.kill(id).await;
+    world.memory.buffer_bytes_max = 0;
+    let node = world.start(settings(id)).await;
+    write(&node, world.item()).await;
+    world.all_applied().await;
+    node.transfer(Some(NodeId(id))).await.unwrap();
+    write(&node, world.item()).await;
+
+    let state = world.disk(id).database("state-000001").unwrap();
+    state.set_hangs(true);
+    let stalled = async {
+        loop {
+            node.propose(Principal::System, vec![world.item()]).await;
+        }
+    };
+    let leader = tokio::select! {
+        leader = world.leader_of_others(id) => leader,
+        never = stalled => never,
+    };
+    write(&world.node(leader), world.item()).await;
+    assert!(node.applied_index() < world.node(leader).applied_index());
+
+    state.set_hangs(false);
+    world.agree().await;
 }

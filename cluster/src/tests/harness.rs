@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use store::engine::Disk;
-use store::{Engine, Identity, MemoryDisk, create_on, open_on};
+use store::{Engine, Identity, MemoryDisk, StateMemory, create_on, open_on};
 use tally::command::{Command, Item, Principal, RequestIdentity};
 use tally::ids::{Fingerprint, NodeId, RequestKey};
 use tally::outcome::{Answer, Outcome};
@@ -149,9 +149,9 @@ pub(super) fn settings(id: u64) -> Settings {
 pub(super) const LEVEL_NEWEST: u32 = 100;
 
 /// A failed flush stops the node instead of aborting the test process.
-fn options(newest: u32) -> store::Options {
+fn options(newest: u32, memory: StateMemory) -> store::Options {
     let levels = tally::Levels { newest, ..tally::Levels::KNOWN };
-    store::Options { fatal: Arc::new(|_| ()), levels, ..store::Options::default() }
+    store::Options { fatal: Arc::new(|_| ()), levels, memory, ..store::Options::default() }
 }
 
 pub(super) fn member(id: u64) -> Member {
@@ -178,6 +178,8 @@ pub(super) struct World<D: Disk> {
     pub(super) hub: Arc<Hub<D::Engine>>,
     disks: BTreeMap<u64, D>,
     keys: AtomicU64,
+    /// For nodes that start from now on.
+    pub(super) memory: StateMemory,
 }
 
 impl World<MemoryDisk> {
@@ -208,7 +210,7 @@ impl<D: Disk> World<D> {
 
     /// A world with disks but no running nodes.
     pub(super) fn empty(disks: BTreeMap<u64, D>) -> Self {
-        Self { hub: Hub::new(), disks, keys: AtomicU64::new(1) }
+        Self { hub: Hub::new(), disks, keys: AtomicU64::new(1), memory: StateMemory::default() }
     }
 
     pub(super) fn node(&self, id: u64) -> Cluster<D::Engine> {
@@ -227,7 +229,7 @@ impl<D: Disk> World<D> {
 
     /// Starts a node whose release supports levels up to `level_newest`.
     pub(super) async fn start_release(&self, settings: Settings, level_newest: u32) -> Cluster<D::Engine> {
-        let options = || options(level_newest);
+        let options = || options(level_newest, self.memory);
         let disk = &self.disks[&settings.node.0];
         self.let_go(settings.node.0).await;
         let stores = match open_on(disk, None, options()) {

@@ -289,3 +289,24 @@ fn link_left_by_a_crash_during_ingest_does_not_destroy_its_table() {
     let engine = disk.open("state", Purpose::State, OpenMode::Open).unwrap();
     assert_eq!(all(&engine), [(b"a".to_vec(), b"a".to_vec()), (b"b".to_vec(), b"b".to_vec())]);
 }
+
+#[cfg(feature = "rocks")]
+#[test]
+fn a_flush_waits_while_compaction_is_behind() {
+    let directory = tempfile::tempdir().unwrap();
+    let disk = super::rocks::RocksDisk::new(directory.path());
+    let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();
+    let flush = |value: u8| engine.ingest(&mut [(&b"key"[..], Some(&[value][..]))].into_iter()).unwrap();
+    // The threads belong to the process, and each test has its own.
+    let mut threads = rocksdb::Env::new().unwrap();
+    threads.set_background_threads(0);
+    let runs_max = super::rocks_options::RUNS_MAX;
+    let flushes = (0..runs_max * 2).take_while(|_| engine.wait_for_compaction(1).is_ok()).map(flush).count();
+    // The first tables go to the empty levels.
+    assert!((0..7).contains(&(flushes - usize::from(runs_max))), "{flushes}");
+
+    threads.set_background_threads(1);
+    flush(u8::MAX);
+    assert_eq!(engine.get(b"key").unwrap().unwrap(), [u8::MAX][..]);
+    engine.wait_for_compaction(1).unwrap();
+}

@@ -6,7 +6,7 @@
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, ControlFlow};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 
 use bytes::Bytes;
 
@@ -138,6 +138,8 @@ struct Database {
     pending: Vec<Batch>,
     /// Set by tests: the next `sync` or `flush` fails.
     fail_next: bool,
+    /// Set by tests: `flush` waits until this is taken and notified.
+    hanging: Option<Arc<Condvar>>,
     syncs: u64,
     plants: InjectedFaults,
 }
@@ -217,6 +219,15 @@ impl MemoryEngine {
         locked(&self.database).fail_next = true;
     }
 
+    /// Makes flushes hang, or releases them.
+    pub fn set_hangs(&self, hangs: bool) {
+        if let Some(waiting) =
+            std::mem::replace(&mut locked(&self.database).hanging, hangs.then(Arc::default))
+        {
+            waiting.notify_all();
+        }
+    }
+
     /// The number of syncs and flushes so far.
     #[must_use]
     pub fn syncs(&self) -> u64 {
@@ -268,7 +279,11 @@ impl Engine for MemoryEngine {
     }
 
     fn flush(&self) -> Result<(), EngineError> {
-        locked(&self.database).make_durable("flush")
+        let mut database = locked(&self.database);
+        while let Some(hanging) = database.hanging.clone() {
+            database = hanging.wait(database).unwrap_or_else(PoisonError::into_inner);
+        }
+        database.make_durable("flush")
     }
 
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {

@@ -51,8 +51,10 @@ const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 /// The table that is being written for [`Engine::ingest`], in the database's directory. RocksDB ignores the name.
 pub(super) const INCOMING: &str = "incoming";
 
-/// The longest that a flush waits for compaction, in microseconds.
-const COMPACTION_WAIT_US_MAX: u64 = 2_000_000;
+/// A flush that waits for compaction counts the sorted runs this often, in microseconds.
+const COMPACTION_ROUND_US: u64 = 100_000;
+/// Ten minutes. A whole general election is compacted in less.
+const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 
 /// An [`Engine`] on `RocksDB`. Clones share the database.
 #[derive(Clone)]
@@ -64,15 +66,24 @@ pub struct RocksEngine {
 }
 
 impl RocksEngine {
-    /// Slows flushes down while compaction is behind. RocksDB's own stalls do not apply to ingested tables.
-    fn wait_for_compaction(&self) {
-        let runs = self.database.property_int_value("rocksdb.num-files-at-level0").ok().flatten();
-        if runs.is_some_and(|runs| runs >= rocks_options::SLOW_RUNS.into()) {
-            let mut options = WaitForCompactOptions::default();
-            options.set_timeout(COMPACTION_WAIT_US_MAX);
-            // After a timeout the flush goes on. A failed compaction fails it too.
-            drop(self.database.wait_for_compact(&options));
+    /// Bounds the sorted runs. RocksDB's own stalls do not apply to ingested tables.
+    pub(super) fn wait_for_compaction(&self, rounds_max: u32) -> Result<(), EngineError> {
+        let mut options = WaitForCompactOptions::default();
+        options.set_timeout(COMPACTION_ROUND_US);
+        for _ in 0..rounds_max {
+            let runs = self.database.property_int_value("rocksdb.num-files-at-level0");
+            if runs.map_err(failed("flush"))?.is_none_or(|runs| runs < rocks_options::RUNS_MAX.into()) {
+                return Ok(());
+            }
+            match self.database.wait_for_compact(&options) {
+                Err(error) if error.kind() == ErrorKind::TimedOut => {}
+                ended => return ended.map_err(failed("compaction")),
+            }
         }
+        Err(EngineError {
+            operation: "flush",
+            message: "compaction makes no progress; check the disk".to_owned(),
+        })
     }
 }
 
@@ -169,7 +180,7 @@ impl Engine for RocksEngine {
         if rows.peek().is_none() {
             return Ok(());
         }
-        self.wait_for_compaction();
+        self.wait_for_compaction(COMPACTION_ROUNDS_MAX)?;
         let file_options = rocks_options::table_file();
         let mut table = SstFileWriter::create_with_env_options(&self.options, &file_options);
         table.open(&path).map_err(failed("flush"))?;

@@ -6,15 +6,15 @@ use rocksdb::{
 };
 
 /// Block cache of both databases, in bytes. Applying has caches of its own.
-const CACHE_BYTES: usize = 80 * 1024 * 1024;
+const CACHE_BYTES: usize = 72 * 1024 * 1024;
 /// One write buffer of the log, in bytes.
 const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum of log write buffers: enough for 30 s of writes without a stall while the disk hangs.
 const LOG_BUFFERS: i32 = 8;
 /// Bytes of a table file that are handed to the disk at a time.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
-/// From this many sorted runs of the state on, flushes slow down.
-pub(super) const SLOW_RUNS: u8 = 40;
+/// With this many sorted runs in level 0 of the state, a flush waits for compaction.
+pub(super) const RUNS_MAX: u8 = 40;
 /// Information logs of the library, in bytes each; two are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 
@@ -121,7 +121,7 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_level_zero_file_num_compaction_trigger(12);
     // A second compaction starts only when runs pile up behind a long one.
     options.set_max_background_jobs(3);
-    options.set_level_zero_slowdown_writes_trigger(SLOW_RUNS.into());
+    options.set_level_zero_slowdown_writes_trigger(RUNS_MAX.into());
     options.set_level_zero_stop_writes_trigger(80);
     // Takes a thirtieth of applying, and halves the state.
     options.set_compression_type(DBCompressionType::Lz4);

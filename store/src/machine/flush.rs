@@ -44,8 +44,12 @@ impl<E: Engine> Machine<E> {
 
     /// Bounds the buffer when the regular flushes are too slow, or do not run.
     pub(super) fn flush_if_full(&self) -> Result<(), StoreError> {
-        let is_full = || self.bytes_since_flush() > tally::units::to_u64(self.shared.memory.buffer_bytes_max);
-        if is_full() { self.flush_if(is_full) } else { Ok(()) }
+        if self.is_buffer_full() { self.flush_if(|| self.is_buffer_full()) } else { Ok(()) }
+    }
+
+    /// Whether applying must wait for a flush.
+    pub fn is_buffer_full(&self) -> bool {
+        self.bytes_since_flush() > tally::units::to_u64(self.shared.memory.buffer_bytes_max)
     }
 
     /// Waits for a running flush, and then flushes if that is still due.

@@ -1,6 +1,6 @@
 //! The stored bytes of the sums and village summaries that changed last. Only the apply thread uses them.
 //!
-//! Invariant: every write of such a row passes through here, so a row that is found equals the database's.
+//! Invariant: every write of such a row passes through here, so a row that is found is that of the newest state.
 
 use tally::row::{RowKey, RowMap};
 
