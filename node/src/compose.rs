@@ -50,6 +50,8 @@ pub struct Runtimes {
     ops: Runtime,
     /// Does the handshakes of the peer listener, which anyone can start.
     handshakes: Runtime,
+    /// Recomputes the signed totals. At the priority of readers it would fall behind on a busy machine.
+    totals: Runtime,
     /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
     readers: Runtime,
     /// Renders pages and reads names.
@@ -97,6 +99,7 @@ impl Runtimes {
             officer: start("officer", officer, OFFICER_NICENESS)?,
             ops: start("ops", 1, OFFICER_NICENESS)?,
             handshakes: start("handshakes", 1, OFFICER_NICENESS)?,
+            totals: start("totals", 1, OFFICER_NICENESS)?,
             readers: start("readers", 1, PUBLIC_NICENESS)?,
             publisher: start("publisher", 1, PUBLIC_NICENESS)?,
         })
@@ -111,7 +114,9 @@ impl Runtimes {
     /// Stops the threads after a short grace period for running tasks.
     pub fn stop(self) {
         const MOMENT: Duration = Duration::from_millis(50);
-        for runtime in [self.readers, self.publisher, self.handshakes, self.ops, self.officer, self.raft] {
+        for runtime in
+            [self.readers, self.publisher, self.totals, self.handshakes, self.ops, self.officer, self.raft]
+        {
             runtime.shutdown_timeout(MOMENT);
         }
     }
@@ -179,7 +184,7 @@ pub fn start(
     runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
     runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
     runtimes.officer.spawn(gateway.signer().sign_tree());
-    runtimes.publisher.spawn(gateway.signer().sign_totals(stop.clone()));
+    runtimes.totals.spawn(gateway.signer().sign_totals(stop.clone()));
     if let Some(founding) = founding {
         runtimes.raft.spawn(duties::found(cluster.clone(), founding, settings.node.data.clone()));
     }

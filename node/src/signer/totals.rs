@@ -1,6 +1,6 @@
 //! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
 //!
-//! Invariant: this runs outside `apply` and at the priority of readers, so it never delays a write.
+//! Invariant: this runs outside `apply`, at a lower priority than Raft. No write waits for it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,8 +19,10 @@ use super::{Pace, Round, Signer};
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
 const INTERVAL_FACTOR: u32 = 20;
-/// The longest interval. Under a heavy load, only the thread's low priority limits the work.
+/// The longest interval. Under a heavy load, the work grows with the number of forms.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
+/// A checkpoint that has waited this long for the one before is computed again.
+const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
 /// The least time between two saves. A start reads the forms of that time again.
@@ -74,8 +76,9 @@ impl Progress {
         let may_open = round.needs_draft(CheckpointKind::Totals, &self.refused);
         let newest = checkpoints.draft.as_ref().or(checkpoints.signed.as_ref());
         // The keys may have changed, or another leader may have opened a later checkpoint.
+        let is_stale = may_open && self.due.elapsed() > NEXT_AGE_MAX;
         self.next.take_if(|(next, _)| {
-            next.keys != now.keys || newest.is_some_and(|newest| newest.index >= next.index)
+            is_stale || next.keys != now.keys || newest.is_some_and(|newest| newest.index >= next.index)
         });
         let has_grown = || {
             newest
@@ -168,6 +171,8 @@ impl Signer {
                 progress.reset(round.log.name);
             }
         }
+        // First, because under load a slow follower finds a checkpoint to confirm in every round.
+        self.save_when_due(progress);
         if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
             && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
             && let Some((statement, tree)) = self.confirm_signed(round, progress, signed)?
@@ -181,7 +186,6 @@ impl Signer {
         {
             return Ok(Some(round.sign(&statement, false)));
         }
-        self.save_when_due(progress);
         if self.cluster.is_leader() && self.is_sound() {
             return progress.lead(round);
         }

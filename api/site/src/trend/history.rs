@@ -90,10 +90,18 @@ fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Fo
     if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
         return Ok(None);
     }
-    let mut earlier = view.events(&entry.contest, entry.station)?;
-    earlier.retain(|event| (event.index, event.item) < (entry.event.index, entry.event.item));
-    let counted = earlier.last().is_some_and(|event| event.state.counted());
-    Ok(earlier.into_iter().rev().find_map(|event| event.form).filter(|_| counted))
+    // A scan would read a block of every sorted run. A lookup skips most of them.
+    let mut is_newest = true;
+    for sequence in (1..entry.sequence).rev() {
+        let Some(event) = view.event(&entry.contest, entry.station, sequence)? else { break };
+        if std::mem::take(&mut is_newest) && !event.state.counted() {
+            break;
+        }
+        if event.form.is_some() {
+            return Ok(event.form);
+        }
+    }
+    Ok(None)
 }
 
 fn checksum(bytes: &[u8]) -> [u8; 4] {

@@ -32,7 +32,7 @@ const WAIT: Duration = Duration::from_secs(3);
 /// The pause between two readings without a request. Events of that age are still in memory.
 const READ_INTERVAL: Duration = Duration::from_secs(4);
 /// The least time between two saves. A start reads the events of that time again.
-const SAVE_INTERVAL: Duration = Duration::from_mins(1);
+const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 /// The file of the saved series, in the data directory.
 const FILE: &str = "trends";
 

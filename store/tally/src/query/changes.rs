@@ -20,6 +20,8 @@ pub struct ChangeEntry {
     pub contest: ContestId,
     /// The station.
     pub station: StationCode,
+    /// The event's number in the history of its form, from 1.
+    pub sequence: u32,
     /// The event.
     pub event: Event,
     /// The form at the event's revision.
@@ -75,7 +77,7 @@ fn entry<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<ChangeEn
         earlier = earlier.checked_sub(1).ok_or_else(|| missing(sequence))?;
         form = read(earlier)?.form;
     }
-    Ok(ChangeEntry { contest, station, event, form: form.unwrap_or_default() })
+    Ok(ChangeEntry { contest, station, sequence, event, form: form.unwrap_or_default() })
 }
 
 /// Drops the last index if it exceeds the limit, unless it is the only one.
