@@ -309,6 +309,10 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn nodes_stop_when_their_logs_are_deleted_and_a_state_is_recovered() {
     let cluster = Cluster::with_register().await;
+    // Before the forms: a node that is still creating its first segment would stop with an error of the disk instead.
+    for node in 0..3 {
+        cluster.uses_segments(node).await;
+    }
     let (officer, mut receipts) = (cluster.admin(0).await, Vec::new());
     for station in &stations()[..5] {
         receipts.push(report(&officer, station).await);
@@ -316,7 +320,6 @@ async fn nodes_stop_when_their_logs_are_deleted_and_a_state_is_recovered() {
     cluster.equal_state().await;
     let folder = |node: usize, name: &str| cluster.nodes()[node].dir.join(name);
     for node in 0..3 {
-        cluster.uses_segments(node).await;
         fs::rename(folder(node, "data/segments"), folder(node, "deleted")).unwrap();
     }
     for node in 0..3 {
