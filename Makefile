@@ -26,7 +26,7 @@ run_tests = @rm -f $(report); code=0; $(nextest) --profile ci $(1) || code=$$?; 
 # A planted fault must be noticed: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
-.PHONY: help setup compilers runner servers command production optimised build demo pictures unit test acceptance check fmt clippy tidy deny doc bench shake chaos soak doctor fuzz contract release releases
+.PHONY: help setup compilers runner servers command production optimised build demo pictures unit test acceptance check fmt clippy tidy deny doc bench pgo shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -96,6 +96,10 @@ bench: ## writes beside etcd and PostgreSQL, public pages beside nginx, the disk
 	@.ci/setup acceptance measure
 	cargo build --profile production $(cargo_flags) --bin rakit --bin rakit-bench
 	$(production)/rakit-bench $(ARGS)
+
+pgo: build ## renew the counts that guide the optimiser of `production`; twenty minutes
+	@.ci/setup acceptance measure pgo
+	.ci/pgo train $(CARGO_TARGET_DIR)
 
 # The part of `make chaos` that CI repeats on every change. Where the machine refuses a fault, the run says SKIPPED and
 # ends with 4. A sweep of 20 seeds or more fails unless it covers every kind of fault. Fresh seeds could miss one by
