@@ -1,6 +1,6 @@
 //! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
 //!
-//! Invariant: this runs outside `apply`, at a lower priority than Raft. No write waits for it.
+//! Invariant: this runs outside `apply` and at the priority of readers. No write waits for it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ use super::{Pace, Round, Signer};
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
 const INTERVAL_FACTOR: u32 = 20;
-/// The longest interval. Under a heavy load, the work grows with the number of forms.
+/// The longest interval. Under a heavy load, only the thread's low priority limits the work.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
 /// A checkpoint that has waited this long for the one before is computed again.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
