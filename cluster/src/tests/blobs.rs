@@ -87,7 +87,7 @@ async fn found(node: &Cluster<MemoryEngine>) {
         photo_required: false,
         reason_required: false,
         poll_day: None,
-        options: vec![option],
+        options: [option].into(),
         exemptions: Vec::new(),
         index: 0,
         status: tally::amendment::ContestStatus::default(),

@@ -9,35 +9,14 @@ use alloc::vec::Vec;
 use crate::calendar::Day;
 use crate::flag::RuleId;
 use crate::ids::ContestId;
+pub use crate::options::ContestOption;
+use crate::options::Options;
 use crate::region::{RegionCode, StationCode};
 
 /// Most options a contest can have.
 pub const OPTIONS_MAX: usize = 2_000;
 /// Most regions a contest can be held in.
 pub const CONTEST_REGIONS_MAX: usize = 1_000;
-
-/// One line of the ballot.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct ContestOption {
-    /// Identifier on the wire, such as `100025`.
-    pub id: String,
-    /// Name as on the ballot.
-    pub name: String,
-    /// Ballot number (nomor urut).
-    pub order: u32,
-    /// Neutral colour as `#RRGGBB`, if one is given.
-    pub color: Option<String>,
-    /// Party or parties, if given.
-    pub party: Option<String>,
-}
-
-impl ContestOption {
-    /// Whether this is a party's own line: the votes for the party that name no candidate.
-    #[must_use]
-    pub fn is_party(&self) -> bool {
-        self.party.as_ref() == Some(&self.name)
-    }
-}
 
 /// Whether two names differ only in case, spacing and punctuation.
 #[must_use]
@@ -99,7 +78,7 @@ pub struct Contest {
     /// Polling day, if known. Used by R28.
     pub poll_day: Option<Day>,
     /// The ballot.
-    pub options: Vec<ContestOption>,
+    pub options: Options,
     /// Rules that do not apply in some regions.
     pub exemptions: Vec<Exemption>,
     /// Log index that defined it.

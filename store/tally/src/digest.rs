@@ -5,7 +5,6 @@
 //! equal box by box, whatever the order of the contest's options.
 
 use alloc::string::String;
-use alloc::vec::Vec;
 
 use sha2::{Digest, Sha256};
 
@@ -23,8 +22,8 @@ pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
 /// form has none.
 #[must_use]
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
-    // Enough for a form with three digits in every box. A longer form makes the string grow.
-    let mut json = String::with_capacity(1024);
+    // Enough for three digits in every box and identifiers of nine bytes.
+    let mut json = String::with_capacity(form.votes.len().saturating_mul(16).saturating_add(512));
     json.push_str("{\"ballots\":");
     optional(&mut json, form.ballots.as_ref(), ballots);
     json.push_str(",\"disabled\":");
@@ -100,15 +99,17 @@ fn turnout(json: &mut String, turnout: &Turnout) {
 }
 
 fn votes(json: &mut String, form: &Form, contest: &Contest) {
-    let ids = contest.options.iter().map(|option| option.id.as_str());
-    let mut votes: Vec<(&str, u32)> = ids.zip(form.votes.iter().copied()).collect();
-    votes.sort_unstable();
-    for (place, (id, votes)) in votes.into_iter().enumerate() {
+    let by_id = contest.options.by_id();
+    let votes =
+        by_id.iter().filter_map(|&position| contest.options.get(position).zip(form.votes.get(position)));
+    for (place, (option, &votes)) in votes.enumerate() {
         if place > 0 {
             json.push(',');
         }
         // Identifiers hold no character that JSON escapes (see `DefineContest`).
-        json.extend(["\"", id, "\":"]);
+        json.push('"');
+        json.push_str(&option.id);
+        json.push_str("\":");
         count(json, votes);
     }
 }

@@ -39,6 +39,7 @@ mod log_history;
 #[cfg(any(test, feature = "model"))]
 pub mod model;
 pub mod neighbourhood;
+pub mod options;
 pub mod outcome;
 mod principal;
 pub mod query;

@@ -80,7 +80,7 @@ body! {
             photo_required,
             reason_required,
             poll_day,
-            options,
+            options: options.into(),
             exemptions,
             index: 0,
             status: ContestStatus::default(),

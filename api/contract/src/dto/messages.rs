@@ -298,7 +298,7 @@ mod tests {
             photo_required: false,
             reason_required: false,
             poll_day: None,
-            options: vec![option("100025", "Satu", 1), option("100026", "Dua", 2)],
+            options: [option("100025", "Satu", 1), option("100026", "Dua", 2)].into(),
             exemptions: Vec::new(),
             index: 1,
             status: tally::amendment::ContestStatus::default(),

@@ -13,6 +13,7 @@ use tally::contest::Contest;
 use tally::digest::canonical_json;
 use tally::form::{self, Form};
 use tally::ids::AttachmentId;
+use tally::options::Options;
 use tally::rules::{RuleId, RuleSet};
 use tally::station::{CountKind, Submission};
 
@@ -41,7 +42,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
     }
 }
 
-/// Counts by option, sorted by option.
+/// Counts by option, as written.
 struct Votes<'a>(Vec<(&'a str, u32)>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Votes<'a> {
@@ -58,9 +59,22 @@ impl<'de: 'a, 'a> Deserialize<'de> for Votes<'a> {
                 std::iter::from_fn(|| access.next_entry().transpose()).collect()
             }
         }
-        let mut counts = deserializer.deserialize_map(Counts)?;
-        counts.sort_unstable();
-        Ok(Self(counts))
+        deserializer.deserialize_map(Counts).map(Self)
+    }
+}
+
+impl Votes<'_> {
+    /// `None` unless each option has one count.
+    fn by_position(&self, options: &Options) -> Option<Vec<u32>> {
+        if self.0.iter().map(|(id, _)| *id).eq(options.iter().map(|option| option.id.as_str())) {
+            return Some(self.0.iter().map(|(_, count)| *count).collect());
+        }
+        let (mut sorted, mut votes) = (self.0.clone(), vec![0; options.len()]);
+        sorted.sort_unstable();
+        for (&(id, count), &position) in sorted.iter().zip(&*options.by_id()) {
+            *votes.get_mut(position)? = (options.get(position)?.id == id).then_some(count)?;
+        }
+        (sorted.len() == votes.len()).then_some(votes)
     }
 }
 
@@ -99,9 +113,6 @@ impl PlainForm<'_> {
     fn read(&self, contest: &Contest) -> Option<Form> {
         let people =
             |&Object(People { male, female, total }): &Object<People>| form::People { male, female, total };
-        let counts = &self.votes.0;
-        let count_of =
-            |id: &str| counts.get(counts.binary_search_by_key(&id, |(id, _)| id).ok()?).map(|found| found.1);
         let form = Form {
             registered: self.registered.as_ref().map(people),
             turnout: self.turnout.as_ref().map(|Object(Turnout { dpt, dptb, dpk, total })| form::Turnout {
@@ -114,13 +125,13 @@ impl PlainForm<'_> {
                 form::Ballots { received, used, returned, unused }
             }),
             disabled: self.disabled.as_ref().map(people),
-            votes: contest.options.iter().map(|option| count_of(&option.id)).collect::<Option<_>>()?,
+            votes: self.votes.by_position(&contest.options)?,
             valid: self.valid,
             invalid: self.invalid,
             total: self.total,
         };
         let within_limits = form.boxes().fold(0, |most, (_, count)| count.max(most)) <= COUNT_MAX;
-        (counts.len() == contest.options.len() && within_limits).then_some(form)
+        within_limits.then_some(form)
     }
 }
 

@@ -6,6 +6,7 @@ use tally::contest::{Contest, ContestOption, Exemption};
 use tally::earlier::{Contestant, EarlierResult};
 use tally::epoch::EpochRecord;
 use tally::neighbourhood::{NeighbourForm, Neighbourhood};
+use tally::options::Options;
 use tally::region::Region;
 use tally::row::{Change, Ledger, NodeRelease, QueuedRequest, RememberedAnswer, RequestRecord};
 use tally::seats::{ConstituencySeats, SeatPlan};
@@ -70,6 +71,16 @@ record! {
 record! {
     /// See [`Exemption`].
     ExemptionV1 for Exemption { rule: u8, region: RegionCodeV1 }
+}
+
+impl Stored<Options> for Vec<ContestOptionV1> {
+    fn of(value: &Options) -> Self {
+        value.iter().map(Stored::of).collect()
+    }
+
+    fn restore(self) -> Result<Options, CodecError> {
+        self.into_iter().map(ContestOptionV1::restore).collect()
+    }
 }
 
 record! {

@@ -11,6 +11,7 @@ use alloc::{format, vec};
 use super::Kind;
 use crate::contest::{Contest, ContestOption, ContestStatus, OPTIONS_MAX, same_name};
 use crate::ids::ContestId;
+use crate::options::Options;
 use crate::region::RegionCode;
 
 /// A contest as part of an election.
@@ -65,7 +66,7 @@ impl Layout {
             id,
             name: kind.name.into(),
             regions: vec![RegionCode::NATION],
-            options: Vec::new(),
+            options: Options::default(),
             exemptions: Vec::new(),
             status: ContestStatus { index: first.status.index, ..ContestStatus::default() },
             ..first.clone()

@@ -92,7 +92,7 @@ fn named(id: &str) -> ContestId {
 
 fn constituency(area: &str) -> Contest {
     let mut contest = sample::contest();
-    for option in &mut contest.options {
+    for option in contest.options.iter_mut() {
         option.party = Some(option.name.clone());
     }
     Contest { id: named("pdpr-1101"), kind: "pdpr".into(), regions: [region(area)].into(), ..contest }

@@ -69,7 +69,7 @@ impl Country {
             ..station_definition(&code.to_string())
         };
         let mut contest = Contest { partial_forms: true, ..contest() };
-        for option in &mut contest.options {
+        for option in contest.options.iter_mut() {
             option.color = None;
         }
         let credential = NewCredential::Password(password_hash(""));

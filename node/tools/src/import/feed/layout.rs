@@ -67,7 +67,7 @@ impl Layout {
             only: Vec::new(),
             unknown: Vec::new(),
             computes_sums: false,
-            options_to_check: contest.options.clone(),
+            options_to_check: contest.options.to_vec(),
         }
     }
 

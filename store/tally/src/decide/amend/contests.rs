@@ -13,6 +13,7 @@ use crate::decide::draft::Draft;
 use crate::decide::{CommandResult, Stop, define_contest};
 use crate::disqualification::{DISQUALIFIED_MAX, Disqualification};
 use crate::ids::ContestId;
+use crate::options::Options;
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
@@ -60,7 +61,7 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
 
 /// Puts the new options at the positions of the old ones. This matters even before the first form, because a form in
 /// flight lists its votes by position. If the number of options changes, such a form is refused anyway.
-fn positioned(before: &Contest, after: &Contest) -> Vec<ContestOption> {
+fn positioned(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();
     }
