@@ -38,7 +38,8 @@ pub fn advance<Q: StateQueries + ?Sized>(
         })?;
     }
     let (mut tree, districts) = (tree.clone(), changed.keys().copied().collect::<Vec<_>>());
-    let mut forms = PastForms { state, index: to, region: RegionCode::NATION, withdrawn: BTreeMap::new() };
+    let (Some(first), Some(last)) = (districts.first(), districts.last()) else { return Ok(Some(tree)) };
+    let forms = PastForms::new(state, to, (first.0, last.0), RegionCode::NATION)?;
     let updated = tree.update(&districts, &mut |place, mut table| {
         if !go_on() {
             return Err(None);
@@ -65,16 +66,39 @@ pub fn advance<Q: StateQueries + ?Sized>(
 struct PastForms<'a, Q: ?Sized> {
     state: &'a Q,
     index: u64,
-    /// The region that all reads are in.
-    region: RegionCode,
-    /// For each contest that was read: the last events of the forms that were set aside after that index.
-    withdrawn: BTreeMap<ContestId, Vec<Change>>,
+    /// The number of events of each form that was set aside after that index.
+    withdrawn: BTreeMap<(ContestId, StationCode), u32>,
 }
 
-impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
+impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
+    /// A reader for one region, in the contests from `first` to `last`.
+    fn new(
+        state: &'a Q,
+        index: u64,
+        (first, last): (ContestId, ContestId),
+        region: RegionCode,
+    ) -> Result<Self, Q::Error> {
+        let mut withdrawn = BTreeMap::new();
+        if let Some((lowest, highest)) = region.station_range() {
+            state.rows(
+                &RowKey::SetAside(first, lowest),
+                &RowKey::SetAside(last, highest),
+                &mut |key, row| {
+                    if let (RowKey::SetAside(contest, station), Row::SetAside(tally)) = (key, row)
+                        && tally.index > index
+                    {
+                        withdrawn.insert((contest, station), tally.events);
+                    }
+                    ControlFlow::Continue(())
+                },
+            )?;
+        }
+        Ok(Self { state, index, withdrawn })
+    }
+
     /// The rows of the forms from one village to another, in order.
     fn rows(
-        &mut self,
+        &self,
         contest: ContestId,
         first: RegionCode,
         last: RegionCode,
@@ -82,8 +106,10 @@ impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
         let Some(((first, _), (_, last))) = first.station_range().zip(last.station_range()) else {
             return Ok(Vec::new());
         };
-        let (mut rows, mut changed) = (Vec::new(), self.withdrawn(contest)?.to_vec());
-        changed.retain(|change| (first..=last).contains(&change.station));
+        let withdrawn = self.withdrawn.range((contest, first)..=(contest, last));
+        let mut changed: Vec<_> =
+            withdrawn.map(|(&(contest, station), &event)| Change { contest, station, event }).collect();
+        let mut rows = Vec::new();
         self.state.rows(&RowKey::Tally(contest, first), &RowKey::Tally(contest, last), &mut |key, row| {
             if let (RowKey::Tally(_, station), Row::Tally(tally)) = (key, row) {
                 if tally.index <= self.index {
@@ -99,29 +125,6 @@ impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
         }
         rows.sort_by_key(|row| row.code);
         Ok(rows)
-    }
-
-    fn withdrawn(&mut self, contest: ContestId) -> Result<&[Change], Q::Error> {
-        let mut found = Vec::new();
-        if !self.withdrawn.contains_key(&contest)
-            && let Some((first, last)) = self.region.station_range()
-        {
-            self.state.rows(
-                &RowKey::SetAside(contest, first),
-                &RowKey::SetAside(contest, last),
-                &mut |key, row| {
-                    if let (RowKey::SetAside(_, station), Row::SetAside(tally)) = (key, row) {
-                        found.extend((tally.index > self.index).then_some(Change {
-                            contest,
-                            station,
-                            event: tally.events,
-                        }));
-                    }
-                    ControlFlow::Continue(())
-                },
-            )?;
-        }
-        Ok(self.withdrawn.entry(contest).or_insert(found))
     }
 }
 
@@ -179,8 +182,8 @@ impl SignedTotals {
             return Ok(None);
         };
         let village = station.village();
-        let forms = PastForms { state, index: *index, region: village, withdrawn: BTreeMap::new() }
-            .rows(contest, village, village)?;
+        let forms =
+            PastForms::new(state, *index, (contest, contest), village)?.rows(contest, village, village)?;
         if !forms.iter().any(|row| row.code == station.number()) {
             return Ok(None);
         }

@@ -96,7 +96,8 @@ impl TableRow {
 }
 
 pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(table.len().saturating_mul(128));
+    let row_bytes = |row: &TableRow| row.sums.totals.votes.len().saturating_mul(2).saturating_add(64);
+    let mut bytes = Vec::with_capacity(table.iter().map(row_bytes).sum());
     for TableRow { code, hash, sums } in table {
         bytes.extend(code.to_be_bytes());
         bytes.extend(hash);
@@ -116,8 +117,10 @@ pub(super) fn decode(mut bytes: &[u8]) -> Option<Vec<TableRow>> {
         let mut next = || take_varint(&mut bytes);
         let (reported, held, valid, invalid) = (next()?, next()?, next()?, next()?);
         let (total, registered, turnout) = (next()?, next()?, next()?);
-        let options = next().filter(|options| *options <= to_u64(OPTIONS_MAX))?;
-        let votes = (0..options).map(|_| next()).collect::<Option<_>>()?;
+        let mut votes = vec![0; usize::try_from(next()?).ok().filter(|options| *options <= OPTIONS_MAX)?];
+        for count in &mut votes {
+            *count = next()?;
+        }
         let totals = Totals { votes, valid, invalid, total, registered, turnout };
         table.push(TableRow { code, hash, sums: Sums { reported, held, totals } });
     }
