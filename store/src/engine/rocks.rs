@@ -53,7 +53,7 @@ pub(super) const INCOMING: &str = "incoming";
 
 /// A flush that waits for compaction counts the sorted runs this often, in microseconds.
 const COMPACTION_ROUND_US: u64 = 100_000;
-/// Ten minutes. A whole general election is compacted in less.
+/// Ten minutes.
 const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 
 /// An [`Engine`] on `RocksDB`. Clones share the database.

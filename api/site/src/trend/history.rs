@@ -13,6 +13,7 @@ use tally::election::Election;
 use tally::form::Form;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
+use tally::row::Change;
 use tally::station::EventKind;
 use transparency::encoding::{put_varint, take, take_varint};
 
@@ -93,7 +94,9 @@ fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Fo
     // A scan would read a block of every sorted run. A lookup skips most of them.
     let mut is_newest = true;
     for sequence in (1..entry.sequence).rev() {
-        let Some(event) = view.event(&entry.contest, entry.station, sequence)? else { break };
+        let change = Change { contest: entry.contest, station: entry.station, event: sequence };
+        let event = view.event(&change.contest, change.station, sequence)?;
+        let event = event.ok_or_else(|| view.missing_event(change))?;
         if std::mem::take(&mut is_newest) && !event.state.counted() {
             break;
         }
