@@ -72,7 +72,7 @@ struct Arguments {
     /// Election: stations, with five ballots each
     #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
     stations: u64,
-    /// Election: keep the demo in this directory; a later run then skips the first forms
+    /// Election: keep the demo in this directory; a later run then skips the count
     #[arg(long, value_name = "DIR")]
     demo: Option<PathBuf>,
     /// Crowd: public addresses

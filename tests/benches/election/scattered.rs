@@ -1,0 +1,123 @@
+//! Forms for random villages of a finished count. No two share contest and village, so each costs the totals a village.
+
+use std::cell::RefCell;
+use std::time::SystemTime;
+
+use futures_util::future::join_all;
+use futures_util::{StreamExt as _, stream};
+use reqwest::Method;
+use serde_json::{Value, json};
+use tests::client::{Officer, send};
+use uuid::Uuid;
+
+use super::site::{READERS, SAMPLE_INTERVAL, Site};
+use super::{fraction, text};
+use crate::Arguments;
+use crate::load::Sample;
+use crate::officers::Arrivals;
+
+const BALLOTS: usize = 5;
+const STATIONS_PER_CALL: usize = 1_000;
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Kind {
+    /// Each village gets one more station, which sends the forms of the first.
+    FirstForms,
+    /// The first station repeats its forms.
+    Corrections,
+}
+
+pub(super) struct Write {
+    /// Contest and station.
+    pub(super) path: String,
+    revision: u64,
+    body: String,
+}
+
+/// The definition of a village's new station, and the writes.
+async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
+    let (first, last) = (&stations[0], &stations[stations.len() - 1]);
+    let added = format!("{:013}", last.parse::<u64>().expect("a code") + 1);
+    let (station, mut writes) = (site.json(&format!("/api/v1/stations/{first}")).await, Vec::new());
+    for contest in station["contests"].as_array().into_iter().flatten().map(text) {
+        let page = site.json(&format!("/api/v1/stations/{first}/{contest}")).await;
+        let flags = page["flags"].as_array().into_iter().flatten();
+        let confirm: Vec<_> =
+            flags.filter(|flag| flag["severity"] == "confirm").map(|flag| &flag["rule"]).collect();
+        let body = json!({"form": page["form"], "confirm": confirm, "reason": "sesuai formulir", "attachments": [], "observed_at": null});
+        let Some(revision) = page["revision"].as_u64().filter(|revision| *revision > 0) else { continue };
+        let (code, revision) = if kind == Kind::FirstForms { (&added, 0) } else { (first, revision) };
+        writes.push(Write { path: format!("{contest}/{code}"), revision, body: body.to_string() });
+    }
+    (json!({"code": added, "kind": station["kind"], "registered": station["registered"]}), writes)
+}
+
+/// At least `count` writes in random order. Defines the stations that they need.
+pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count: usize) -> Vec<Write> {
+    let mut places = vec!["0".to_owned()];
+    for _ in ["provinces", "regencies", "districts", "villages"] {
+        places = site.below(places).await.concat();
+    }
+    places.sort_by_cached_key(|_| Uuid::new_v4());
+    // Jakarta and the stations abroad have fewer ballots.
+    places.truncate(count / (BALLOTS - 1));
+    let mut villages = site.below(places).await;
+    villages.retain(|stations| stations.last().is_some_and(|last| !last.ends_with("999")));
+    let read = villages.iter().map(|stations| of_village(site, stations, kind));
+    let (stations, writes): (Vec<_>, Vec<_>) = stream::iter(read).buffer_unordered(READERS).unzip().await;
+    for stations in stations.chunks(STATIONS_PER_CALL).filter(|_| kind == Kind::FirstForms) {
+        drop(admin.post("/api/v1/master/regions", &json!({"stations": stations})).await.expect_status(200));
+    }
+    let mut writes: Vec<Write> = writes.into_iter().flatten().collect();
+    writes.sort_by_cached_key(|_| Uuid::new_v4());
+    assert!(writes.len() >= count, "{} forms are too few for this rate and duration", writes.len());
+    writes
+}
+
+async fn put(officer: &Officer, Write { path, revision, body }: &Write) -> Result<u32, String> {
+    let (condition, value, status) = if *revision == 0 {
+        ("If-None-Match", "*".to_owned(), 201)
+    } else {
+        ("If-Match", format!("\"{revision}\""), 200)
+    };
+    let request = officer
+        .request(Method::PUT, &format!("/api/v1/tallies/{path}"))
+        .header("Idempotency-Key", Uuid::new_v4().to_string())
+        .header(condition, value)
+        .header("Content-Type", "application/json");
+    let answer = send(request.body(body.clone())).await?;
+    if answer.status == status { Ok(1) } else { Err(format!("{} {}", answer.status, answer.text)) }
+}
+
+/// Sends the forms on schedule. Returns their latencies, and the highest age of the totals in seconds.
+pub(super) async fn send_all(
+    officers: &[Officer],
+    site: &Site<'_>,
+    forms: &[Write],
+    arguments: &Arguments,
+) -> (Sample, f64) {
+    let now_ms =
+        || u64::try_from(SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_millis()).expect("a clock");
+    let (arrivals, began_ms) = (Arrivals::new(arguments.forms, arguments.duration), now_ms());
+    let client = async |officer| {
+        let mut sample = Sample::default();
+        while let Some((number, due)) = arrivals.next().await {
+            sample.add(due, put(officer, &forms[usize::try_from(number).expect("a small number")]).await);
+        }
+        sample
+    };
+    let age_ms = RefCell::new(0);
+    let sampling = async {
+        loop {
+            // Totals from before the first form lacked nothing until then.
+            let time = site.totals_time().await.unwrap_or(0).max(began_ms);
+            age_ms.replace_with(|age_ms| now_ms().saturating_sub(time).max(*age_ms));
+            tokio::time::sleep(SAMPLE_INTERVAL).await;
+        }
+    };
+    let parts = tokio::select! {
+        parts = join_all(officers.iter().map(client)) => parts,
+        never = sampling => never,
+    };
+    (Sample::joined(parts, arrivals.began), fraction(age_ms.take()) / 1_000.0)
+}
