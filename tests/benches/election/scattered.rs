@@ -36,8 +36,9 @@ pub(super) struct Write {
 
 /// The definition of a village's new station, and the writes.
 async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
-    let (first, last) = (&stations[0], &stations[stations.len() - 1]);
-    let added = format!("{:013}", last.parse::<u64>().expect("a code") + 1);
+    let first = &stations[0];
+    let mut codes = (first.parse::<u64>().expect("a code")..u64::MAX).map(|code| format!("{code:013}"));
+    let added = codes.find(|code| !stations.contains(code)).expect("a free number");
     let (station, mut writes) = (site.json(&format!("/api/v1/stations/{first}")).await, Vec::new());
     for contest in station["contests"].as_array().into_iter().flatten().map(text) {
         let page = site.json(&format!("/api/v1/stations/{first}/{contest}")).await;
@@ -61,8 +62,7 @@ pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count:
     places.sort_by_cached_key(|_| Uuid::new_v4());
     // Jakarta and the stations abroad have fewer ballots.
     places.truncate(count / (BALLOTS - 1));
-    let mut villages = site.below(places).await;
-    villages.retain(|stations| stations.last().is_some_and(|last| !last.ends_with("999")));
+    let villages = site.below(places).await;
     let read = villages.iter().map(|stations| of_village(site, stations, kind));
     let (stations, writes): (Vec<_>, Vec<_>) = stream::iter(read).buffer_unordered(READERS).unzip().await;
     for stations in stations.chunks(STATIONS_PER_CALL).filter(|_| kind == Kind::FirstForms) {
