@@ -65,7 +65,12 @@ impl Drop for Processes {
 }
 
 /// Kills a node and starts it again.
-async fn restart(node: &mut Value, site: &Site<'_>, form: &str, processes: &mut Processes) -> Vec<Row> {
+async fn restart(
+    node: &mut Value,
+    site: &Site<'_>,
+    (load, form): (&str, &str),
+    processes: &mut Processes,
+) -> Vec<Row> {
     process::signal(pid(node), Signal::KILL);
     process::gone(pid(node)).await;
     let command: Vec<&str> = node["command"].as_array().into_iter().flatten().map(text).collect();
@@ -78,10 +83,20 @@ async fn restart(node: &mut Value, site: &Site<'_>, form: &str, processes: &mut 
     let paths = [("pages", "/readyz"), ("trends", TREND), ("totals", &proof)];
     let answered = async |(what, path)| {
         wait::until_within(START_MAX, path, async || site.get(path).await).await;
-        Row::single(PART, &format!("from a start until {what} answer"), "s", began.elapsed().as_secs_f64())
+        Row::single(
+            PART,
+            &format!("{load}: from a start until {what} answer"),
+            "s",
+            began.elapsed().as_secs_f64(),
+        )
     };
     let mut rows = join_all(paths.map(answered)).await;
-    rows.push(Row::single(PART, "peak memory of the restarted node", "MiB", peak_mib(restarted)));
+    rows.push(Row::single(
+        PART,
+        &format!("{load}: peak memory of the restarted node"),
+        "MiB",
+        peak_mib(restarted),
+    ));
     node["pid"] = restarted.into();
     rows
 }
@@ -155,9 +170,9 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
         let officers: Vec<Officer> = bases.map(|base| admin.at(base).over(trusting(&authority))).collect();
         let (mut sample, age) = scattered::send_all(&officers, site, &forms, arguments).await;
         told(PART, &format!("{} scattered {what} a second", arguments.forms), &mut sample, report);
-        report.add(Row::single(PART, "highest age of the signed totals meanwhile", "s", age));
-        report.add(Row::alone(PART, "peak memory of a node afterwards", "MiB", peaks(&nodes)));
-        for row in restart(&mut nodes[0], site, &forms[0].path, &mut processes).await {
+        report.add(Row::single(PART, &format!("{what}: highest age of the signed totals"), "s", age));
+        report.add(Row::alone(PART, &format!("{what}: peak memory of a node"), "MiB", peaks(&nodes)));
+        for row in restart(&mut nodes[0], site, (what, &forms[0].path), &mut processes).await {
             report.add(row);
         }
     }
