@@ -64,7 +64,10 @@ fn variants(body: &Value) -> Vec<String> {
         let (parent, key) = place.rsplit_once('/').unwrap();
         let more =
             [format!("{old},\"{key}\":{old}"), format!("{old},\"{key}\":null"), format!("{old},\"x\":1")];
-        let values = values.into_iter().chain(more.iter().map(String::as_str));
+        // Votes in the order of the ballot are read in another way than those in any other.
+        let reversed =
+            old.as_object().map(|members| members.clone().into_iter().rev().collect::<Value>().to_string());
+        let values = values.into_iter().chain(more.iter().chain(&reversed).map(String::as_str));
         texts.extend(values.map(|value| marked.to_string().replace("\"HERE\"", value)));
         if let Some(object) = marked.pointer_mut(parent).unwrap().as_object_mut() {
             object.remove(key);
