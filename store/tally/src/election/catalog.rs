@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::layout::Layout;
-use super::{Election, Kind, SUMMED_LEVEL, shift};
+use super::{Election, Kind, SUMMED_LEVEL, province_of, shift};
 use crate::contest::Contest;
 use crate::ids::ContestId;
 use crate::region::{Region, RegionCode};
@@ -159,7 +159,8 @@ impl Catalog {
                 if let (RowKey::Aggregate(contest, region), Some(Row::Aggregate(part))) = (key, row)
                     && let Some(constituency) = election.layout.constituencies.get(contest)
                 {
-                    let sums = Arc::make_mut(&mut election.sums).entry(*region).or_default();
+                    let province = Arc::make_mut(&mut election.sums).entry(province_of(*region)).or_default();
+                    let sums = Arc::make_mut(province).entry(*region).or_default();
                     shift(Arc::make_mut(sums), constituency, part, step);
                 }
             }

@@ -91,7 +91,15 @@ pub struct Election {
     layout: Arc<Layout>,
     /// For each region above a constituency's regions.
     coverage: Arc<BTreeMap<RegionCode, Coverage>>,
-    sums: Arc<BTreeMap<RegionCode, Arc<Aggregate>>>,
+    /// By province, so that a change copies one province and not all regencies.
+    sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,
+}
+
+type RegionSums = BTreeMap<RegionCode, Arc<Aggregate>>;
+
+/// The nation for itself.
+fn province_of(region: RegionCode) -> RegionCode {
+    region.ancestry().find(|above| above.level() == Level::Province).unwrap_or(region)
 }
 
 impl Election {
@@ -144,7 +152,8 @@ impl Election {
         region: RegionCode,
         stored: impl Fn(&ContestId) -> Result<Option<Aggregate>, E>,
     ) -> Result<Option<Aggregate>, E> {
-        let mut sums = self.sums.get(&region).map(|sums| Aggregate::clone(sums));
+        let kept = self.sums.get(&province_of(region)).and_then(|province| province.get(&region));
+        let mut sums = kept.map(|sums| Aggregate::clone(sums));
         if region.level() > SUMMED_LEVEL {
             for constituency in self.constituencies_in(region) {
                 if let Some(part) = stored(&constituency.contest.id)? {
