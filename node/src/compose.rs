@@ -50,7 +50,7 @@ pub struct Runtimes {
     ops: Runtime,
     /// Does the handshakes of the peer listener, which anyone can start.
     handshakes: Runtime,
-    /// Recomputes the signed totals. Its own name shows their cost apart from that of the pages.
+    /// Signs the totals. It recomputes them itself only when they are late.
     totals: Runtime,
     /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
     readers: Runtime,
@@ -99,7 +99,7 @@ impl Runtimes {
             officer: start("officer", officer, OFFICER_NICENESS)?,
             ops: start("ops", 1, OFFICER_NICENESS)?,
             handshakes: start("handshakes", 1, OFFICER_NICENESS)?,
-            totals: start("totals", 1, PUBLIC_NICENESS)?,
+            totals: start("totals", 1, 0)?,
             readers: start("readers", 1, PUBLIC_NICENESS)?,
             publisher: start("publisher", 1, PUBLIC_NICENESS)?,
         })

@@ -1,6 +1,6 @@
 //! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
 //!
-//! Invariant: this runs outside `apply` and at the priority of readers. No write waits for it.
+//! Invariant: this runs outside `apply`, and at the priority of readers until the totals are late. No write waits for it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use tally::log::{CheckpointKind, LogCommand, LogName, SignedText};
 use tlog::note::Note;
 use tokio::sync::watch;
 use transparency::checkpoint::Statement;
-use transparency::totals::{SavedTree, SignedTotals, TotalsTree, advance};
+use transparency::totals::{Advance, SavedTree, SignedTotals, TotalsTree};
 
 use super::{Pace, Round, Signer};
 
@@ -19,8 +19,12 @@ use super::{Pace, Round, Signer};
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
 const INTERVAL_FACTOR: u32 = 20;
-/// The longest interval. Under a heavy load, only the thread's low priority limits the work.
+/// The longest interval.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
+/// Older totals are late. A busy node would never catch up at low priority, so the work goes on at that of applying.
+const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
+/// The niceness of a recomputation that is on time: that of readers.
+const NICENESS: i32 = 10;
 /// A checkpoint that has waited this long for the one before is computed again.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
@@ -41,6 +45,8 @@ struct Progress {
     next: Option<(Statement, TotalsTree)>,
     /// When the leader may compute it.
     due: Instant,
+    /// When the signed totals will be late.
+    late: Instant,
     refused: String,
     stop: watch::Receiver<bool>,
 }
@@ -48,6 +54,19 @@ struct Progress {
 /// On a busy machine this thread mostly waits. The wall clock would count that as work and lengthen the interval.
 fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
+}
+
+/// Runs work at low priority. That needs a new thread, because a thread may not raise its priority again.
+fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Option<T> {
+    std::thread::scope(|scope| {
+        let lowered = || {
+            rustix::process::setpriority_process(None, NICENESS).ok()?;
+            Some(work())
+        };
+        let thread =
+            std::thread::Builder::new().name("totals".to_owned()).spawn_scoped(scope, lowered).ok()?;
+        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
 }
 
 impl Progress {
@@ -62,8 +81,11 @@ impl Progress {
             return Ok(Some(self.tree.clone()));
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
-        let tree = advance(&round.view, (&self.tree, self.index), index, &mut || !*self.stop.borrow())?;
-        let cpu_time = thread_cpu_time().saturating_sub(cpu_before);
+        let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
+        let is_on_time = &mut || Instant::now() < self.late && !*self.stop.borrow();
+        let early = at_low_priority(|| advance.run(is_on_time).map(|_| thread_cpu_time())).transpose()?;
+        let tree = advance.run(&mut || !*self.stop.borrow())?;
+        let cpu_time = thread_cpu_time().saturating_sub(cpu_before) + early.unwrap_or_default();
         self.due = began + (cpu_time * INTERVAL_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
         let (cpu_ms, took_ms) = (cpu_time.as_millis(), began.elapsed().as_millis());
         tracing::debug!(index, cpu_ms, took_ms, "recomputed the totals");
@@ -100,8 +122,9 @@ impl Signer {
     /// Runs until the node fails or stops.
     pub(crate) async fn sign_totals(self: Arc<Self>, stop: watch::Receiver<bool>) {
         let (log, index, tree, is_unconfirmed, saved, next, refused) = Default::default();
+        let (due, late) = (Instant::now(), Instant::now());
         let mut progress =
-            Progress { log, index, tree, is_unconfirmed, saved, next, due: Instant::now(), refused, stop };
+            Progress { log, index, tree, is_unconfirmed, saved, next, due, late, refused, stop };
         let mut pace = Pace::new(self.cluster.applied());
         while self.cluster.failure().is_none() && !*progress.stop.borrow() {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
@@ -173,6 +196,9 @@ impl Signer {
         }
         // First, because under load a slow follower finds a checkpoint to confirm in every round.
         self.save_when_due(progress);
+        let age_ms =
+            self.signed_totals().map_or(u64::MAX, |kept| round.at.0.saturating_sub(kept.statement.at.0));
+        progress.late = Instant::now() + AGE_ON_TIME_MAX.saturating_sub(Duration::from_millis(age_ms));
         if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
             && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
             && let Some((statement, tree)) = self.confirm_signed(round, progress, signed)?
@@ -233,5 +259,20 @@ impl Signer {
             self.refuse(&mut progress.refused, checkpoint);
         }
         Ok(statement)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NICENESS, at_low_priority};
+
+    #[test]
+    fn low_priority_work_leaves_the_priority_of_its_caller() {
+        let niceness = || rustix::process::getpriority_process(None).unwrap();
+        let before = niceness();
+        let lowered = at_low_priority(niceness);
+        // A process that is nicer already may be refused.
+        assert!(lowered == Some(NICENESS) || before > NICENESS, "{lowered:?}");
+        assert_eq!(niceness(), before);
     }
 }

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use proptest::prelude::*;
 
-use super::{Batch, Direction, Disk, Engine, OpenMode, Purpose, Reader, SortedRow};
+use super::{Batch, Direction, Disk, Engine, KeyRange, OpenMode, Purpose, Reader, SortedRow};
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
@@ -106,6 +106,26 @@ fn ingested_rows_are_durable<D: Disk>(disk: &D) {
     drop((before, engine));
     let engine = disk.open("database", Purpose::State, OpenMode::Open).unwrap();
     assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
+}
+
+/// Stretches of deleted rows, of any length, lie before, in and after the ranges.
+fn ranges_equal_single_scans<D: Disk>(disk: &D) {
+    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let keys: Vec<[u8; 2]> = (0..2_000_u16).map(u16::to_be_bytes).collect();
+    engine.ingest(&mut keys.iter().map(|key| (&key[..], Some(&key[..])))).unwrap();
+    let deleted = [0..90, 100..400, 401..700, 750..760, 1_200..2_000].into_iter().flatten();
+    engine.ingest(&mut deleted.map(|number| (&keys[number][..], None))).unwrap();
+    let snapshot = engine.snapshot();
+    for (width, gap) in [(0, 7), (1, 0), (3, 50), (10, 0), (150, 20), (333, 1), (1_999, 0)] {
+        let firsts = (0..keys.len() - width).step_by(width + gap);
+        let ranges: Vec<_> =
+            firsts.map(|first| (keys[first].to_vec(), keys[first + width].to_vec())).collect();
+        let mut found = Rows::new();
+        snapshot.scan_ranges(&ranges, &mut |key, value| found.push((key.to_vec(), value.to_vec()))).unwrap();
+        let single =
+            |(lower, upper): &KeyRange| rows(&snapshot, lower, upper, Direction::Forward, usize::MAX);
+        assert_eq!(found, ranges.iter().flat_map(single).collect::<Rows>(), "{width} keys, then {gap}");
+    }
 }
 
 /// A checkpoint holds all earlier writes, flushed or not, and no later ones.
@@ -225,6 +245,12 @@ macro_rules! contract {
             fn ingested_rows_are_durable() {
                 let fresh = $fresh;
                 super::ingested_rows_are_durable(&fresh.0);
+            }
+
+            #[test]
+            fn ranges_equal_single_scans() {
+                let fresh = $fresh;
+                super::ranges_equal_single_scans(&fresh.0);
             }
 
             #[test]

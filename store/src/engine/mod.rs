@@ -16,6 +16,8 @@ mod memory_file;
 pub mod rocks;
 #[cfg(feature = "rocks")]
 mod rocks_options;
+#[cfg(feature = "rocks")]
+mod rocks_read;
 
 use std::any::Any;
 use std::ops::ControlFlow;
@@ -116,6 +118,20 @@ pub type SortedRow<'a> = (&'a [u8], Option<&'a [u8]>);
 /// The callback of a scan. It gets each key and value, and may end the scan.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>;
 
+/// The first key of a range, and the key after its last.
+pub type KeyRange = (Vec<u8>, Vec<u8>);
+
+/// The callback of a scan that always runs to its end.
+pub type VisitAll<'a> = &'a mut dyn FnMut(&[u8], &[u8]);
+
+/// Makes a callback for a scan that may be ended.
+pub(crate) fn to_the_end(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> ControlFlow<()> {
+    |key, value| {
+        visit(key, value);
+        ControlFlow::Continue(())
+    }
+}
+
 /// Read access to a snapshot or to the newest state.
 pub trait Reader: Send + Sync {
     /// The value under a key.
@@ -130,6 +146,12 @@ pub trait Reader: Send + Sync {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError>;
+
+    /// Visits the rows of many ranges, which must be in order and must not overlap.
+    fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
+        let mut visit = to_the_end(visit);
+        ranges.iter().try_for_each(|(lower, upper)| self.scan(lower, upper, Direction::Forward, &mut visit))
+    }
 
     /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. Used to verify
     /// that the data on disk is readable.

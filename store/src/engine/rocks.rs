@@ -1,52 +1,28 @@
-//! The `RocksDB` engine. Only this file and `rocks_options` use the library.
+//! The `RocksDB` engine. Only this file, `rocks_read` and `rocks_options` use the library.
 //!
 //! Invariant: the log database is written with a write-ahead log, the state database never is.
 
 use std::any::Any;
 use std::fs::File;
 use std::io;
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock, OnceLock, Weak};
+use std::sync::{Arc, LazyLock, Weak};
 
 use bytes::Bytes;
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
-    DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, IngestExternalFileOptions, Options, ReadOptions,
-    Snapshot, SstFileWriter, WaitForCompactOptions, WriteBatch, WriteOptions,
+    DB, ErrorKind, IngestExternalFileOptions, Options, ReadOptions, SstFileWriter, WaitForCompactOptions,
+    WriteBatch, WriteOptions,
 };
 
 use crate::engine::disk::{DataFile, Space};
 use crate::engine::files::{FileLock, Files, found};
 use crate::engine::rocks_options::{self, Shared};
+pub use crate::engine::rocks_read::RocksSnapshot;
+use crate::engine::rocks_read::{Damage, bounds, failed, walk};
 use crate::engine::{
     Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
 };
-
-/// Converts a library error.
-fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
-    move |error| EngineError { operation, message: error.into_string() }
-}
-
-/// The first damage that any reader of a disk met. The reader, perhaps a public request, only gets an error; this
-/// record lets the node notice and stop.
-#[derive(Clone, Default)]
-struct Damage(Arc<OnceLock<String>>);
-
-impl Damage {
-    /// Like [`failed`], but also records permanent errors.
-    fn failed(&self, operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
-        move |error| {
-            if matches!(error.kind(), ErrorKind::Corruption | ErrorKind::IOError | ErrorKind::NotFound) {
-                self.0.get_or_init(|| format!("{operation}: {}", error.as_ref()));
-            }
-            failed(operation)(error)
-        }
-    }
-}
-
-/// Bytes read ahead by a survey.
-const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
 /// The table that is being written for [`Engine::ingest`], in the database's directory. RocksDB ignores the name.
 pub(super) const INCOMING: &str = "incoming";
@@ -85,36 +61,6 @@ impl RocksEngine {
             message: "compaction makes no progress; check the disk".to_owned(),
         })
     }
-}
-
-fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {
-    let mut options = ReadOptions::default();
-    options.set_iterate_lower_bound(lower);
-    options.set_iterate_upper_bound(upper);
-    options
-}
-
-fn walk<D: DBAccess>(
-    mut rows: DBRawIteratorWithThreadMode<'_, D>,
-    direction: Direction,
-    damage: &Damage,
-    visit: Visit<'_>,
-) -> Result<(), EngineError> {
-    match direction {
-        Direction::Forward => rows.seek_to_first(),
-        Direction::Reverse => rows.seek_to_last(),
-    }
-    while let Some((key, value)) = rows.item() {
-        if visit(key, value) == ControlFlow::Break(()) {
-            return Ok(());
-        }
-        match direction {
-            Direction::Forward => rows.next(),
-            Direction::Reverse => rows.prev(),
-        }
-    }
-    // Only the status distinguishes the end of the rows from a read error.
-    rows.status().map_err(damage.failed("scan"))
 }
 
 impl Reader for RocksEngine {
@@ -201,8 +147,7 @@ impl Engine for RocksEngine {
     }
 
     fn snapshot(&self) -> RocksSnapshot {
-        let pinned = Pinned::new(Arc::clone(&self.database), |database| database.snapshot());
-        RocksSnapshot { pinned, damage: self.damage.clone() }
+        RocksSnapshot::of(Arc::clone(&self.database), self.damage.clone())
     }
 
     fn sequence(&self) -> u64 {
@@ -211,54 +156,6 @@ impl Engine for RocksEngine {
 
     fn life(&self) -> Weak<dyn Any + Send + Sync> {
         Arc::<DB>::downgrade(&self.database)
-    }
-}
-
-self_cell::self_cell!(
-    struct Pinned {
-        owner: Arc<DB>,
-        #[not_covariant]
-        dependent: Snapshot,
-    }
-);
-
-/// A snapshot of a [`RocksEngine`]. Keeps the database open.
-pub struct RocksSnapshot {
-    pinned: Pinned,
-    damage: Damage,
-}
-
-impl Reader for RocksSnapshot {
-    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
-        let value = self.pinned.with_dependent(|_, snapshot| snapshot.get(key));
-        Ok(value.map_err(self.damage.failed("get"))?.map(Bytes::from))
-    }
-
-    fn scan(
-        &self,
-        lower: &[u8],
-        upper: &[u8],
-        direction: Direction,
-        visit: Visit<'_>,
-    ) -> Result<(), EngineError> {
-        if lower >= upper {
-            return Ok(());
-        }
-        self.pinned.with_dependent(|_, snapshot| {
-            walk(snapshot.raw_iterator_opt(bounds(lower, upper)), direction, &self.damage, visit)
-        })
-    }
-
-    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
-        if lower >= upper {
-            return Ok(());
-        }
-        let mut options = bounds(lower, upper);
-        options.fill_cache(false);
-        options.set_readahead_size(SURVEY_READAHEAD_BYTES);
-        self.pinned.with_dependent(|_, snapshot| {
-            walk(snapshot.raw_iterator_opt(options), Direction::Forward, &self.damage, visit)
-        })
     }
 }
 
@@ -363,7 +260,7 @@ impl Disk for RocksDisk {
     }
 
     fn damage(&self) -> Option<String> {
-        self.damage.0.get().cloned()
+        self.damage.first()
     }
 
     fn failed_flush(&self) -> Option<String> {

@@ -11,7 +11,7 @@ use super::cache::{RowCache, Slot};
 use super::filter::KeyFilter;
 use super::hash::contribution;
 use super::stations::StationTable;
-use crate::engine::{Direction, Reader};
+use crate::engine::{Direction, KeyRange, Reader};
 use crate::error::StoreError;
 use crate::options::StateMemory;
 use crate::{codec, keys};
@@ -87,31 +87,47 @@ impl Lookup {
     }
 }
 
+fn key_range(first: &RowKey, last: &RowKey) -> KeyRange {
+    (keys::row(first), keys::after(keys::row(last)))
+}
+
+fn parse(key: &[u8], value: &[u8]) -> Result<(RowKey, Row), StoreError> {
+    let parsed = keys::parse_row(key).ok_or_else(|| StoreError::Damaged {
+        what: format!("the key {key:02x?}"),
+        source: codec::CodecError::Value("key"),
+    })?;
+    decode(&parsed, value).map(|row| (parsed, row))
+}
+
 /// Visits the rows from `first` to `last`, both included, in key order. Stops at the first unreadable row.
 pub(super) fn between<R: Reader>(
     reader: &R,
     (first, last): (&RowKey, &RowKey),
     mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
 ) -> Result<(), StoreError> {
-    let mut broken = None;
-    reader.scan(
-        &keys::row(first),
-        &keys::after(keys::row(last)),
-        Direction::Forward,
-        &mut |key, value| {
-            let Some(parsed) = keys::parse_row(key) else {
-                let source = codec::CodecError::Value("key");
-                broken = Some(StoreError::Damaged { what: format!("the key {key:02x?}"), source });
-                return ControlFlow::Break(());
-            };
-            match decode(&parsed, value) {
-                Ok(row) => visit(parsed, row),
-                Err(error) => {
-                    broken = Some(error);
-                    ControlFlow::Break(())
-                }
-            }
-        },
-    )?;
-    broken.map_or(Ok(()), Err)
+    let ((lower, upper), mut result) = (key_range(first, last), Ok(()));
+    reader.scan(&lower, &upper, Direction::Forward, &mut |key, value| match parse(key, value) {
+        Ok((key, row)) => visit(key, row),
+        Err(error) => {
+            result = Err(error);
+            ControlFlow::Break(())
+        }
+    })?;
+    result
+}
+
+/// Like [`between`], for many ranges in order.
+pub(super) fn within<R: Reader>(
+    reader: &R,
+    ranges: &[(RowKey, RowKey)],
+    visit: &mut dyn FnMut(RowKey, Row),
+) -> Result<(), StoreError> {
+    let ranges: Vec<KeyRange> = ranges.iter().map(|(first, last)| key_range(first, last)).collect();
+    let mut result = Ok(());
+    reader.scan_ranges(&ranges, &mut |key, value| {
+        if result.is_ok() {
+            result = parse(key, value).map(|(key, row)| visit(key, row));
+        }
+    })?;
+    result
 }

@@ -12,7 +12,7 @@ use tally::row::{Change, Row, RowKey};
 use tally::state::Contests;
 
 use super::buffer::{Buffer, BufferedReader};
-use super::rows::{Lookup, between};
+use super::rows::{Lookup, between, within};
 use super::{AppliedPosition, HashPoint, Points, StateSums};
 use crate::codec;
 use crate::engine::Engine;
@@ -101,6 +101,14 @@ impl<E: Engine> StateQueries for View<E> {
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
         between(&self.moment.rows(), (first, last), visit)
+    }
+
+    fn rows_in(
+        &self,
+        ranges: &[(RowKey, RowKey)],
+        visit: &mut dyn FnMut(RowKey, Row),
+    ) -> Result<(), StoreError> {
+        within(&self.moment.rows(), ranges, visit)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {

@@ -14,7 +14,7 @@ use bytes::Bytes;
 
 pub(super) use self::table::Chunk;
 use self::table::Table;
-use crate::engine::{Direction, EngineError, Reader, SortedRow, Visit};
+use crate::engine::{Direction, EngineError, KeyRange, Reader, SortedRow, Visit, VisitAll, to_the_end};
 
 /// A table, as far as one buffer sees it.
 #[derive(Clone)]
@@ -103,32 +103,29 @@ pub(super) struct BufferedReader<'a, R> {
     stored: &'a R,
 }
 
-impl<R> BufferedReader<'_, R> {
-    /// Merges the buffer's rows into a scan of the database.
-    fn merge(
-        &self,
-        (bounds, direction): ((&[u8], &[u8]), Direction),
-        visit: Visit<'_>,
-        scan: impl FnOnce(Visit<'_>) -> Result<(), EngineError>,
-    ) -> Result<(), EngineError> {
-        let mut newer = self.buffer.rows(bounds, direction).peekable();
-        let mut show =
-            |(key, value): SortedRow<'_>| value.map_or(ControlFlow::Continue(()), |value| visit(key, value));
-        let mut flow = ControlFlow::Continue(());
-        scan(&mut |key, value| {
-            let is_earlier =
-                |row: &SortedRow<'_>| if direction == Direction::Forward { row.0 < key } else { row.0 > key };
-            flow = std::iter::from_fn(|| newer.next_if(is_earlier)).try_for_each(&mut show);
-            if flow.is_continue() {
-                flow = show(newer.next_if(|row| row.0 == key).unwrap_or((key, Some(value))));
-            }
-            flow
-        })?;
+/// Merges rows of the buffer into a scan of the database.
+fn merge<'a>(
+    (newer, direction): (impl Iterator<Item = SortedRow<'a>>, Direction),
+    visit: Visit<'_>,
+    scan: impl FnOnce(Visit<'_>) -> Result<(), EngineError>,
+) -> Result<(), EngineError> {
+    let mut newer = newer.peekable();
+    let mut show =
+        |(key, value): SortedRow<'_>| value.map_or(ControlFlow::Continue(()), |value| visit(key, value));
+    let mut flow = ControlFlow::Continue(());
+    scan(&mut |key, value| {
+        let is_earlier =
+            |row: &SortedRow<'_>| if direction == Direction::Forward { row.0 < key } else { row.0 > key };
+        flow = std::iter::from_fn(|| newer.next_if(is_earlier)).try_for_each(&mut show);
         if flow.is_continue() {
-            let _ended = newer.try_for_each(show);
+            flow = show(newer.next_if(|row| row.0 == key).unwrap_or((key, Some(value))));
         }
-        Ok(())
+        flow
+    })?;
+    if flow.is_continue() {
+        let _ended = newer.try_for_each(show);
     }
+    Ok(())
 }
 
 impl<R: Reader> Reader for BufferedReader<'_, R> {
@@ -146,13 +143,23 @@ impl<R: Reader> Reader for BufferedReader<'_, R> {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
-        self.merge(((lower, upper), direction), visit, |visit| {
+        merge((self.buffer.rows((lower, upper), direction), direction), visit, |visit| {
             self.stored.scan(lower, upper, direction, visit)
         })
     }
 
+    fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
+        let newer =
+            ranges.iter().flat_map(|(lower, upper)| self.buffer.rows((lower, upper), Direction::Forward));
+        merge((newer, Direction::Forward), &mut to_the_end(visit), |visit| {
+            self.stored.scan_ranges(ranges, &mut |key, value| {
+                let _never_ends = visit(key, value);
+            })
+        })
+    }
+
     fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
-        self.merge(((lower, upper), Direction::Forward), visit, |visit| {
+        merge((self.buffer.rows((lower, upper), Direction::Forward), Direction::Forward), visit, |visit| {
             self.stored.survey(lower, upper, visit)
         })
     }

@@ -56,6 +56,13 @@ fn check(reader: &impl Reader, model: &Map, (lower, upper): (&[u8], &[u8]), limi
         reader.scan(lower, upper, direction, &mut visit).unwrap();
         assert_eq!(found, expected, "{direction:?}");
     }
+    let mut borders: Vec<_> = (0..48).step_by(limit.min(5)).map(key).collect();
+    borders.sort();
+    let ranges: Vec<_> = borders.chunks_exact(2).map(|pair| (pair[0].clone(), pair[1].clone())).collect();
+    let mut found = Vec::new();
+    reader.scan_ranges(&ranges, &mut |key, value| found.push((key.to_vec(), value.to_vec()))).unwrap();
+    let expected = ranges.iter().flat_map(|(lower, upper)| model.range(lower.clone()..upper.clone()));
+    assert_eq!(found, expected.map(|(key, value)| (key.clone(), value.clone())).collect::<Vec<_>>());
     for key in (0..48).map(key) {
         assert_eq!(reader.get(&key).unwrap().as_deref(), model.get(&key).map(Vec::as_slice));
     }

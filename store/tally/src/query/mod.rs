@@ -62,6 +62,20 @@ pub trait StateQueries {
     /// The contests by place, and the sums of elections.
     fn catalog(&self) -> &Catalog;
 
+    /// Like [`Self::rows`] for many ranges, which must be in order and must not overlap.
+    fn rows_in(
+        &self,
+        ranges: &[(RowKey, RowKey)],
+        visit: &mut dyn FnMut(RowKey, Row),
+    ) -> Result<(), Self::Error> {
+        ranges.iter().try_for_each(|(first, last)| {
+            self.rows(first, last, &mut |key, row| {
+                visit(key, row);
+                ControlFlow::Continue(())
+            })
+        })
+    }
+
     /// The seats of an election.
     fn seat_plan(&self, election: &ContestId) -> Result<Option<SeatPlan>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::SeatPlan(*election))?, SeatPlan))

@@ -17,7 +17,7 @@ use crate::checkpoint::Statement;
 use crate::error::ProofError;
 use crate::forms::{self, Options};
 use crate::recount::{CheckedEntry, Recount, RecountError};
-use crate::totals::{SavedTree, SignedTotals, TotalsProof, TotalsTree, advance};
+use crate::totals::{Advance, SavedTree, SignedTotals, TotalsProof, TotalsTree};
 
 fn entry() -> Entry {
     Entry {
@@ -102,7 +102,11 @@ fn no_number_of_a_totals_proof_can_be_changed() {
     world.raise();
     world.complete();
     world.report(0..16);
-    let tree = advance(&world, (&TotalsTree::default(), 0), world.index(), &mut || true).unwrap().unwrap();
+    let tree = Advance::new(&world, (&TotalsTree::default(), 0), world.index())
+        .unwrap()
+        .run(&mut || true)
+        .unwrap()
+        .unwrap();
     let statement = Statement { totals: Some(tree.root()), ..world.statement() };
     world.sign(&statement, &[1, 2]);
     let note = Note::parse(&world.signatures().unwrap().totals.signed.as_ref().unwrap().note()).unwrap();
@@ -125,7 +129,11 @@ fn no_number_of_a_totals_proof_can_be_changed() {
 fn a_saved_tree_keeps_its_bytes_and_no_damage_to_it_passes() {
     let mut world = World::new(16);
     world.report(0..16);
-    let tree = advance(&world, (&TotalsTree::default(), 0), world.index(), &mut || true).unwrap().unwrap();
+    let tree = Advance::new(&world, (&TotalsTree::default(), 0), world.index())
+        .unwrap()
+        .run(&mut || true)
+        .unwrap()
+        .unwrap();
     let saved = SavedTree { log: [7; 16], index: 258, tree };
     let bytes: Vec<u8> = saved.encode().flatten().collect();
     assert_eq!(hex(&bytes), include_str!("saved-tree-v1.hex").trim());

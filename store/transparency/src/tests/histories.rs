@@ -7,6 +7,7 @@ use tally::command::{Command, FormStep};
 use tally::log::LogCommand;
 use tally::model::invariants::Violation;
 use tally::query::StateQueries as _;
+use tally::region::StationCode;
 use tally::row::{Ledger, Row, RowKey};
 use tally::sample::{ADMIN, ppwp};
 use tlog::note::Note;
@@ -15,7 +16,7 @@ use super::world::{World, amend, report, station, submission};
 use crate::checkpoint::{Previous, Statement};
 use crate::reader::{self, Lookup, has_history};
 use crate::receipt::ReceiptProof;
-use crate::totals::{SignedTotals, Sums, TotalsProof, TotalsTree, advance};
+use crate::totals::{Advance, SignedTotals, Sums, TotalsProof, TotalsTree};
 
 /// Stations 0 to 5 exist. Moves also use the two free codes after them.
 fn step(world: &World, (kind, number, other): (u8, u64, u8)) -> Command {
@@ -33,7 +34,7 @@ fn step(world: &World, (kind, number, other): (u8, u64, u8)) -> Command {
 }
 
 fn tree_at(world: &World, from: (&TotalsTree, u64), index: u64) -> TotalsTree {
-    advance(world, from, index, &mut || true).unwrap().unwrap()
+    Advance::new(world, from, index).unwrap().run(&mut || true).unwrap().unwrap()
 }
 
 /// Checks a past checkpoint from a later state. `past` is the state at the checkpoint.
@@ -85,6 +86,27 @@ proptest! {
             check(&mut world, past, tree.clone());
         }
     }
+}
+
+#[test]
+fn recomputation_that_pauses_after_each_step_gives_the_recounted_root() {
+    // Three regencies of ten districts of ten villages.
+    let village =
+        |number: u64| 1_101_012_001 + number / 100 * 1_000_000 + number / 10 % 10 * 10_000 + number % 10;
+    let stations = (0..300).map(|number| StationCode::new(village(number) * 1_000 + 1).unwrap());
+    let mut world = World::of(stations.clone());
+    world.raise();
+    world.complete();
+    for (votes, code) in (0..).zip(stations) {
+        world.ask(ADMIN, FormStep::Report { submission: submission([votes % 90, 50, 9]) }.on(ppwp(), code));
+    }
+    let mut advance = Advance::new(&world, (&TotalsTree::default(), 0), world.index()).unwrap();
+    let mut one_step = || {
+        let mut is_first = true;
+        advance.run(&mut || std::mem::take(&mut is_first)).unwrap().map(|tree| tree.root())
+    };
+    let root = world.recount(300).totals().root();
+    assert_eq!([one_step(), one_step(), one_step()], [None, None, Some(root)]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ mod tree;
 
 pub use self::proof::{HEADER, ProvenTotals, TotalsProof};
 pub use self::saved::SavedTree;
-pub use self::state::{SignedTotals, advance};
+pub use self::state::{Advance, SignedTotals};
 pub use self::table::{Sums, TableRow};
 pub use self::tree::TotalsTree;
 pub(crate) use self::tree::{district_of, villages};

@@ -3,6 +3,7 @@
 //! Invariant: histories only grow, so every later view gives the same tree. No view is kept for it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::ops::ControlFlow;
 
 use tally::ids::ContestId;
@@ -14,51 +15,75 @@ use tlog::note::Note;
 
 use super::proof::TotalsProof;
 use super::table::TableRow;
-use super::tree::{TotalsTree, district_of, replace, villages};
+use super::tree::{TotalsTree, district_of, replace};
 use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
 
-/// Moves a tree from one log index to another, in either direction. The empty tree is that of index 0. Before each
-/// district, `go_on` may stop the work; the result is then `None`.
-pub fn advance<Q: StateQueries + ?Sized>(
-    state: &Q,
-    (tree, from): (&TotalsTree, u64),
-    to: u64,
-    go_on: &mut dyn FnMut() -> bool,
-) -> Result<Option<TotalsTree>, Q::Error> {
-    let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
-    if from != to {
-        let first = RowKey::Change(from.min(to).saturating_add(1), 0);
-        state.rows(&first, &RowKey::Change(from.max(to), u16::MAX), &mut |key, row| {
-            if let Some((_, Change { contest, station, .. })) = Change::in_feed(&key, &row) {
-                changed.entry((contest, district_of(station))).or_default().insert(station.village());
-            }
-            ControlFlow::Continue(())
-        })?;
+/// A step ends with the district that reaches this number of changed villages.
+const STEP_VILLAGES: usize = 128;
+
+/// A village in a contest.
+type Village = (ContestId, RegionCode);
+
+/// Moves a tree from one log index to another, in either direction. The empty tree is that of index 0.
+pub struct Advance<'a, Q: ?Sized> {
+    forms: PastForms<'a, Q>,
+    /// The villages that are not recomputed yet, by contest and district.
+    changed: BTreeMap<(ContestId, RegionCode), BTreeSet<RegionCode>>,
+    tree: TotalsTree,
+}
+
+impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
+    /// Finds the villages that differ.
+    pub fn new(state: &'a Q, (tree, from): (&TotalsTree, u64), to: u64) -> Result<Self, Q::Error> {
+        let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
+        if from != to {
+            let first = RowKey::Change(from.min(to).saturating_add(1), 0);
+            state.rows(&first, &RowKey::Change(from.max(to), u16::MAX), &mut |key, row| {
+                if let Some((_, Change { contest, station, .. })) = Change::in_feed(&key, &row) {
+                    changed.entry((contest, district_of(station))).or_default().insert(station.village());
+                }
+                ControlFlow::Continue(())
+            })?;
+        }
+        let mut forms = PastForms::new(state, to);
+        if let Some((first, last)) = changed.keys().next().zip(changed.keys().next_back()) {
+            forms.find_withdrawn((first.0, last.0), RegionCode::NATION)?;
+        }
+        Ok(Self { forms, changed, tree: tree.clone() })
     }
-    let (mut tree, districts) = (tree.clone(), changed.keys().copied().collect::<Vec<_>>());
-    let (Some(first), Some(last)) = (districts.first(), districts.last()) else { return Ok(Some(tree)) };
-    let forms = PastForms::new(state, to, (first.0, last.0), RegionCode::NATION)?;
-    let updated = tree.update(&districts, &mut |place, mut table| {
-        if !go_on() {
-            return Err(None);
+
+    /// Takes steps while `go_on` returns true. Returns the tree once it is whole.
+    pub fn run(&mut self, go_on: &mut dyn FnMut() -> bool) -> Result<Option<TotalsTree>, Q::Error> {
+        while !self.changed.is_empty() {
+            if !go_on() {
+                return Ok(None);
+            }
+            self.step()?;
         }
-        let changed: Vec<RegionCode> = changed.remove(&place).into_iter().flatten().collect();
-        // Reading on through one unchanged village costs less than a new scan.
-        let rank = |village: &RegionCode| table.partition_point(|row| row.code <= village.number());
-        let runs: Vec<_> =
-            changed.chunk_by(|left, right| rank(right) <= rank(left).saturating_add(2)).collect();
-        for (first, last) in runs.into_iter().filter_map(|run| run.first().zip(run.last())) {
-            let rows = villages(&forms.rows(place.0, *first, *last).map_err(Some)?);
-            replace(&mut table, first.number()..=last.number(), rows);
+        Ok(Some(self.tree.clone()))
+    }
+
+    fn step(&mut self) -> Result<(), Q::Error> {
+        let (mut districts, mut villages) = (Vec::new(), Vec::new());
+        for (&(contest, district), changed) in &self.changed {
+            districts.push((contest, district));
+            villages.extend(changed.iter().map(|village| (contest, *village)));
+            if villages.len() >= STEP_VILLAGES {
+                break;
+            }
         }
-        Ok(table)
-    });
-    match updated {
-        Ok(()) => Ok(Some(tree)),
-        Err(None) => Ok(None),
-        Err(Some(error)) => Err(error),
+        let mut tables = self.forms.tables(&villages)?;
+        let Ok(()) = self.tree.update(&districts, &mut |place, mut table| {
+            for village in self.changed.remove(&place).into_iter().flatten() {
+                let code = village.number();
+                let row = tables.remove(&(place.0, village)).map(|rows| TableRow::of_table(code, &rows));
+                replace(&mut table, code, row);
+            }
+            Ok::<_, Infallible>(table)
+        });
+        Ok(())
     }
 }
 
@@ -71,60 +96,57 @@ struct PastForms<'a, Q: ?Sized> {
 }
 
 impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
-    /// A reader for one region, in the contests from `first` to `last`.
-    fn new(
-        state: &'a Q,
-        index: u64,
-        (first, last): (ContestId, ContestId),
-        region: RegionCode,
-    ) -> Result<Self, Q::Error> {
-        let mut withdrawn = BTreeMap::new();
-        if let Some((lowest, highest)) = region.station_range() {
-            state.rows(
-                &RowKey::SetAside(first, lowest),
-                &RowKey::SetAside(last, highest),
-                &mut |key, row| {
-                    if let (RowKey::SetAside(contest, station), Row::SetAside(tally)) = (key, row)
-                        && tally.index > index
-                    {
-                        withdrawn.insert((contest, station), tally.events);
-                    }
-                    ControlFlow::Continue(())
-                },
-            )?;
-        }
-        Ok(Self { state, index, withdrawn })
+    const fn new(state: &'a Q, index: u64) -> Self {
+        Self { state, index, withdrawn: BTreeMap::new() }
     }
 
-    /// The rows of the forms from one village to another, in order.
-    fn rows(
-        &self,
-        contest: ContestId,
-        first: RegionCode,
-        last: RegionCode,
-    ) -> Result<Vec<TableRow>, Q::Error> {
-        let Some(((first, _), (_, last))) = first.station_range().zip(last.station_range()) else {
-            return Ok(Vec::new());
-        };
-        let withdrawn = self.withdrawn.range((contest, first)..=(contest, last));
-        let mut changed: Vec<_> =
-            withdrawn.map(|(&(contest, station), &event)| Change { contest, station, event }).collect();
-        let mut rows = Vec::new();
-        self.state.rows(&RowKey::Tally(contest, first), &RowKey::Tally(contest, last), &mut |key, row| {
-            if let (RowKey::Tally(_, station), Row::Tally(tally)) = (key, row) {
-                if tally.index <= self.index {
-                    rows.push(TableRow::of_station(station, tally.digest, &tally.form, tally.state));
-                } else if tally.events > 1 {
-                    changed.push(Change { contest, station, event: tally.events });
+    /// Prepares the reading of one region, in the contests from `first` to `last`.
+    fn find_withdrawn(
+        &mut self,
+        (first, last): (ContestId, ContestId),
+        region: RegionCode,
+    ) -> Result<(), Q::Error> {
+        let Some((lowest, highest)) = region.station_range() else { return Ok(()) };
+        self.state.rows(
+            &RowKey::SetAside(first, lowest),
+            &RowKey::SetAside(last, highest),
+            &mut |key, row| {
+                if let (RowKey::SetAside(contest, station), Row::SetAside(tally)) = (key, row)
+                    && tally.index > self.index
+                {
+                    self.withdrawn.insert((contest, station), tally.events);
                 }
+                ControlFlow::Continue(())
+            },
+        )
+    }
+
+    /// The tables of those villages that had a form. The villages must be in order.
+    fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
+        let (mut ranges, mut changed) = (Vec::new(), Vec::new());
+        for &(contest, village) in villages {
+            let Some((first, last)) = village.station_range() else { continue };
+            ranges.push((RowKey::Tally(contest, first), RowKey::Tally(contest, last)));
+            let withdrawn = self.withdrawn.range((contest, first)..=(contest, last));
+            changed.extend(withdrawn.map(|(&(contest, station), &event)| Change { contest, station, event }));
+        }
+        let mut tables: BTreeMap<Village, Vec<TableRow>> = BTreeMap::new();
+        self.state.rows_in(&ranges, &mut |key, row| {
+            let (RowKey::Tally(contest, station), Row::Tally(tally)) = (key, row) else { return };
+            if tally.index <= self.index {
+                let row = TableRow::of_station(station, tally.digest, &tally.form, tally.state);
+                tables.entry((contest, station.village())).or_default().push(row);
+            } else if tally.events > 1 {
+                changed.push(Change { contest, station, event: tally.events });
             }
-            ControlFlow::Continue(())
         })?;
         for last in changed {
-            rows.extend(earlier_row(self.state, last, self.index)?);
+            if let Some(row) = earlier_row(self.state, last, self.index)? {
+                let table = tables.entry((last.contest, last.station.village())).or_default();
+                table.insert(table.partition_point(|earlier| earlier.code <= row.code), row);
+            }
         }
-        rows.sort_by_key(|row| row.code);
-        Ok(rows)
+        Ok(tables)
     }
 }
 
@@ -182,8 +204,9 @@ impl SignedTotals {
             return Ok(None);
         };
         let village = station.village();
-        let forms =
-            PastForms::new(state, *index, (contest, contest), village)?.rows(contest, village, village)?;
+        let mut past = PastForms::new(state, *index);
+        past.find_withdrawn((contest, contest), village)?;
+        let forms = past.tables(&[(contest, village)])?.into_values().next().unwrap_or_default();
         if !forms.iter().any(|row| row.code == station.number()) {
             return Ok(None);
         }

@@ -4,7 +4,6 @@
 //! forms of a village when they are needed.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use tally::ids::ContestId;
@@ -33,15 +32,11 @@ pub(crate) fn villages(stations: &[TableRow]) -> Vec<TableRow> {
     tables.filter_map(|table| Some(TableRow::of_table(village(table.first()?), table))).collect()
 }
 
-/// Replaces the rows of a table that have these codes.
-pub(super) fn replace(
-    table: &mut Vec<TableRow>,
-    codes: RangeInclusive<u64>,
-    rows: impl IntoIterator<Item = TableRow>,
-) {
-    let first = table.partition_point(|row| row.code < *codes.start());
-    let end = table.partition_point(|row| row.code <= *codes.end());
-    table.splice(first..end, rows);
+/// Adds, replaces or removes the row with this code.
+pub(super) fn replace(table: &mut Vec<TableRow>, code: u64, row: Option<TableRow>) {
+    let first = table.partition_point(|row| row.code < code);
+    let end = table.partition_point(|row| row.code <= code);
+    table.splice(first..end, row);
 }
 
 /// A region in a contest.
@@ -51,7 +46,7 @@ type Place = (ContestId, RegionCode);
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
     /// Encoded, which takes a sixth of the memory with long ballots.
-    tables: BTreeMap<Place, Arc<[u8]>>,
+    tables: Arc<BTreeMap<Place, Arc<[u8]>>>,
     leaves: BTreeMap<ContestId, Hash>,
 }
 
@@ -89,16 +84,16 @@ impl TotalsTree {
             for below in districts.chunk_by(|left, right| child(left) == child(right)) {
                 let Some(child) = below.first().and_then(child) else { continue };
                 let row = self.renew((contest, child), below, renewed)?;
-                replace(&mut table, child.number()..=child.number(), row);
+                replace(&mut table, child.number(), row);
             }
         }
         if table.is_empty() {
-            self.tables.remove(&(contest, region));
+            Arc::make_mut(&mut self.tables).remove(&(contest, region));
             return Ok(None);
         }
         let bytes = table::encode(&table);
         let row = TableRow::of_encoded(region.number(), &table, &bytes);
-        self.tables.insert((contest, region), bytes.into());
+        Arc::make_mut(&mut self.tables).insert((contest, region), bytes.into());
         Ok(Some(row))
     }
 

@@ -1,0 +1,157 @@
+//! Snapshots and scans of a `RocksDB` database.
+//!
+//! Invariant: a read error is never taken for the end of the rows.
+
+use std::ops::ControlFlow;
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use rocksdb::{DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, ReadOptions, Snapshot};
+
+use crate::engine::{Direction, EngineError, KeyRange, Reader, Visit, VisitAll, to_the_end};
+
+/// Converts a library error.
+pub(super) fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
+    move |error| EngineError { operation, message: error.into_string() }
+}
+
+/// The first damage that any reader of a disk met. The reader, perhaps a public request, only gets an error; this
+/// record lets the node notice and stop.
+#[derive(Clone, Default)]
+pub(super) struct Damage(Arc<OnceLock<String>>);
+
+impl Damage {
+    pub(super) fn first(&self) -> Option<String> {
+        self.0.get().cloned()
+    }
+
+    /// Like [`failed`], but also records permanent errors.
+    pub(super) fn failed(&self, operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
+        move |error| {
+            if matches!(error.kind(), ErrorKind::Corruption | ErrorKind::IOError | ErrorKind::NotFound) {
+                self.0.get_or_init(|| format!("{operation}: {}", error.as_ref()));
+            }
+            failed(operation)(error)
+        }
+    }
+}
+
+/// Bytes read ahead by a survey.
+const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
+
+/// A scan of many ranges looks beyond each. It gives up on that after this many deleted or replaced rows.
+const SKIPPED_ROWS_MAX: u64 = 64;
+
+pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {
+    let mut options = ReadOptions::default();
+    options.set_iterate_lower_bound(lower);
+    options.set_iterate_upper_bound(upper);
+    options
+}
+
+pub(super) fn walk<D: DBAccess>(
+    mut rows: DBRawIteratorWithThreadMode<'_, D>,
+    direction: Direction,
+    damage: &Damage,
+    visit: Visit<'_>,
+) -> Result<(), EngineError> {
+    match direction {
+        Direction::Forward => rows.seek_to_first(),
+        Direction::Reverse => rows.seek_to_last(),
+    }
+    while let Some((key, value)) = rows.item() {
+        if visit(key, value) == ControlFlow::Break(()) {
+            return Ok(());
+        }
+        match direction {
+            Direction::Forward => rows.next(),
+            Direction::Reverse => rows.prev(),
+        }
+    }
+    // Only the status distinguishes the end of the rows from a read error.
+    rows.status().map_err(damage.failed("scan"))
+}
+
+self_cell::self_cell!(
+    struct Pinned {
+        owner: Arc<DB>,
+        #[not_covariant]
+        dependent: Snapshot,
+    }
+);
+
+/// A snapshot of a database. Keeps the database open.
+pub struct RocksSnapshot {
+    pinned: Pinned,
+    damage: Damage,
+}
+
+impl RocksSnapshot {
+    pub(super) fn of(database: Arc<DB>, damage: Damage) -> Self {
+        Self { pinned: Pinned::new(database, |database| database.snapshot()), damage }
+    }
+}
+
+impl Reader for RocksSnapshot {
+    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
+        let value = self.pinned.with_dependent(|_, snapshot| snapshot.get(key));
+        Ok(value.map_err(self.damage.failed("get"))?.map(Bytes::from))
+    }
+
+    fn scan(
+        &self,
+        lower: &[u8],
+        upper: &[u8],
+        direction: Direction,
+        visit: Visit<'_>,
+    ) -> Result<(), EngineError> {
+        if lower >= upper {
+            return Ok(());
+        }
+        self.pinned.with_dependent(|_, snapshot| {
+            walk(snapshot.raw_iterator_opt(bounds(lower, upper)), direction, &self.damage, visit)
+        })
+    }
+
+    /// One iterator serves all ranges. It keeps its block in each sorted run, and most ranges need no other.
+    fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
+        let whole = ranges.first().zip(ranges.last()).map(|((lower, _), (_, upper))| (lower, upper));
+        let Some((lower, upper)) = whole.filter(|(lower, upper)| lower < upper) else { return Ok(()) };
+        let mut options = bounds(lower, upper);
+        options.set_max_skippable_internal_keys(SKIPPED_ROWS_MAX);
+        self.pinned.with_dependent(|_, snapshot| {
+            let (mut rows, mut unread) = (snapshot.raw_iterator_opt(options), Vec::new());
+            for (lower, upper) in ranges.iter().filter(|(lower, upper)| lower < upper) {
+                if rows.key().is_none_or(|key| key < lower.as_slice()) {
+                    rows.seek(lower);
+                }
+                unread.clone_from(lower);
+                while let Some((key, value)) = rows.item().filter(|(key, _)| *key < upper.as_slice()) {
+                    visit(key, value);
+                    key.clone_into(&mut unread);
+                    unread.push(0);
+                    rows.next();
+                }
+                match rows.status() {
+                    Err(error) if error.kind() == ErrorKind::Incomplete => {
+                        self.scan(&unread, upper, Direction::Forward, &mut to_the_end(visit))?;
+                    }
+                    status => status.map_err(self.damage.failed("scan"))?,
+                }
+            }
+            Ok(())
+        })
+    }
+
+    fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        if lower >= upper {
+            return Ok(());
+        }
+        let mut options = bounds(lower, upper);
+        options.fill_cache(false);
+        options.set_readahead_size(SURVEY_READAHEAD_BYTES);
+        self.pinned.with_dependent(|_, snapshot| {
+            walk(snapshot.raw_iterator_opt(options), Direction::Forward, &self.damage, visit)
+        })
+    }
+}
