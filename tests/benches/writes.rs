@@ -138,7 +138,7 @@ async fn turn<W: Writer>(
     let (server_us, own_us) = (used_us(pids) - before.1, used_us(&own) - before.2);
     let mut threads = threads_since(&before.0, pids);
     // Such as those that recompute the totals at low priority.
-    threads.insert("that has ended".to_owned(), server_us.saturating_sub(threads.values().sum()));
+    threads.insert("(exited)".to_owned(), server_us.saturating_sub(threads.values().sum()));
     let flushes = flushes().await.zip(flushed_before).map(|(after, before)| after - before);
     Turn { sample, server_us, own_us, threads, flushes }
 }

@@ -1,6 +1,7 @@
 //! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
 //!
-//! Invariant: this runs outside `apply`, and at the priority of readers until the totals are late. No write waits for it.
+//! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the priority of readers, unless the
+//! totals are late.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,7 +22,7 @@ const INTERVAL_MIN: Duration = Duration::from_secs(5);
 const INTERVAL_FACTOR: u32 = 20;
 /// The longest interval.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
-/// Older totals are late. A busy node would never catch up at low priority, so the work goes on at that of applying.
+/// Older totals are late. Their recomputation continues at normal priority, because a busy node would never catch up.
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
 /// The niceness of a recomputation that is on time: that of readers.
 const NICENESS: i32 = 10;
@@ -46,7 +47,7 @@ struct Progress {
     /// When the leader may compute it.
     due: Instant,
     /// When the signed totals will be late.
-    late: Instant,
+    deadline: Instant,
     refused: String,
     stop: watch::Receiver<bool>,
 }
@@ -56,7 +57,8 @@ fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
-/// Runs work at low priority. That needs a new thread, because a thread may not raise its priority again.
+/// Runs work at low priority; `None` if the system refuses that. It needs a new thread, because a thread may not raise its
+/// priority again.
 fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Option<T> {
     std::thread::scope(|scope| {
         let lowered = || {
@@ -82,10 +84,16 @@ impl Progress {
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
-        let is_on_time = &mut || Instant::now() < self.late && !*self.stop.borrow();
-        let early = at_low_priority(|| advance.run(is_on_time).map(|_| thread_cpu_time())).transpose()?;
+        // Reading all forms takes minutes, and a node with a wrong state repeats it. That must not slow down officers.
+        let is_on_time = || self.index == 0 || Instant::now() < self.deadline;
+        let mut low_priority_time = Duration::ZERO;
+        if is_on_time() {
+            let work =
+                || advance.run(&mut || is_on_time() && !*self.stop.borrow()).map(|_| thread_cpu_time());
+            low_priority_time = at_low_priority(work).transpose()?.unwrap_or_default();
+        }
         let tree = advance.run(&mut || !*self.stop.borrow())?;
-        let cpu_time = thread_cpu_time().saturating_sub(cpu_before) + early.unwrap_or_default();
+        let cpu_time = thread_cpu_time().saturating_sub(cpu_before) + low_priority_time;
         self.due = began + (cpu_time * INTERVAL_FACTOR).clamp(INTERVAL_MIN, INTERVAL_MAX);
         let (cpu_ms, took_ms) = (cpu_time.as_millis(), began.elapsed().as_millis());
         tracing::debug!(index, cpu_ms, took_ms, "recomputed the totals");
@@ -122,9 +130,9 @@ impl Signer {
     /// Runs until the node fails or stops.
     pub(crate) async fn sign_totals(self: Arc<Self>, stop: watch::Receiver<bool>) {
         let (log, index, tree, is_unconfirmed, saved, next, refused) = Default::default();
-        let (due, late) = (Instant::now(), Instant::now());
+        let (due, deadline) = (Instant::now(), Instant::now());
         let mut progress =
-            Progress { log, index, tree, is_unconfirmed, saved, next, due, late, refused, stop };
+            Progress { log, index, tree, is_unconfirmed, saved, next, due, deadline, refused, stop };
         let mut pace = Pace::new(self.cluster.applied());
         while self.cluster.failure().is_none() && !*progress.stop.borrow() {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
@@ -198,7 +206,7 @@ impl Signer {
         self.save_when_due(progress);
         let age_ms =
             self.signed_totals().map_or(u64::MAX, |kept| round.at.0.saturating_sub(kept.statement.at.0));
-        progress.late = Instant::now() + AGE_ON_TIME_MAX.saturating_sub(Duration::from_millis(age_ms));
+        progress.deadline = Instant::now() + AGE_ON_TIME_MAX.saturating_sub(Duration::from_millis(age_ms));
         if let Some((signed, note)) = checkpoints.signed.as_ref().zip(note)
             && (round.may_sign(signed) || self.totals.load().as_ref().is_none_or(|kept| kept.note != note))
             && let Some((statement, tree)) = self.confirm_signed(round, progress, signed)?

@@ -124,7 +124,7 @@ pub type KeyRange = (Vec<u8>, Vec<u8>);
 /// The callback of a scan that always runs to its end.
 pub type VisitAll<'a> = &'a mut dyn FnMut(&[u8], &[u8]);
 
-/// Makes a callback for a scan that may be ended.
+/// Adapts a callback so that it never ends the scan.
 pub(crate) fn to_the_end(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> ControlFlow<()> {
     |key, value| {
         visit(key, value);

@@ -39,7 +39,8 @@ impl Damage {
 /// Bytes read ahead by a survey.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
-/// A scan of many ranges looks beyond each. It gives up on that after this many deleted or replaced rows.
+/// Most deleted or replaced rows that the iterator of many ranges skips in one move. Beyond them, a range gets its own
+/// scan. Otherwise the gaps between ranges would cost a read of all forms of a rehearsal.
 const SKIPPED_ROWS_MAX: u64 = 64;
 
 pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {

@@ -11,7 +11,7 @@ use super::cache::{RowCache, Slot};
 use super::filter::KeyFilter;
 use super::hash::contribution;
 use super::stations::StationTable;
-use crate::engine::{Direction, KeyRange, Reader};
+use crate::engine::{Direction, EngineError, KeyRange, Reader};
 use crate::error::StoreError;
 use crate::options::StateMemory;
 use crate::{codec, keys};
@@ -123,6 +123,11 @@ pub(super) fn within<R: Reader>(
     visit: &mut dyn FnMut(RowKey, Row),
 ) -> Result<(), StoreError> {
     let ranges: Vec<KeyRange> = ranges.iter().map(|(first, last)| key_range(first, last)).collect();
+    if !ranges.iter().flat_map(|(lower, upper)| [lower, upper]).is_sorted() {
+        return Err(
+            EngineError { operation: "scan", message: "the ranges are not in order".to_owned() }.into()
+        );
+    }
     let mut result = Ok(());
     reader.scan_ranges(&ranges, &mut |key, value| {
         if result.is_ok() {

@@ -97,7 +97,7 @@ pub struct Election {
 
 type RegionSums = BTreeMap<RegionCode, Arc<Aggregate>>;
 
-/// The nation for itself.
+/// The province of a region. The nation maps to itself.
 fn province_of(region: RegionCode) -> RegionCode {
     region.ancestry().find(|above| above.level() == Level::Province).unwrap_or(region)
 }

@@ -7,7 +7,6 @@ use tally::command::{Command, FormStep};
 use tally::log::LogCommand;
 use tally::model::invariants::Violation;
 use tally::query::StateQueries as _;
-use tally::region::StationCode;
 use tally::row::{Ledger, Row, RowKey};
 use tally::sample::{ADMIN, ppwp};
 use tlog::note::Note;
@@ -33,8 +32,15 @@ fn step(world: &World, (kind, number, other): (u8, u64, u8)) -> Command {
     }
 }
 
+/// Pauses after each step.
 fn tree_at(world: &World, from: (&TotalsTree, u64), index: u64) -> TotalsTree {
-    Advance::new(world, from, index).unwrap().run(&mut || true).unwrap().unwrap()
+    let mut advance = Advance::new(world, from, index).unwrap();
+    loop {
+        let mut is_first = true;
+        if let Some(tree) = advance.run(&mut || std::mem::take(&mut is_first)).unwrap() {
+            return tree;
+        }
+    }
 }
 
 /// Checks a past checkpoint from a later state. `past` is the state at the checkpoint.
@@ -86,27 +92,6 @@ proptest! {
             check(&mut world, past, tree.clone());
         }
     }
-}
-
-#[test]
-fn recomputation_that_pauses_after_each_step_gives_the_recounted_root() {
-    // Three regencies of ten districts of ten villages.
-    let village =
-        |number: u64| 1_101_012_001 + number / 100 * 1_000_000 + number / 10 % 10 * 10_000 + number % 10;
-    let stations = (0..300).map(|number| StationCode::new(village(number) * 1_000 + 1).unwrap());
-    let mut world = World::of(stations.clone());
-    world.raise();
-    world.complete();
-    for (votes, code) in (0..).zip(stations) {
-        world.ask(ADMIN, FormStep::Report { submission: submission([votes % 90, 50, 9]) }.on(ppwp(), code));
-    }
-    let mut advance = Advance::new(&world, (&TotalsTree::default(), 0), world.index()).unwrap();
-    let mut one_step = || {
-        let mut is_first = true;
-        advance.run(&mut || std::mem::take(&mut is_first)).unwrap().map(|tree| tree.root())
-    };
-    let root = world.recount(300).totals().root();
-    assert_eq!([one_step(), one_step(), one_step()], [None, None, Some(root)]);
 }
 
 #[test]

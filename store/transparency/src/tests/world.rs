@@ -93,11 +93,7 @@ pub(super) fn key(origin: &str, seed: u8) -> SigningKey {
 impl World {
     /// At the level below the log's.
     pub(super) fn new(stations: u64) -> Self {
-        Self::of((0..stations).map(station))
-    }
-
-    pub(super) fn of(stations: impl Iterator<Item = StationCode>) -> Self {
-        let world = sample::World::founded(&Country::with_stations(stations));
+        let world = sample::World::founded(&Country::with_stations((0..stations).map(station)));
         let catalog = tally::model::catalog(world.model.rows());
         let mut world = Self(world, catalog);
         for level in 2..LOG_LEVEL {

@@ -20,8 +20,8 @@ use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
 
-/// A step ends with the district that reaches this number of changed villages.
-const STEP_VILLAGES: usize = 128;
+/// A step ends with the district that reaches this number of changed villages. The histories of tests have only eight.
+const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
 /// A village in a contest.
 type Village = (ContestId, RegionCode);
@@ -54,7 +54,7 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
         Ok(Self { forms, changed, tree: tree.clone() })
     }
 
-    /// Takes steps while `go_on` returns true. Returns the tree once it is whole.
+    /// Takes steps while `go_on` returns true. Returns `None` if it has paused; a later call resumes.
     pub fn run(&mut self, go_on: &mut dyn FnMut() -> bool) -> Result<Option<TotalsTree>, Q::Error> {
         while !self.changed.is_empty() {
             if !go_on() {
