@@ -3,7 +3,8 @@
 //! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the priority of readers, unless the
 //! totals are late.
 
-use std::sync::Arc;
+use std::io;
+use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
@@ -60,15 +61,18 @@ fn thread_cpu_time() -> Duration {
 /// Runs work at low priority; `None` if the system refuses that. It needs a new thread, because a thread may not raise its
 /// priority again.
 fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Option<T> {
-    std::thread::scope(|scope| {
-        let lowered = || {
-            rustix::process::setpriority_process(None, NICENESS).ok()?;
-            Some(work())
-        };
-        let thread =
-            std::thread::Builder::new().name("totals".to_owned()).spawn_scoped(scope, lowered).ok()?;
+    static WARNING: Once = Once::new();
+    let lowered = || -> io::Result<T> {
+        rustix::process::setpriority_process(None, NICENESS)?;
+        Ok(work())
+    };
+    let result = std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().name("totals".to_owned()).spawn_scoped(scope, lowered)?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
+    });
+    let warn =
+        |error| WARNING.call_once(|| tracing::warn!(%error, "cannot lower the priority of the totals"));
+    result.map_err(warn).ok()
 }
 
 impl Progress {
@@ -85,11 +89,10 @@ impl Progress {
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
         // Reading all forms takes minutes, and a node with a wrong state repeats it. That must not slow down officers.
-        let is_on_time = || self.index == 0 || Instant::now() < self.deadline;
+        let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
-        if is_on_time() {
-            let work =
-                || advance.run(&mut || is_on_time() && !*self.stop.borrow()).map(|_| thread_cpu_time());
+        if may_wait() {
+            let work = || advance.run(&mut || may_wait() && !*self.stop.borrow()).map(|_| thread_cpu_time());
             low_priority_time = at_low_priority(work).transpose()?.unwrap_or_default();
         }
         let tree = advance.run(&mut || !*self.stop.borrow())?;
