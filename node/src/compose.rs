@@ -241,6 +241,7 @@ impl Listeners<'_> {
             common_url,
             sms_numbers: self.settings.sms.numbers(),
             readers: Some(runtimes.readers.handle().clone()),
+            uploads_max: crate::descriptors::uploads_max(&self.settings.limits),
         };
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));

@@ -36,6 +36,18 @@ pub fn share_out(limits: &mut Limits) -> Result<(), Failure> {
     Ok(())
 }
 
+/// How many uploads may hold a temporary file. Call it after [`share_out`].
+pub fn uploads_max(limits: &Limits) -> usize {
+    uploads_within(limits, getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX))
+}
+
+/// Uploads get the descriptors that connections leave, and leave a quarter of the officers' connections to forms.
+fn uploads_within(limits: &Limits, descriptors: u64) -> usize {
+    let room = usize::try_from(descriptors.saturating_sub(RESERVED)).unwrap_or(usize::MAX);
+    let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;
+    room.saturating_sub(connections).min(limits.officer_connections * 3 / 4)
+}
+
 /// Lowers the limits until all fit; `false` when they cannot.
 fn fit(limits: &mut Limits, descriptors: u64) -> bool {
     let room = descriptors.saturating_sub(RESERVED);
@@ -68,5 +80,12 @@ mod tests {
         assert_eq!(fitted(4_096), Some((64, 3_456)));
         assert_eq!(fitted(1_024), Some((64, 384)));
         assert_eq!(fitted(512), None);
+    }
+
+    #[test]
+    fn uploads_get_only_spare_descriptors() {
+        let uploads =
+            [16_384, 9_000, 8_192].map(|descriptors| uploads_within(&Limits::default(), descriptors));
+        assert_eq!(uploads, [3_072, 232, 0]);
     }
 }

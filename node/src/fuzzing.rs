@@ -112,7 +112,7 @@ pub fn files(data: &[u8]) {
         (b'i', _) => in_file(bytes, ".json", invitation),
         (b'k', _) => in_file(bytes, ".csv", |path| drop(TableFile::open(path))),
         (b'd', _) => certificate(bytes),
-        (b's', Ok(text)) => drop(settings::scanner_address::ScannerAddress::parse(text)),
+        (b's', Ok(text)) => drop(settings::scanner_address::ScannerAddress::parse_list(text)),
         (b'v', Ok(text)) => crate::scanner::fuzz_reply(text),
         (b'n', Ok(text)) => names(text),
         (b'c', Ok(text)) => requests(text),

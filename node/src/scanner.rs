@@ -1,11 +1,13 @@
-//! A client of `clamd`, which scans every upload.
+//! A client of one or more `clamd`, which scan every upload.
 //!
 //! Invariant: a verdict is returned only if all bytes were sent and `clamd` replied with one. A broken connection, an
 //! unknown reply or a timeout is an error.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+use std::cmp::Reverse;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use api_reads::ports::{Content, Finding, Scanner, ScannerError};
@@ -28,37 +30,106 @@ const REPLY_BYTES_MAX: u64 = 4_096;
 /// The reply of `clamd` 1.5 and later with `EnableVersionCommand no`, and the engine that is then recorded.
 const VERSION_REFUSED: &str = "COMMAND UNAVAILABLE";
 const UNKNOWN_ENGINE: &str = "ClamAV";
+const NO_SCANNER: &str = "no scanner is set (scanner.address)";
 
 /// How long a failed scan raises the alarm. Phones with a waiting photo try again sooner than that.
 const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
 
-/// A `clamd` client with a deadline per scan and a limit for concurrent scans.
+/// How long a scanner that failed is tried only after all others.
+const FAILURE_AVOIDED: Duration = Duration::from_secs(10);
+
+/// A client of all scanners, with a deadline per scan. It prefers the least busy one, and fails over to the others.
 #[derive(Debug)]
 pub struct Clamd {
-    address: ScannerAddress,
+    daemons: Vec<Daemon>,
     deadline: Duration,
+    /// Counts scans, so that equally busy scanners take turns.
+    scans: AtomicUsize,
+    /// When a scan last found that no scanner is set.
+    missed: ArcSwapOption<Instant>,
+}
+
+#[derive(Debug)]
+struct Daemon {
+    address: ScannerAddress,
     turns: Semaphore,
     /// When and why the last scan failed; `None` after a verdict.
     failure: ArcSwapOption<(Instant, String)>,
 }
 
 impl Clamd {
-    /// The scanner that the settings name. It need not run yet.
+    /// The scanners that the settings name. They need not run yet.
     #[must_use]
     pub fn new(settings: &settings::Scanner) -> Self {
-        Self {
-            address: ScannerAddress::parse(&settings.address).unwrap_or(ScannerAddress::None),
-            deadline: Duration::from_millis(settings.deadline_ms),
+        let addresses = ScannerAddress::parse_list(&settings.address).unwrap_or_default();
+        let daemon = |address| Daemon {
+            address,
             turns: Semaphore::new(settings.scans_max),
             failure: ArcSwapOption::empty(),
+        };
+        Self {
+            daemons: addresses.into_iter().map(daemon).collect(),
+            deadline: Duration::from_millis(settings.deadline_ms),
+            scans: AtomicUsize::new(0),
+            missed: ArcSwapOption::empty(),
         }
     }
 
-    /// The error of the last scan, if it failed recently.
+    /// The error of a scanner whose last scan failed recently.
     #[must_use]
     pub fn failure(&self) -> Option<String> {
+        if self.missed.load().as_ref().is_some_and(|at| at.elapsed() < FAILURE_REMEMBERED) {
+            return Some(NO_SCANNER.to_owned());
+        }
+        self.daemons.iter().find_map(|daemon| daemon.failure_within(FAILURE_REMEMBERED))
+    }
+
+    fn in_order(&self) -> Vec<&Daemon> {
+        let mut daemons: Vec<&Daemon> = self.daemons.iter().collect();
+        let first = self.scans.fetch_add(1, Ordering::Relaxed).checked_rem(daemons.len());
+        daemons.rotate_left(first.unwrap_or_default());
+        daemons.sort_by_cached_key(|daemon| {
+            (daemon.failure_within(FAILURE_AVOIDED).is_some(), Reverse(daemon.turns.available_permits()))
+        });
+        daemons
+    }
+}
+
+impl Scanner for Clamd {
+    fn scan<'a>(&'a self, content: &'a dyn Content) -> BoxFuture<'a, Result<Finding, ScannerError>> {
+        Box::pin(async move {
+            let (began, daemons) = (Instant::now(), self.in_order());
+            if daemons.is_empty() {
+                self.missed.store(Some(Arc::new(began)));
+            }
+            let mut verdict = Err(ScannerError(NO_SCANNER.to_owned()));
+            for (tried, daemon) in daemons.iter().enumerate() {
+                // A scanner that hangs must leave time for a second one.
+                let shares = if tried.saturating_add(1) < daemons.len() { 2 } else { 1 };
+                let time =
+                    self.deadline.saturating_sub(began.elapsed()).checked_div(shares).unwrap_or_default();
+                verdict = daemon.scan(content, time).await;
+                if verdict.is_ok() {
+                    break;
+                }
+            }
+            verdict
+        })
+    }
+}
+
+impl Daemon {
+    fn failure_within(&self, age: Duration) -> Option<String> {
         let failure = self.failure.load_full()?;
-        (failure.0.elapsed() < FAILURE_REMEMBERED).then(|| failure.1.clone())
+        (failure.0.elapsed() < age).then(|| failure.1.clone())
+    }
+
+    async fn scan(&self, content: &dyn Content, time: Duration) -> Result<Finding, ScannerError> {
+        let verdict = timeout(time, self.ask(content)).await;
+        let verdict = verdict.unwrap_or_else(|_| Err(ScannerError("no verdict in time".to_owned())));
+        let verdict = verdict.map_err(|error| ScannerError(format!("clamd at {}: {error}", self.address)));
+        self.failure.store(verdict.as_ref().err().map(|error| Arc::new((Instant::now(), error.0.clone()))));
+        verdict
     }
 
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
@@ -71,36 +142,19 @@ impl Clamd {
     }
 
     async fn session(&self, content: &dyn Content, with_version: bool) -> Result<Finding, ScannerError> {
+        let failed = |error: io::Error| ScannerError(error.to_string());
         match &self.address {
-            ScannerAddress::None => Err(ScannerError("no scanner is set (scanner.address)".to_owned())),
             ScannerAddress::Unix(path) => {
-                let stream = UnixStream::connect(path).await;
-                converse(stream.map_err(|error| failed(&path.display(), &error))?, content, with_version)
-                    .await
+                converse(UnixStream::connect(path).await.map_err(failed)?, content, with_version).await
             }
             ScannerAddress::Tcp(place) => {
-                let stream = TcpStream::connect(place).await;
-                converse(stream.map_err(|error| failed(place, &error))?, content, with_version).await
+                let stream = TcpStream::connect(place).await.map_err(failed)?;
+                // Otherwise each short write waits for the delayed acknowledgement of the one before.
+                stream.set_nodelay(true).map_err(failed)?;
+                converse(stream, content, with_version).await
             }
         }
     }
-}
-
-impl Scanner for Clamd {
-    fn scan<'a>(&'a self, content: &'a dyn Content) -> BoxFuture<'a, Result<Finding, ScannerError>> {
-        Box::pin(async move {
-            let asked = timeout(self.deadline, self.ask(content)).await;
-            let verdict =
-                asked.unwrap_or_else(|_| Err(ScannerError("clamd gave no verdict in time".to_owned())));
-            let failure = verdict.as_ref().err().map(|error| Arc::new((Instant::now(), error.0.clone())));
-            self.failure.store(failure);
-            verdict
-        })
-    }
-}
-
-fn failed(what: &dyn std::fmt::Display, error: &io::Error) -> ScannerError {
-    ScannerError(format!("clamd at {what}: {error}"))
 }
 
 /// One session: requests the scanner's version, then its verdict on the bytes.
@@ -111,7 +165,7 @@ async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
 ) -> Result<Finding, ScannerError> {
     let (reading, mut writing) = tokio::io::split(stream);
     let mut replies = BufReader::new(reading);
-    let broken = |error: io::Error| ScannerError(format!("clamd: {error}"));
+    let broken = |error: io::Error| ScannerError(error.to_string());
     let start: &[u8] = if with_version { b"zIDSESSION\0zVERSION\0" } else { b"zIDSESSION\0" };
     writing.write_all(start).await.map_err(broken)?;
     let engine = if with_version { reply(&mut replies, 1).await? } else { UNKNOWN_ENGINE.to_owned() };
@@ -168,7 +222,7 @@ async fn reply<R: AsyncRead + Unpin>(
 ) -> Result<String, ScannerError> {
     let mut bytes = Vec::new();
     let read = replies.take(REPLY_BYTES_MAX).read_until(0, &mut bytes).await;
-    read.map_err(|error| ScannerError(format!("clamd: {error}")))?;
+    read.map_err(|error| ScannerError(error.to_string()))?;
     if bytes.pop() != Some(0) {
         return Err(ScannerError("clamd ended without a word".to_owned()));
     }

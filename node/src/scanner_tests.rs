@@ -108,11 +108,14 @@ async fn a_scanner_that_says_nothing_or_is_none_is_no_verdict() {
 
 #[test]
 fn addresses_are_read_strictly() {
-    assert_eq!(ScannerAddress::parse(""), Ok(ScannerAddress::None));
-    assert_eq!(ScannerAddress::parse("unix:/a/b"), Ok(ScannerAddress::Unix("/a/b".into())));
-    assert_eq!(ScannerAddress::parse("tcp:[::1]:3310"), Ok(ScannerAddress::Tcp("[::1]:3310".to_owned())));
-    for wrong in ["unix:", "unix:a", "tcp:host", "tcp:host:0", "tcp:host:x", "/run/x", "udp:a:1"] {
-        assert!(ScannerAddress::parse(wrong).is_err(), "{wrong}");
+    assert_eq!(ScannerAddress::parse_list(""), Ok(Vec::new()));
+    let (unix, tcp) = (ScannerAddress::Unix("/a,b".into()), ScannerAddress::Tcp("[::1]:3310".to_owned()));
+    assert_eq!(ScannerAddress::parse_list("unix:/a,b"), Ok(vec![unix.clone()]));
+    assert_eq!(ScannerAddress::parse_list("tcp:[::1]:3310 , unix:/a,b"), Ok(vec![tcp, unix]));
+    for wrong in
+        ["unix:", "unix:a", "tcp:host", "tcp:host:0", "tcp:host:x", "/run/x", "udp:a:1", "tcp:a:1,b:2"]
+    {
+        assert!(ScannerAddress::parse_list(wrong).is_err(), "{wrong}");
     }
 }
 

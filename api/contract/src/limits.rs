@@ -79,8 +79,10 @@ pub const SESSION_AGE_MS_MAX: i64 = 1_000;
 pub const TOUCHES_MAX: usize = 64;
 /// Largest uploaded photo or scan, in bytes.
 pub const UPLOAD_BYTES_MAX: u64 = 10 * 1024 * 1024;
-/// Maximum concurrent uploads. Each holds one chunk in memory and the rest in a file.
-pub const UPLOADS_MAX: usize = 64;
+/// Maximum uploads that are scanned, decoded or stored at once. Others wait in their temporary files.
+pub const UPLOADS_PROCESSED_MAX: usize = 64;
+/// Maximum bytes in the temporary files of all uploads. They share the disk with the Raft log.
+pub const UPLOADS_BYTES_MAX: u32 = 1024 * 1024 * 1024;
 /// Maximum concurrent uploads per account, so that one account cannot take all slots.
 pub const UPLOADS_PER_ACCOUNT_MAX: usize = 16;
 /// The window over which an upload's minimum rate is checked, in milliseconds.

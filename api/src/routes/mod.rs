@@ -123,6 +123,8 @@ pub struct ApiSettings {
     pub sms_numbers: Vec<String>,
     /// Where the `officer` listener renders public pages. Without it they run on the caller's thread.
     pub readers: Option<tokio::runtime::Handle>,
+    /// Concurrent uploads. Each holds a temporary file.
+    pub uploads_max: usize,
 }
 
 /// What the routers of one node share: its ports, its counters, its limits.
@@ -185,7 +187,7 @@ impl Api {
     /// Builds a node's HTTP layer from its ports and its page publisher.
     #[must_use]
     pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
-        let ApiSettings { address_limits, common_url, sms_numbers, readers } = settings;
+        let ApiSettings { address_limits, common_url, sms_numbers, readers, uploads_max } = settings;
         Self(Arc::new(ApiState {
             ports,
             common_url,
@@ -208,7 +210,7 @@ impl Api {
             waiting_officer: Semaphore::new(WAITING_READS_MAX),
             feed: feed::Feed::default(),
             followers: SlotPool::new(FEEDS_MAX, FEEDS_PER_ADDRESS_MAX),
-            intake: Intake::default(),
+            intake: Intake::new(uploads_max),
             rescan: Arc::default(),
             downloads_public: SlotPool::new(DOWNLOADS_PUBLIC_MAX, DOWNLOADS_PER_ADDRESS_MAX),
             downloads_officer: SlotPool::new(DOWNLOADS_OFFICER_MAX, DOWNLOADS_PER_ADDRESS_MAX),

@@ -3,6 +3,7 @@
 //! The scanner is a real one, with signatures of the test's own.
 
 mod hostile;
+mod intake;
 mod later;
 mod shared;
 

@@ -14,7 +14,11 @@ use http_body_util::BodyExt as _;
 use tally::units;
 use tokio::time::{Instant, timeout_at};
 
-use super::{PART_BYTES, too_large};
+use super::slots::UploadSlot;
+use super::too_large;
+
+/// Bytes that are gathered before a write. Thousands of slow phones hold that much each.
+const PART_BYTES: usize = 16 * 1024;
 
 /// Enforces an upload's deadline and minimum rate.
 struct UploadDeadline {
@@ -63,7 +67,11 @@ fn broken() -> Problem {
 }
 
 /// Receives the whole body and returns its size in bytes.
-pub(super) async fn receive(mut body: Body, waiting: &mut dyn ScratchFile) -> Result<u64, Problem> {
+pub(super) async fn receive(
+    mut body: Body,
+    slot: &mut UploadSlot,
+    waiting: &mut dyn ScratchFile,
+) -> Result<u64, Problem> {
     let mut pace = UploadDeadline::new();
     let mut size = 0_u64;
     let mut part = BytesMut::new();
@@ -76,7 +84,7 @@ pub(super) async fn receive(mut body: Body, waiting: &mut dyn ScratchFile) -> Re
         let frame = frame.map_err(|_| broken())?;
         let Ok(data) = frame.into_data() else { continue };
         let length = units::to_u64(data.len());
-        size = size.saturating_add(length);
+        size = slot.grow(length)?;
         if size > UPLOAD_BYTES_MAX {
             return Err(too_large());
         }
@@ -117,6 +125,10 @@ mod tests {
         }
     }
 
+    fn slot() -> UploadSlot {
+        super::super::slots::UploadSlots::new(1).take(tally::ids::AccountId(1)).unwrap()
+    }
+
     /// A body that yields `bytes` every `every_ms` milliseconds.
     fn dripping(bytes: usize, every_ms: u64) -> Body {
         let drops = stream::unfold((), move |()| async move {
@@ -130,7 +142,8 @@ mod tests {
     async fn a_body_that_crawls_or_stalls_ends() {
         for (bytes, every_ms) in [(1, 100), (500, 1_000), (1_000_000, 40_000)] {
             let began = Instant::now();
-            let problem = receive(dripping(bytes, every_ms), &mut Memory::default()).await.unwrap_err();
+            let problem =
+                receive(dripping(bytes, every_ms), &mut slot(), &mut Memory::default()).await.unwrap_err();
             assert_eq!(problem.code, Code::BadRequest);
             assert!(began.elapsed() <= Duration::from_millis(UPLOAD_PACE_MS + 1), "{:?}", began.elapsed());
         }
@@ -139,10 +152,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_body_that_is_fast_enough_and_endless_ends_too() {
         let began = Instant::now();
-        let problem = receive(dripping(2_000, 1_000), &mut Memory::default()).await.unwrap_err();
+        let problem = receive(dripping(2_000, 1_000), &mut slot(), &mut Memory::default()).await.unwrap_err();
         assert_eq!(problem.code, Code::BadRequest);
         assert!(began.elapsed() <= Duration::from_millis(UPLOAD_MS_MAX + 1), "{:?}", began.elapsed());
-        let problem = receive(dripping(1_000_000, 1), &mut Memory::default()).await.unwrap_err();
+        let problem = receive(dripping(1_000_000, 1), &mut slot(), &mut Memory::default()).await.unwrap_err();
         assert_eq!(problem.code, Code::TooLarge);
     }
 
@@ -150,7 +163,7 @@ mod tests {
     async fn all_that_came_is_there() {
         let bytes: Vec<u8> = (0..700_000_u32).map(|place| place.to_le_bytes()[1]).collect();
         let mut memory = Memory::default();
-        assert_eq!(receive(Body::from(bytes.clone()), &mut memory).await.unwrap(), 700_000);
+        assert_eq!(receive(Body::from(bytes.clone()), &mut slot(), &mut memory).await.unwrap(), 700_000);
         assert_eq!(memory.0, bytes);
     }
 }

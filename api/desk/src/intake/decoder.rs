@@ -1,96 +1,106 @@
-//! The node's single thread for decoding untrusted files.
+//! Threads that decode untrusted files: at most one for each core, within a memory budget.
 //!
-//! It handles one file at a time, which bounds the memory for pixels. It runs at low priority, so uploads do not slow
-//! down reports. A decoder panic fails only that file.
+//! They run at low priority, so uploads do not slow down reports. A decoder panic fails only that file.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::num::NonZero;
 use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::error::{Code, Problem};
 use api_http::limits::UPLOAD_TURN_MS_MAX;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::timeout;
 
 /// The same niceness as the public listener's threads.
 const NICENESS: i32 = 10;
+/// Memory of all running decoders. The largest image needs most of it.
+const MEMORY_BYTES_MAX: u32 = 512 * 1024 * 1024;
+const TURN_MAX: Duration = Duration::from_millis(UPLOAD_TURN_MS_MAX);
 
-type Work = Box<dyn FnOnce() + Send>;
-
-/// A handle to the decoder thread.
-pub(super) struct DecoderThread {
-    turns: Arc<Semaphore>,
-    /// `None` if the thread failed to start. All uploads are then refused.
-    queue: Option<mpsc::Sender<Work>>,
+/// The threads and the memory that decoders share.
+pub(super) struct Decoders {
+    threads: Arc<Semaphore>,
+    memory: Arc<Semaphore>,
 }
 
-/// A permit to submit one file to the thread.
-pub(super) struct DecoderPermit(OwnedSemaphorePermit);
+/// A thread and memory for one file.
+pub(super) struct DecoderPermit([OwnedSemaphorePermit; 2]);
 
-impl DecoderThread {
-    /// Starts the thread, which exits when this value is dropped.
-    pub(super) fn start() -> Self {
-        let (queue, mut works) = mpsc::channel::<Work>(1);
-        let started = std::thread::Builder::new().name("photos".to_owned()).spawn(move || {
-            // On Linux this affects only the calling thread.
-            if rustix::process::setpriority_process(None, NICENESS).is_err() {
-                tracing::warn!(niceness = NICENESS, "cannot lower the thread's priority");
-            }
-            while let Some(work) = works.blocking_recv() {
-                work();
-            }
-        });
-        if let Err(error) = &started {
-            tracing::error!(%error, "cannot start the photo decoder thread; uploads are refused until the node restarts");
-        }
-        Self { turns: Arc::new(Semaphore::new(1)), queue: started.is_ok().then_some(queue) }
+impl Default for Decoders {
+    fn default() -> Self {
+        Self::new(std::thread::available_parallelism().map_or(1, NonZero::get))
+    }
+}
+
+impl Decoders {
+    fn new(threads: usize) -> Self {
+        let memory = Semaphore::new(usize::try_from(MEMORY_BYTES_MAX).unwrap_or_default());
+        Self { threads: Arc::new(Semaphore::new(threads)), memory: Arc::new(memory) }
     }
 
-    /// Waits for a permit; fails with 503 on timeout. The upload slots bound the number of waiters.
-    pub(super) async fn turn(&self) -> Result<DecoderPermit, Problem> {
-        let turn = Arc::clone(&self.turns).acquire_owned();
-        let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), turn).await;
-        turn.ok().and_then(Result::ok).map(DecoderPermit).ok_or_else(|| Problem::new(Code::Overloaded))
+    /// Waits for a thread and for memory; fails with 503 on timeout. A file that needs more than the budget runs alone.
+    pub(super) async fn reserve(&self, bytes: u64) -> Result<DecoderPermit, Problem> {
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(MEMORY_BYTES_MAX);
+        let both = async {
+            let memory = Arc::clone(&self.memory).acquire_many_owned(bytes).await.ok()?;
+            Some(DecoderPermit([memory, Arc::clone(&self.threads).acquire_owned().await.ok()?]))
+        };
+        timeout(TURN_MAX, both).await.ok().flatten().ok_or_else(|| Problem::new(Code::Overloaded))
     }
+}
 
-    /// Runs `work` on the thread. The permit is released when the work ends, even if the caller gives up earlier.
-    pub(super) async fn work<T: Send + 'static>(
-        &self,
-        turn: DecoderPermit,
+impl DecoderPermit {
+    /// Runs `work` on its own thread. The permit is released when the work ends, even if the caller gives up earlier.
+    pub(super) async fn run<T: Send + 'static>(
+        self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
         let (reply, answer) = oneshot::channel();
-        let work = Box::new(move || {
-            let done = catch_unwind(AssertUnwindSafe(work));
-            drop(turn.0);
+        let started = std::thread::Builder::new().name("photos".to_owned()).spawn(move || {
+            // On Linux this affects only the calling thread.
+            if rustix::process::setpriority_process(None, NICENESS).is_err() {
+                tracing::debug!(niceness = NICENESS, "cannot lower the thread's priority");
+            }
+            let done = work();
+            drop(self.0);
             // The request may have been cancelled.
             drop(reply.send(done));
         });
-        let overloaded = || Problem::new(Code::Overloaded);
-        let queue = self.queue.as_ref().ok_or_else(overloaded)?;
-        queue.try_send(work).map_err(|_| overloaded())?;
-        let answer = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), answer).await;
-        match answer {
-            Ok(Ok(Ok(done))) => Ok(done),
-            Ok(Ok(Err(_panic))) => {
-                tracing::error!("the decoder panicked on an upload; the file was refused");
-                Err(Problem::invalid_form("", texts::upload_unreadable()))
-            }
-            Ok(Err(_)) | Err(_) => Err(overloaded()),
+        if let Err(error) = started {
+            tracing::error!(%error, "cannot start a thread to decode an upload; check the limit of tasks");
+            return Err(Problem::new(Code::Overloaded));
         }
+        timeout(TURN_MAX, answer).await.map_err(|_| Problem::new(Code::Overloaded))?.map_err(|_| {
+            tracing::error!("the decoder panicked on an upload; the file was refused");
+            Problem::invalid_form("", texts::upload_unreadable())
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt as _;
+
     use super::*;
 
     #[tokio::test]
-    async fn a_panic_ends_its_own_work_only() {
-        let workshop = DecoderThread::start();
-        let turn = workshop.turn().await.unwrap();
-        let problem = workshop.work(turn, || assert!(std::env::args().count() == 0)).await.unwrap_err();
+    async fn a_panic_fails_one_file_and_frees_its_permit() {
+        let decoders = Decoders::new(1);
+        let permit = decoders.reserve(u64::MAX).await.unwrap();
+        let problem = permit.run(|| assert!(std::env::args().count() == 0)).await.unwrap_err();
         assert_eq!(problem.code, Code::InvalidForm);
-        let turn = workshop.turn().await.unwrap();
-        assert_eq!(workshop.work(turn, || 7).await.unwrap(), 7);
+        assert_eq!(decoders.reserve(u64::MAX).await.unwrap().run(|| 7).await.unwrap(), 7);
+    }
+
+    #[tokio::test]
+    async fn files_run_together_until_threads_or_memory_are_used_up() {
+        let decoders = Decoders::new(2);
+        let reserve = |bytes: u32| decoders.reserve(bytes.into()).now_or_never().map(Result::unwrap);
+        let large = reserve(MEMORY_BYTES_MAX - 10).unwrap();
+        assert!(reserve(11).is_none(), "no memory");
+        let _small = reserve(5).unwrap();
+        assert!(reserve(1).is_none(), "no thread");
+        drop(large);
+        assert!(reserve(11).is_some());
     }
 }

@@ -14,10 +14,12 @@ pub mod rescan;
 mod slots;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use api_contract::error::{Code, Problem};
-use api_contract::limits::{DOWNLOAD_PART_BYTES, UPLOAD_BYTES_MAX};
+use api_contract::limits::{DOWNLOAD_PART_BYTES, UPLOAD_BYTES_MAX, UPLOADS_PROCESSED_MAX};
 use api_contract::media::MediaType;
+use api_http::limits::UPLOAD_TURN_MS_MAX;
 use api_reads::ports::{
     AttachmentError, AttachmentInfo, AttachmentScan, Content, Finding, Ports, Scanner, ScratchFile,
 };
@@ -26,25 +28,35 @@ use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use bytes::Bytes;
-use decoder::DecoderThread;
+use decoder::Decoders;
 use slots::UploadSlots;
 use tally::ids::{AccountId, LogTime};
 use tally::units;
+use tokio::sync::Semaphore;
 
 /// Maximum stored length of the scanner's name and signature version, in bytes.
 const ENGINE_BYTES_MAX: usize = 100;
-/// Chunk size for writes to quarantine and to the store.
+/// Chunk size for reads from quarantine and writes to the store.
 const PART_BYTES: usize = 256 * 1024;
+/// Memory for a file of any type but JPEG. Its header does not show how far its compressed parts expand.
+const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
 
 /// State shared by all uploads on a node.
 pub struct Intake {
     upload_slots: Arc<UploadSlots>,
-    decoder_thread: DecoderThread,
+    /// Taken only after the whole body has arrived, so a slow phone holds none.
+    processing: Semaphore,
+    decoders: Decoders,
 }
 
-impl Default for Intake {
-    fn default() -> Self {
-        Self { upload_slots: Arc::default(), decoder_thread: DecoderThread::start() }
+impl Intake {
+    /// An intake for `uploads_max` concurrent uploads, or as many as it processes at once if that is more.
+    pub fn new(uploads_max: usize) -> Self {
+        Self {
+            upload_slots: UploadSlots::new(uploads_max.max(UPLOADS_PROCESSED_MAX)),
+            processing: Semaphore::new(UPLOADS_PROCESSED_MAX),
+            decoders: Decoders::default(),
+        }
     }
 }
 
@@ -79,23 +91,28 @@ pub async fn receive(
     announced: UploadHeaders,
     body: Body,
 ) -> Result<AttachmentInfo, Problem> {
-    let _place = intake.upload_slots.take(account)?;
+    let mut slot = intake.upload_slots.take(account)?;
     // Check for disk space before receiving the body.
     let mut upload = ports.attachments.begin().await?;
     let mut waiting = ports.scratch.begin().await?;
-    let size = arrival::receive(body, waiting.as_mut()).await?;
+    let size = arrival::receive(body, &mut slot, waiting.as_mut()).await?;
+    let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), intake.processing.acquire());
+    let _turn = turn.await.ok().and_then(Result::ok).ok_or_else(|| Problem::new(Code::Overloaded))?;
     let media_type = announced.media_type;
     let found = sniff(&waiting.read(0, SNIFFED_BYTES).await?);
     // Check limits first: the virus scanner also decodes images and documents, and must not get oversized ones.
-    let measured = check_whole_file(intake, waiting.as_ref(), size, move |bytes| measure(found, &bytes));
-    measured.await?.map_err(|fault| fault.problem())?;
+    let unpacked = if found == Some(MediaType::Jpeg) { 0 } else { UNPACKED_BYTES };
+    let measured =
+        check_whole_file(intake, waiting.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
+    let memory = measured.await?.map_err(|fault| fault.problem())?.max(unpacked);
     // Scan before checking the type, so that malware is logged whatever type it claims.
     let finding = scan(ports.scanner.as_ref(), waiting.as_ref()).await?;
     let scan = clean_scan(finding, ports.queries.now())?;
     if found != Some(media_type) {
         return Err(wrong_type());
     }
-    let cleaned = check_whole_file(intake, waiting.as_ref(), size, move |bytes| clean(media_type, bytes));
+    let cleaned =
+        check_whole_file(intake, waiting.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
     let (media_type, bytes) = cleaned.await?.map_err(|fault| fault.problem())?;
     drop(waiting);
     for part in bytes.chunks(PART_BYTES) {
@@ -104,17 +121,18 @@ pub async fn receive(
     Ok(upload.finish(media_type, Some(scan)).await?)
 }
 
-/// Runs a check of the whole file on the decoder thread. The file is loaded only when its turn comes, so just one is in
-/// memory.
+/// Runs a check of the whole file on a decoder thread. The file is loaded only once its `size` and the `memory` of the
+/// check are reserved.
 async fn check_whole_file<T: Send + 'static>(
     intake: &Intake,
     waiting: &dyn ScratchFile,
     size: u64,
+    memory: u64,
     work: impl FnOnce(Bytes) -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let turn = intake.decoder_thread.turn().await?;
+    let permit = intake.decoders.reserve(size.saturating_add(memory)).await?;
     let bytes = whole(waiting, size).await?;
-    intake.decoder_thread.work(turn, move || work(bytes)).await
+    permit.run(move || work(bytes)).await
 }
 
 /// Runs the virus scanner. If it gives no result, the upload is refused.
@@ -174,17 +192,17 @@ impl Fault {
 }
 
 /// Early checks: refuses oversized images and PDFs with active content. The virus scanner flags such PDFs too, but with
-/// unhelpful messages. All other checks come later.
-fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<(), Fault> {
+/// unhelpful messages. All other checks come later. Returns the bytes that rewriting an image needs.
+fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
     match found {
         Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {
             photo::measure(kind, bytes).map_err(Fault::Photo)
         }
         Some(MediaType::Pdf) => match document::inspect(bytes) {
-            Ok(()) | Err(document::DocumentFault::Unreadable) => Ok(()),
+            Ok(()) | Err(document::DocumentFault::Unreadable) => Ok(0),
             Err(fault) => Err(Fault::Document(fault)),
         },
-        None => Ok(()),
+        None => Ok(0),
     }
 }
 

@@ -7,9 +7,9 @@ use std::io::{self, Cursor, Write};
 
 use api_contract::media::MediaType;
 use bytes::Bytes;
-use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
 use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
+use mozjpeg::{ColorSpace, Compress};
 
 /// Maximum pixels of an image, above the usual size of phone photos.
 const PIXELS_MAX: u64 = 40_000_000;
@@ -18,7 +18,9 @@ const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
 /// Longest side, in pixels.
 const SIDE_PIXELS_MAX: u32 = 20_000;
 /// High enough to keep handwriting on a form sharp.
-const JPEG_QUALITY: u8 = 85;
+const JPEG_QUALITY: f32 = 85.0;
+/// Peak memory for each pixel: a progressive JPEG's coefficients, the pixels, and their rotated copy.
+const MEMORY_BYTES_PER_PIXEL: u64 = 12;
 /// Maximum output size: the upload limit plus a margin for re-encoding.
 const WRITTEN_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -56,12 +58,22 @@ fn unreadable(error: &ImageError) -> PhotoFault {
     }
 }
 
-/// Checks the dimensions in the header against the limits. An unreadable header passes here and fails later.
-pub(super) fn measure(media_type: MediaType, bytes: &[u8]) -> Result<(), PhotoFault> {
+/// Checks the dimensions in the header against the limits, and returns the bytes that [`rewrite`] needs. An unreadable
+/// header passes here and fails later.
+pub(super) fn measure(media_type: MediaType, bytes: &[u8]) -> Result<u64, PhotoFault> {
     match opened(format_of(media_type)?, bytes) {
+        Ok(decoder) => {
+            let by_pixels = pixels_of(&decoder).saturating_mul(MEMORY_BYTES_PER_PIXEL);
+            Ok(by_pixels.max(decoder.total_bytes().saturating_mul(3)))
+        }
         Err(PhotoFault::Pixels) => Err(PhotoFault::Pixels),
-        Ok(_) | Err(PhotoFault::Unreadable | PhotoFault::Large) => Ok(()),
+        Err(PhotoFault::Unreadable | PhotoFault::Large) => Ok(0),
     }
+}
+
+fn pixels_of(decoder: &impl ImageDecoder) -> u64 {
+    let (width, height) = decoder.dimensions();
+    u64::from(width).saturating_mul(u64::from(height))
 }
 
 const fn format_of(media_type: MediaType) -> Result<ImageFormat, PhotoFault> {
@@ -77,16 +89,38 @@ const fn format_of(media_type: MediaType) -> Result<ImageFormat, PhotoFault> {
 pub(super) fn rewrite(media_type: MediaType, bytes: &[u8]) -> Result<(MediaType, Bytes), PhotoFault> {
     let format = format_of(media_type)?;
     let pixels = decode(opened(format, bytes)?)?;
-    let mut written = BoundedBuffer::default();
-    let kept = if format == ImageFormat::Png {
-        pixels.write_with_encoder(PngEncoder::new(&mut written)).map(|()| MediaType::Png)
+    if format == ImageFormat::Png {
+        let mut written = BoundedBuffer::default();
+        pixels.write_with_encoder(PngEncoder::new(&mut written)).map_err(|error| unreadable(&error))?;
+        return Ok((MediaType::Png, written.bytes.into()));
+    }
+    let written = encode_jpeg(pixels).map_err(|_| PhotoFault::Unreadable)?;
+    if written.len() > WRITTEN_BYTES_MAX {
+        return Err(PhotoFault::Large);
+    }
+    Ok((MediaType::Jpeg, written.into()))
+}
+
+/// The encoder is C code, so it gets only pixels. Untrusted bytes are parsed in Rust.
+fn encode_jpeg(pixels: DynamicImage) -> io::Result<Vec<u8>> {
+    let side = |side: u32| usize::try_from(side).map_err(io::Error::other);
+    let (width, height) = (side(pixels.width())?, side(pixels.height())?);
+    let (colours, samples) = if let DynamicImage::ImageLuma8(grey) = pixels {
+        (ColorSpace::JCS_GRAYSCALE, grey.into_raw())
     } else {
-        let pixels = plain(pixels);
-        let encoder = JpegEncoder::new_with_quality(&mut written, JPEG_QUALITY);
-        pixels.write_with_encoder(encoder).map(|()| MediaType::Jpeg)
+        (ColorSpace::JCS_RGB, pixels.into_rgb8().into_raw())
     };
-    let kept = kept.map_err(|error| unreadable(&error))?;
-    Ok((kept, written.bytes.into()))
+    if samples.is_empty() {
+        return Err(io::ErrorKind::InvalidInput.into());
+    }
+    let mut encoder = Compress::new(colours);
+    // The settings of libjpeg-turbo. Those of MozJPEG trade time for smaller files.
+    encoder.set_fastest_defaults();
+    encoder.set_size(width, height);
+    encoder.set_quality(JPEG_QUALITY);
+    let mut encoder = encoder.start_compress(Vec::new())?;
+    encoder.write_scanlines(&samples)?;
+    encoder.finish()
 }
 
 /// Opens a decoder and checks the header against the limits.
@@ -98,9 +132,7 @@ fn opened(format: ImageFormat, bytes: &[u8]) -> Result<impl ImageDecoder, PhotoF
     limits.max_alloc = Some(DECODED_BYTES_MAX);
     reader.limits(limits);
     let decoder = reader.into_decoder().map_err(|error| unreadable(&error))?;
-    let (width, height) = decoder.dimensions();
-    let pixels = u64::from(width).saturating_mul(u64::from(height));
-    if pixels > PIXELS_MAX || decoder.total_bytes() > DECODED_BYTES_MAX {
+    if pixels_of(&decoder) > PIXELS_MAX || decoder.total_bytes() > DECODED_BYTES_MAX {
         return Err(PhotoFault::Pixels);
     }
     Ok(decoder)
@@ -112,14 +144,6 @@ fn decode(mut decoder: impl ImageDecoder) -> Result<DynamicImage, PhotoFault> {
     let mut pixels = DynamicImage::from_decoder(decoder).map_err(|error| unreadable(&error))?;
     pixels.apply_orientation(orientation);
     Ok(pixels)
-}
-
-/// Converts to a colour type that JPEG supports.
-fn plain(pixels: DynamicImage) -> DynamicImage {
-    if matches!(pixels, DynamicImage::ImageLuma8(_) | DynamicImage::ImageRgb8(_)) {
-        return pixels;
-    }
-    DynamicImage::ImageRgb8(pixels.into_rgb8())
 }
 
 /// An output buffer limited to the attachment size.

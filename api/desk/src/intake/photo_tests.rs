@@ -1,5 +1,6 @@
 //! Tests of accepted, rotated and refused photos.
 
+use image::codecs::jpeg::JpegEncoder;
 use image::{ImageEncoder as _, Rgb, RgbImage};
 
 use super::*;
@@ -55,6 +56,23 @@ fn a_photo_is_turned_upright_and_forgets_where_it_was_taken() {
     assert_eq!(kept.dimensions(), (32, 64), "turned");
     let (above, below) = (kept.get_pixel(16, 8), kept.get_pixel(16, 56));
     assert!(above[0] > 200 && below[2] > 200, "what was left is above: {above:?} {below:?}");
+}
+
+#[test]
+fn colour_and_grey_photos_of_odd_sizes_keep_their_pixels() {
+    for (width, height) in [(1, 1), (17, 3), (333, 251)] {
+        let shade = |x: u32, y: u32| u8::try_from((x + y) / 4).unwrap();
+        let colour = DynamicImage::from(RgbImage::from_fn(width, height, |x, y| Rgb([shade(x, y), 200, 40])));
+        for pixels in [colour.grayscale(), colour] {
+            let mut came = Vec::new();
+            pixels.write_with_encoder(JpegEncoder::new_with_quality(&mut came, 100)).unwrap();
+            let kept = image::load_from_memory(&rewrite(MediaType::Jpeg, &came).unwrap().1).unwrap();
+            assert_eq!((kept.width(), kept.height(), kept.color()), (width, height, pixels.color()));
+            let errors =
+                kept.as_bytes().iter().zip(pixels.as_bytes()).map(|(kept, came)| kept.abs_diff(*came));
+            assert!(errors.max().unwrap() <= 8, "{width} x {height}, {:?}", pixels.color());
+        }
+    }
 }
 
 #[test]

@@ -1,48 +1,75 @@
-//! Limits concurrent uploads, in total and per account.
+//! Limits concurrent uploads, in total and per account, and the bytes of their temporary files.
 //!
-//! A slot is released on drop, however the upload ends.
+//! A slot and its bytes are released on drop, however the upload ends.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api_contract::error::{Code, Problem};
-use api_contract::limits::{UPLOADS_MAX, UPLOADS_PER_ACCOUNT_MAX};
+use api_contract::limits::{UPLOADS_BYTES_MAX, UPLOADS_PER_ACCOUNT_MAX};
 use tally::ids::AccountId;
 
-/// Uploads in progress, by account.
-#[derive(Default)]
+/// The uploads in progress.
 pub(super) struct UploadSlots {
-    taken: Mutex<BTreeMap<AccountId, usize>>,
+    uploads_max: usize,
+    usage: Mutex<Usage>,
+}
+
+#[derive(Default)]
+struct Usage {
+    uploads: usize,
+    bytes: u64,
+    by_account: BTreeMap<AccountId, usize>,
 }
 
 /// The slot of one upload.
 pub(super) struct UploadSlot {
     slots: Arc<UploadSlots>,
     account: AccountId,
+    bytes: u64,
 }
 
 impl UploadSlots {
+    pub(super) fn new(uploads_max: usize) -> Arc<Self> {
+        Arc::new(Self { uploads_max, usage: Mutex::default() })
+    }
+
+    fn usage(&self) -> MutexGuard<'_, Usage> {
+        self.usage.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Takes a slot, or fails immediately with 503.
     pub(super) fn take(self: &Arc<Self>, account: AccountId) -> Result<UploadSlot, Problem> {
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
-        let all: usize = taken.values().sum();
-        let own = taken.get(&account).copied().unwrap_or(0);
-        if all >= UPLOADS_MAX || own >= UPLOADS_PER_ACCOUNT_MAX {
+        let mut usage = self.usage();
+        let own = usage.by_account.get(&account).copied().unwrap_or(0);
+        if usage.uploads >= self.uploads_max || own >= UPLOADS_PER_ACCOUNT_MAX {
             return Err(Problem::new(Code::Overloaded));
         }
-        taken.insert(account, own.saturating_add(1));
-        Ok(UploadSlot { slots: Arc::clone(self), account })
+        usage.uploads = usage.uploads.saturating_add(1);
+        usage.by_account.insert(account, own.saturating_add(1));
+        Ok(UploadSlot { slots: Arc::clone(self), account, bytes: 0 })
+    }
+}
+
+impl UploadSlot {
+    /// Counts bytes that have arrived, and returns this upload's size. Fails with 503 if all uploads together are too
+    /// large. An announced length reserves nothing, so a client cannot use up the budget without sending.
+    pub(super) fn grow(&mut self, bytes: u64) -> Result<u64, Problem> {
+        let mut usage = self.slots.usage();
+        let total = usage.bytes.checked_add(bytes).filter(|total| *total <= UPLOADS_BYTES_MAX.into());
+        usage.bytes = total.ok_or_else(|| Problem::new(Code::Overloaded))?;
+        self.bytes = self.bytes.saturating_add(bytes);
+        Ok(self.bytes)
     }
 }
 
 impl Drop for UploadSlot {
     fn drop(&mut self) {
-        let mut taken = self.slots.taken.lock().unwrap_or_else(PoisonError::into_inner);
-        let left = taken.get(&self.account).map_or(0, |own| own.saturating_sub(1));
-        if left == 0 {
-            taken.remove(&self.account);
-        } else {
-            taken.insert(self.account, left);
+        let mut usage = self.slots.usage();
+        usage.uploads = usage.uploads.saturating_sub(1);
+        usage.bytes = usage.bytes.saturating_sub(self.bytes);
+        if let Some(own @ 2..) = usage.by_account.remove(&self.account) {
+            usage.by_account.insert(self.account, own.saturating_sub(1));
         }
     }
 }
@@ -52,19 +79,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_shared_out_and_come_back() {
-        let slots = Arc::new(UploadSlots::default());
+    fn slots_are_limited_in_total_and_per_account_and_freed_on_drop() {
+        let slots = UploadSlots::new(4 * UPLOADS_PER_ACCOUNT_MAX);
         let mut held = Vec::new();
-        for account in 0..u64::try_from(UPLOADS_MAX / UPLOADS_PER_ACCOUNT_MAX).unwrap() {
+        for account in 0..4 {
             for _ in 0..UPLOADS_PER_ACCOUNT_MAX {
                 held.push(slots.take(AccountId(account)).unwrap());
             }
             assert!(slots.take(AccountId(account)).is_err(), "an account has its share");
         }
-        assert!(slots.take(AccountId(1_000)).is_err(), "all places are taken");
+        assert!(slots.take(AccountId(1_000)).is_err(), "all slots are taken");
         held.pop();
         held.push(slots.take(AccountId(1_000)).unwrap());
         held.clear();
-        assert!(slots.taken.lock().unwrap().is_empty());
+        assert!(slots.usage().by_account.is_empty());
+    }
+
+    #[test]
+    fn bytes_beyond_the_budget_are_refused_until_an_upload_ends() {
+        let slots = UploadSlots::new(2);
+        let [mut first, mut second] = [1, 2].map(|account| slots.take(AccountId(account)).unwrap());
+        first.grow(u64::from(UPLOADS_BYTES_MAX) - 1).unwrap();
+        assert_eq!(second.grow(2).unwrap_err().code, Code::Overloaded);
+        drop(first);
+        assert_eq!(second.grow(2).unwrap(), 2);
     }
 }

@@ -304,8 +304,7 @@ fn sms(settings: &Settings, name: &str) -> Result<(), Failure> {
 
 fn scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
     let scanner = &settings.scanner;
-    if ScannerAddress::parse(&scanner.address).is_err() {
-        let address = &scanner.address;
+    if let Err(address) = ScannerAddress::parse_list(&scanner.address) {
         return Err(Failure::usage(text!(
             "{name}: scanner.address \"{address}\" harus unix:JALUR atau tcp:HOST:PORTA, atau kosong",
             "{name}: scanner.address \"{address}\" must be unix:PATH or tcp:HOST:PORT, or empty"

@@ -5,8 +5,6 @@ use std::path::PathBuf;
 /// Where a scanner listens.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ScannerAddress {
-    /// Nowhere.
-    None,
     /// A socket in the file system.
     Unix(PathBuf),
     /// `host:port`.
@@ -14,11 +12,20 @@ pub enum ScannerAddress {
 }
 
 impl ScannerAddress {
-    /// Reads the setting; the error is what was not understood.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        if text.is_empty() {
-            return Ok(Self::None);
+    /// Reads the setting, a list with commas; the error is what was not understood. A path may contain a comma too.
+    pub fn parse_list(text: &str) -> Result<Vec<Self>, String> {
+        let mut addresses: Vec<String> = Vec::new();
+        for part in text.split(',').filter(|_| !text.is_empty()) {
+            let begins_address = ["unix:", "tcp:"].iter().any(|kind| part.trim_start().starts_with(kind));
+            match addresses.last_mut() {
+                Some(path) if !begins_address && path.starts_with("unix:") => path.extend([",", part]),
+                Some(_) | None => addresses.push(part.trim_start().to_owned()),
+            }
         }
+        addresses.iter().map(|address| Self::parse(address.trim_end())).collect()
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
         match text.split_once(':') {
             Some(("unix", path)) if path.starts_with('/') => Ok(Self::Unix(PathBuf::from(path))),
             Some(("tcp", place)) => {
@@ -30,6 +37,15 @@ impl ScannerAddress {
                 }
             }
             Some(_) | None => Err(text.to_owned()),
+        }
+    }
+}
+
+impl std::fmt::Display for ScannerAddress {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Unix(path) => path.display().fmt(formatter),
+            Self::Tcp(place) => place.fmt(formatter),
         }
     }
 }

@@ -306,11 +306,11 @@ impl Default for Attachments {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Scanner {
-    /// Where `clamd` listens: `unix:PATH` or `tcp:HOST:PORT`. If empty, there is no scanner and uploads are refused.
+    /// Where `clamd` listens: `unix:PATH` or `tcp:HOST:PORT`, or several with commas. If empty, uploads are refused.
     pub address: String,
     /// Longest time one scan may take, waiting for its turn included, in milliseconds.
     pub deadline_ms: u64,
-    /// Scans at once.
+    /// Scans at once, for each scanner.
     pub scans_max: usize,
 }
 
