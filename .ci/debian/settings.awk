@@ -35,6 +35,9 @@ FNR == 1 {
     if (table != current) { printf "[%s]\n", table; current = table }
     comment(meaning)
     gsub(/`/, "", default_value)
+    # `config show` leaves out this section while it has its defaults.
+    if (table == "bucket" && default_value != "none")
+        value[name] = default_value ~ /^([0-9]+|true|false)$/ ? default_value : "\"" default_value "\""
     if (default_value ~ /^required/) printf "%s = %s\n", key, value[name]
     # Such as the number of cores, which is another one on each machine.
     else if (default_value ~ /^[a-z ]+$/ && value[name] !~ /^("|true|false)/) printf "# Default of %s: %s\n", key, default_value

@@ -23,6 +23,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinHandle};
 
+use crate::attachments::AttachmentStore;
 use crate::duties;
 use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
@@ -54,6 +55,8 @@ pub struct Runtimes {
     totals: Runtime,
     /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
     readers: Runtime,
+    /// Talks to the object store, and checks its hashes.
+    bucket: Runtime,
     /// Renders pages and reads names.
     publisher: Runtime,
 }
@@ -101,6 +104,7 @@ impl Runtimes {
             handshakes: start("handshakes", 1, OFFICER_NICENESS)?,
             totals: start("totals", 1, 0)?,
             readers: start("readers", 1, PUBLIC_NICENESS)?,
+            bucket: start("bucket", officer, PUBLIC_NICENESS)?,
             publisher: start("publisher", 1, PUBLIC_NICENESS)?,
         })
     }
@@ -114,9 +118,16 @@ impl Runtimes {
     /// Stops the threads after a short grace period for running tasks.
     pub fn stop(self) {
         const MOMENT: Duration = Duration::from_millis(50);
-        for runtime in
-            [self.readers, self.publisher, self.totals, self.handshakes, self.ops, self.officer, self.raft]
-        {
+        for runtime in [
+            self.readers,
+            self.bucket,
+            self.publisher,
+            self.totals,
+            self.handshakes,
+            self.ops,
+            self.officer,
+            self.raft,
+        ] {
             runtime.shutdown_timeout(MOMENT);
         }
     }
@@ -171,7 +182,9 @@ pub fn start(
     let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)));
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
-    let gateway = Gateway::new(cluster.clone(), Arc::clone(tls), settings);
+    let attachments =
+        AttachmentStore::start(cluster.clone(), scratch.clone(), settings, runtimes.bucket.handle());
+    let gateway = Gateway::new(cluster.clone(), attachments, Arc::clone(tls), settings);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (hanging_up, hung_up) = watch::channel(false);
@@ -229,7 +242,7 @@ impl Listeners<'_> {
             operations: gateway.clone(),
             diagnostics: Arc::clone(&self.diagnostics),
             backups: gateway.clone(),
-            attachments: gateway.clone(),
+            attachments: gateway.attachments(),
             scratch: self.scratch.clone(),
             scanner: gateway.scanner(),
         };
@@ -241,7 +254,7 @@ impl Listeners<'_> {
             common_url,
             sms_numbers: self.settings.sms.numbers(),
             readers: Some(runtimes.readers.handle().clone()),
-            uploads_max: crate::descriptors::uploads_max(&self.settings.limits),
+            uploads_max: crate::descriptors::uploads_max(self.settings),
         };
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));

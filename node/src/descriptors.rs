@@ -4,26 +4,29 @@
 //! descriptors are short, the public limit is lowered first.
 
 use node_setup::failure::Failure;
-use node_setup::settings::Limits;
+use node_setup::settings::{Limits, Settings};
 use node_setup::text;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Descriptors reserved for the store, peers, the scanner and the rest. A whole country has a few hundred table files.
 const RESERVED: u64 = 512;
+/// Descriptors for the connections to a bucket.
+const BUCKET: u64 = 192;
 /// The lowest useful connection limit of a listener.
 const CONNECTIONS_MIN: usize = 64;
 
 /// Raises the descriptor limit to the system's maximum and lowers the connection limits to fit. The error names the
 /// limit to raise.
-pub fn share_out(limits: &mut Limits) -> Result<(), Failure> {
+pub fn share_out(settings: &mut Settings) -> Result<(), Failure> {
     let allowed = getrlimit(Resource::Nofile);
     let all = Rlimit { current: allowed.maximum, maximum: allowed.maximum };
     let descriptors =
         if setrlimit(Resource::Nofile, all).is_ok() { allowed.maximum } else { allowed.current };
     // None is no limit.
     let Some(descriptors) = descriptors else { return Ok(()) };
+    let (for_bucket, limits) = (for_bucket(settings), &mut settings.limits);
     let wanted = (limits.public_connections, limits.officer_connections);
-    if !fit(limits, descriptors) {
+    if !fit(limits, descriptors.saturating_sub(for_bucket)) {
         return Err(Failure::precondition(text!(
             "hanya {descriptors} berkas boleh dibuka; naikkan LimitNOFILE (systemd) atau ulimit -n, paling sedikit 16384",
             "only {descriptors} files may be open; raise LimitNOFILE (systemd) or ulimit -n, to 16384 at least"
@@ -37,8 +40,13 @@ pub fn share_out(limits: &mut Limits) -> Result<(), Failure> {
 }
 
 /// How many uploads may hold a temporary file. Call it after [`share_out`].
-pub fn uploads_max(limits: &Limits) -> usize {
-    uploads_within(limits, getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX))
+pub fn uploads_max(settings: &Settings) -> usize {
+    let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    uploads_within(&settings.limits, descriptors.saturating_sub(for_bucket(settings)))
+}
+
+const fn for_bucket(settings: &Settings) -> u64 {
+    if settings.bucket.url.is_empty() { 0 } else { BUCKET }
 }
 
 /// Uploads get the descriptors that connections leave, and leave a quarter of the officers' connections to forms.

@@ -2,6 +2,7 @@
 //!
 //! Invariant: it defines no counting rule and no storage format of the replicated data.
 
+pub mod attachments;
 pub mod compose;
 pub mod descriptors;
 mod duties;

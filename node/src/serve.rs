@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     for finding in settings::misspelt_variables() {
         tracing::warn!(finding, "check the environment");
     }
-    descriptors::share_out(&mut settings.limits)?;
+    descriptors::share_out(&mut settings)?;
     let result = match start(&settings, (inherited, log), &runtimes, &mut waiter) {
         Ok(running) => waiter.into_signals().and_then(|signals| serve(running, signals, &runtimes)),
         Err(halt) => halted(halt),

@@ -80,13 +80,15 @@ const EARLIER_RESULT: u8 = 0x27;
 const LOG: u8 = 0x28;
 const LOG_NODE: u8 = 0x29;
 const SIGNATURES: u8 = 0x2a;
+/// From level 9 on.
+const STORAGE: u8 = 0x2b;
 
 /// Bytes of a key by family; a user name takes as many as it has.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;
     match family {
-        LEDGER | LOG | SIGNATURES => Some(1),
+        LEDGER | LOG | SIGNATURES | STORAGE => Some(1),
         REGION | LOG_NODE => Some(1 + REGION_CODE),
         STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE => Some(1 + CODE),
         CONTEST | SEAT_PLAN => Some(1 + CONTEST_ID_BYTES_MAX),
@@ -221,6 +223,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::Log => Key::of(LOG),
         RowKey::LogNode(level, position) => Key::of(LOG_NODE).with(&[*level]).number(*position),
         RowKey::Signatures => Key::of(SIGNATURES),
+        RowKey::Storage => Key::of(STORAGE),
         RowKey::Node(node) => Key::of(NODE).number(node.0),
         RowKey::Complaint(contest, station, number) => {
             Key::of(COMPLAINT).with(contest.bytes()).number(station.number()).with(&number.to_be_bytes())
@@ -305,6 +308,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         LOG => RowKey::Log,
         LOG_NODE => RowKey::LogNode(u8::from_be_bytes(parts.take()?), parts.number()?),
         SIGNATURES => RowKey::Signatures,
+        STORAGE => RowKey::Storage,
         NODE => RowKey::Node(NodeId(parts.number()?)),
         COMPLAINT => RowKey::Complaint(parts.contest()?, parts.station()?, u32::from_be_bytes(parts.take()?)),
         COMPLAINTS => RowKey::Complaints(parts.station()?, parts.contest()?),
@@ -369,6 +373,7 @@ mod tests {
             RowKey::Log,
             RowKey::LogNode(1, 300),
             RowKey::Signatures,
+            RowKey::Storage,
         ]
     }
 

@@ -21,6 +21,7 @@ mod election;
 mod etcd;
 mod flood;
 mod forms;
+mod intake;
 mod load;
 mod officers;
 mod pages;
@@ -54,7 +55,7 @@ struct Arguments {
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
-    /// Only these parts: disk, writes, pages; writes-journal, photos, forms, logins, flood, country and election only when named
+    /// Only these parts: disk, writes, pages; writes-journal, photos, intake, forms, logins, flood, country and election only when named
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// Forms and election: rate per second
@@ -87,6 +88,12 @@ struct Arguments {
     /// Photos: nodes of the cluster
     #[arg(long, default_value_t = 3, value_name = "N")]
     nodes: u16,
+    /// Intake: where photos are stored
+    #[arg(long, value_delimiter = ',', default_value = "nodes,bucket", value_parser = ["nodes", "bucket"])]
+    storage: Vec<String>,
+    /// Intake: phones that upload at 64 kbit/s at once
+    #[arg(long, default_value_t = 2_000, value_name = "N")]
+    phones: usize,
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -145,6 +152,9 @@ async fn main() {
     }
     if wanted("photos") {
         photos::measure(&arguments.dir, arguments.nodes, arguments.gigabytes, &mut report).await;
+    }
+    if wanted("intake") {
+        intake::measure(&arguments, &mut report).await;
     }
     report.finish();
 }

@@ -27,13 +27,7 @@ fn text(path: &Path) -> &str {
 async fn data_and_backups_of_every_release_give_the_recorded_answers() {
     for release in releases::all() {
         let folder = tempfile::tempdir().unwrap();
-        let (packed, recorded) = release.fixture();
-        let recorded =
-            fs::read_to_string(&recorded).unwrap_or_else(|error| panic!("{}: {error}", recorded.display()));
-        let recorded: Value = serde_json::from_str(&recorded).unwrap();
-        let mut unpack = Command::new("tar");
-        unpack.args(["-xzf", text(&packed), "-C", text(folder.path())]);
-        drop(run(&mut unpack).await.expect_code(0));
+        let recorded = unpack(&release, folder.path()).await;
         let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
         let checked = rakit(["fsck", text(&data), "--json"]).await.expect_code(0).json();
         assert_eq!(checked["hash"], recorded["state_hash"], "{}: {checked}", release.version);
@@ -43,8 +37,17 @@ async fn data_and_backups_of_every_release_give_the_recorded_answers() {
             assert_eq!(&verified[key], value, "{}: {key}", release.version);
         }
         restored(&backup, &recorded).await;
-        went_on((&data, folder.path()), &recorded).await;
+        went_on(folder.path(), &recorded).await;
     }
+}
+
+/// Unpacks `data` and `backup` of a release into `folder`, and returns its recorded answers.
+pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value {
+    let (packed, recorded) = release.fixture();
+    let recorded =
+        fs::read_to_string(&recorded).unwrap_or_else(|error| panic!("{}: {error}", recorded.display()));
+    drop(run(Command::new("tar").args(["-xzf", text(&packed), "-C", text(folder)])).await.expect_code(0));
+    serde_json::from_str(&recorded).unwrap()
 }
 
 /// Checks that answers equal the recorded ones, except for the keys in `but_for`, and that the log has the same tree.
@@ -68,23 +71,28 @@ async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_f
     drop(rakit(["verify", "results", &node.public]).await.expect_code(0));
 }
 
-/// Starts this release on old data. It must give the same answers, serve the photos and accept writes.
-async fn went_on((data, folder): (&Path, &Path), recorded: &Value) {
+/// A node of this release on the unpacked data. Its authority is in `folder/authority`.
+pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
     let (made, port) = (folder.join("made"), kit::ports::free(1).unwrap());
-    let nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();
+    let mut nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();
     // Combine a new node's settings and ports with the old node's data and identity.
     let (directory, authority) = (made.join("node-1"), folder.join("authority"));
     for part in ["data", "tls"] {
         fs::remove_dir_all(directory.join(part)).unwrap();
     }
-    fs::rename(data, directory.join("data")).unwrap();
+    fs::rename(folder.join("data"), directory.join("data")).unwrap();
     authorise(&authority, recorded["backup"]["cluster"].as_str().unwrap()).await;
     let (id, certificates) = (recorded["backup"]["node"].to_string(), directory.join("tls"));
     let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
     drop(rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0));
+    nodes.remove(0)
+}
 
+/// Starts this release on old data. It must give the same answers, serve the photos and accept writes.
+async fn went_on(folder: &Path, recorded: &Value) {
+    let nodes = [node_on(folder, recorded).await];
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
-    let http = client::trusting(&fs::read(authority.join("ca.pem")).unwrap());
+    let http = client::trusting(&fs::read(folder.join("authority/ca.pem")).unwrap());
     answers_as(served, &http, recorded, &MOMENT).await;
     // A sign-in would wait until log time has caught up with the fixture's age. A complaint is a write that needs no
     // sign-in.

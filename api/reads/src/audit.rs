@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
 use api_contract::dto::audit::AuditLine;
+use api_contract::dto::storage::storage_name;
 use api_contract::dto::text::time;
 use tally::amendment::{Subject, ValueChange};
 use tally::audit::{Actor, Address, AuditEvent, AuditRecord};
@@ -89,6 +90,9 @@ fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, 
         }
         AuditEvent::WitnessChanged { name, key } => with_key("witness_changed", name, key.clone()),
         AuditEvent::LogKeyChanged { node, key } => with_key("log_key_changed", &node.0, Some(hex(key))),
+        AuditEvent::StorageChanged { storage, url } => {
+            ("storage_changed", Some(url.clone()), vec![("after", storage_name(*storage).to_owned())])
+        }
         AuditEvent::RegionsDefined { created, changed } => {
             ("regions_defined", None, counts(*created, *changed))
         }

@@ -62,6 +62,11 @@ impl From<AttachmentError> for Problem {
                 tracing::warn!(reason, "cannot replicate an attachment to a majority");
                 Self::with_detail(Code::NoLeader, texts::upload_not_replicated())
             }
+            // The bucket's client logs the cause once, not for each request.
+            AttachmentError::Bucket(_) | AttachmentError::Damaged => Self {
+                retry_after_s: Some(10),
+                ..Self::with_detail(Code::Overloaded, texts::bucket_unavailable())
+            },
             AttachmentError::DiskFull => Self::with_detail(Code::DiskFull, texts::upload_disk_full()),
             AttachmentError::Store(reason) => {
                 tracing::error!(reason, "the attachment store failed");

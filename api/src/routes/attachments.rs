@@ -1,4 +1,4 @@
-//! Photos and scans of forms: upload, download and rescan.
+//! Photos and scans of forms: upload, download, rescan, and the choice of storage.
 //!
 //! Invariant: an attachment is served only if an accepted form refers to it and no scan found it infected. Browsers
 //! never render it as a page of this site.
@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use api_contract::dto::attachments::Uploaded;
 use api_contract::dto::stations::Attachment;
+use api_contract::dto::storage::StorageBody;
 use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
 use api_desk::intake::{self, UploadHeaders};
@@ -16,6 +17,7 @@ use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::header::{
     ACCEPT, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
+    LOCATION,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -95,6 +97,11 @@ pub(super) async fn download(
     let place = state.downloads().take(address)?;
     let wants_picture =
         request_headers.get(ACCEPT).is_some_and(|kinds| kinds.as_bytes().starts_with(b"image/"));
+    // Only for pictures in pages. Programs get checked bytes, and need not follow redirects.
+    if wants_picture && let Some(url) = state.ports().attachments.cdn_url(id).await {
+        let headers = [(LOCATION, url.as_str()), (CACHE_CONTROL, "private, max-age=3600")];
+        return Ok((StatusCode::FOUND, headers).into_response());
+    }
     let reader = match state.ports().attachments.open(id).await {
         Err(AttachmentError::Unknown) if wants_picture => return Ok(lost_picture()),
         opened => opened?,
@@ -154,4 +161,22 @@ pub(super) async fn rescan(State(state): State<HandlerState>) -> Result<Response
 /// `GET /attachments/rescan`.
 pub(super) async fn progress(State(state): State<HandlerState>) -> Result<Response, Problem> {
     json(StatusCode::OK, &state.api.0.rescan.progress(state.ports()))
+}
+
+/// `GET /attachments/storage`.
+pub(super) async fn storage(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    json(StatusCode::OK, &state.ports().attachments.status().await?)
+}
+
+/// `PUT /attachments/storage`.
+pub(super) async fn choose(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
+    let (chosen, take_over) = StorageBody::parse(&super::members::body(request).await?)?;
+    state.ports().attachments.choose(chosen, take_over).await?;
+    storage(State(state)).await
+}
+
+/// `POST /attachments/storage/check`.
+pub(super) async fn check_bucket(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
+    state.ports().attachments.check_bucket().await?;
+    Ok(StatusCode::NO_CONTENT)
 }

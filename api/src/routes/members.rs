@@ -15,7 +15,7 @@ use tally::ids::NodeId;
 use super::params::{INTEGER_MAX, Params};
 use super::{HandlerState, ViewStamp, json, page, precheck};
 
-async fn body(request: Request) -> Result<Value, Problem> {
+pub(super) async fn body(request: Request) -> Result<Value, Problem> {
     let (parts, body) = request.into_parts();
     precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
 }

@@ -102,6 +102,8 @@ pub(crate) fn router(api: &Api) -> Router {
         .route("/api/v1/state-hash/points", get(members::hash_points))
         .route("/api/v1/attachments/lost", get(attachments::lost))
         .route("/api/v1/attachments/rescan", get(attachments::progress).post(attachments::rescan))
+        .route("/api/v1/attachments/storage", get(attachments::storage).put(attachments::choose))
+        .route("/api/v1/attachments/storage/check", post(attachments::check_bucket))
         .route("/api/v1/log", get(diagnostics::log).put(diagnostics::change_log))
         .route("/api/v1/log-key", post(witnesses::replace_key))
         .route("/api/v1/witnesses/{name}", put(witnesses::register).delete(witnesses::remove))

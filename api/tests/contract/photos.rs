@@ -5,10 +5,11 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use api_contract::dto::attachments::LostAttachments;
+use api_contract::dto::storage::StorageStatus;
 use api_contract::media::MediaType;
 use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, AttachmentUpload, Attachments,
-    Content, Finding, Scanner, ScannerError, Scratch, ScratchFile,
+    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
+    OperationError, Scanner, ScannerError, Scratch, ScratchFile,
 };
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -58,23 +59,6 @@ fn put(
 fn part(bytes: &[u8], offset: u64, length: usize) -> Bytes {
     let first = usize::try_from(offset).unwrap().min(bytes.len());
     Bytes::copy_from_slice(&bytes[first..first.saturating_add(length).min(bytes.len())])
-}
-
-struct Upload(PhotoMap, Vec<u8>);
-
-impl AttachmentUpload for Upload {
-    fn write<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, Result<(), AttachmentError>> {
-        self.1.extend_from_slice(bytes);
-        async { Ok(()) }.boxed()
-    }
-
-    fn finish(
-        self: Box<Self>,
-        media_type: MediaType,
-        scan: Option<AttachmentScan>,
-    ) -> BoxFuture<'static, Result<AttachmentInfo, AttachmentError>> {
-        async move { Ok(put(&self.0, media_type, self.1.into(), scan)) }.boxed()
-    }
 }
 
 struct Reader(AttachmentInfo, Bytes);
@@ -139,15 +123,33 @@ impl Attachments for Photos {
         async { Ok(LostAttachments::default()) }.boxed()
     }
 
-    fn begin(&self) -> BoxFuture<'_, Result<Box<dyn AttachmentUpload>, AttachmentError>> {
-        async {
-            if self.disk_full.load(Ordering::Relaxed) {
-                return Err(AttachmentError::DiskFull);
-            }
-            let upload: Box<dyn AttachmentUpload> = Box::new(Upload(Arc::clone(&self.stored), Vec::new()));
-            Ok(upload)
-        }
-        .boxed()
+    fn admit(&self) -> Result<(), AttachmentError> {
+        if self.disk_full.load(Ordering::Relaxed) { Err(AttachmentError::DiskFull) } else { Ok(()) }
+    }
+
+    fn store(
+        &self,
+        bytes: Bytes,
+        media_type: MediaType,
+        scan: AttachmentScan,
+    ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>> {
+        async move { Ok(put(&self.stored, media_type, bytes, Some(scan))) }.boxed()
+    }
+
+    fn cdn_url(&self, _: AttachmentId) -> BoxFuture<'_, Option<String>> {
+        async { None }.boxed()
+    }
+
+    fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>> {
+        async { Ok(StorageStatus { storage: "nodes".to_owned(), ..StorageStatus::default() }) }.boxed()
+    }
+
+    fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>> {
+        async { Err(OperationError::Precondition(texts::bucket_failing("there is none"))) }.boxed()
+    }
+
+    fn choose(&self, _: tally::storage::Storage, _: bool) -> BoxFuture<'_, Result<(), OperationError>> {
+        self.check_bucket()
     }
 
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>> {
@@ -180,9 +182,8 @@ impl Attachments for Photos {
         async { Ok(page) }.boxed()
     }
 
-    fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<bool, AttachmentError>> {
-        let mut stored = self.stored.lock().unwrap();
-        let known = stored.get_mut(&info.id).map(|(known, _)| *known = info);
-        async move { Ok(known.is_some()) }.boxed()
+    fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>> {
+        self.stored.lock().unwrap().entry(info.id).and_modify(|(known, _)| *known = info);
+        async { Ok(()) }.boxed()
     }
 }

@@ -36,7 +36,9 @@ use crate::settings::{
 };
 use crate::types::TypeConfig;
 
+pub(crate) use hold::Holders;
 pub use inventory::{LostBlobs, MissingBlobs};
+pub use rule::{BucketChecks, named_by};
 pub use upload::{BlobUpload, StoredBlob};
 
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
@@ -200,7 +202,7 @@ impl<E: Engine> Attachments<E> {
     async fn set_aside(&self, id: AttachmentId) -> Result<(), BlobError> {
         if self.on_disk(move |blobs| blobs.set_aside(id)).await? {
             add(&self.damaged);
-            if !self.node.settings().edge {
+            if !self.node.settings().edge && !self.node.storage().writes_to_bucket() {
                 self.note_missing(id);
             }
             tracing::error!(

@@ -55,7 +55,19 @@ impl<E: Engine> Attachments<E> {
         }
         let (mut after, mut sweeps) = (None, Sweeps::default());
         let (mut idle, mut wait) = (0_u32, 0_u32);
+        let mut storage = self.node.storage();
         while self.nap(ROUND).await {
+            if std::mem::replace(&mut storage, self.node.storage()) != storage {
+                // What was missing or lost under the other storage says nothing about this one.
+                sweeps = Sweeps::default();
+                self.missing().clear();
+                self.unavailable.store(0, Ordering::Relaxed);
+                self.lost.store(0, Ordering::Relaxed);
+                self.sweep.store(true, Ordering::Relaxed);
+            }
+            if storage.writes_to_bucket() {
+                continue;
+            }
             let named = self.note_named().await;
             if let Err(error) = named.and(self.sweep(&mut sweeps).await) {
                 tracing::warn!(%error, "referenced attachments could not be checked");

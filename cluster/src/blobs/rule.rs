@@ -1,15 +1,25 @@
 //! Which nodes must hold an attachment. Pure functions on sets.
 //!
-//! Invariant: the holders must be more than half of the voters of every active configuration.
+//! Invariant: the holders must be more than half of the voters of every active configuration. No holders mean that
+//! the attachment is in the bucket.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tally::command::{Command, FormStep, Item};
 use tally::ids::{AttachmentId, ContestId, NodeId};
 use tally::region::StationCode;
 use tally::station::Submission;
 
+use crate::error::ProposeError;
 use crate::quorum::is_majority;
+
+/// The attachments that the caller has checked in the bucket: each is there, or its items fail with the error.
+pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
+
+/// Every attachment that the items reference.
+pub fn named_by(items: &[Item]) -> BTreeSet<AttachmentId> {
+    items.iter().filter_map(naming).flat_map(|naming| naming.attachments.iter().copied()).collect()
+}
 
 /// The attachments that an item references, and their claimed holders.
 pub(crate) struct AttachmentRefs<'a> {
@@ -53,10 +63,10 @@ pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
     }
 }
 
-/// Whether an item may be proposed: it references no attachment, or its holders are a majority.
-pub(crate) fn admits(configurations: &[BTreeSet<u64>], item: &Item) -> bool {
+/// Whether an item may be proposed: it references no attachment, its holders are a majority, or the bucket has them.
+pub(crate) fn admits(configurations: &[BTreeSet<u64>], writes_to_bucket: bool, item: &Item) -> bool {
     naming(item).is_none_or(|naming| {
-        let holders = naming.holders.iter().map(|node| node.0).collect();
-        is_majority(configurations, &holders)
+        let holders: BTreeSet<u64> = naming.holders.iter().map(|node| node.0).collect();
+        is_majority(configurations, &holders) || (writes_to_bucket && holders.is_empty())
     })
 }

@@ -10,7 +10,7 @@ use tally::ids::AttachmentId;
 use tally::outcome::Answer;
 
 use super::Cluster;
-use crate::blobs::{BlobError, BlobStatus, BlobUpload, LostBlobs, MissingBlobs};
+use crate::blobs::{BlobError, BlobStatus, BlobUpload, BucketChecks, LostBlobs, MissingBlobs};
 use crate::error::{OperateError, ProposeError, ReadError};
 use crate::read::ReadMode;
 
@@ -84,6 +84,16 @@ impl<E: Engine> Cluster<E> {
     /// Takes at most five seconds. After a failed item, later chunks are not written, because they may depend on it. An
     /// item that is too large fails alone.
     pub async fn propose(&self, principal: Principal, items: Vec<Item>) -> Vec<Result<Answer, ProposeError>> {
-        self.features().proposals.propose(principal, items).await
+        self.features().proposals.propose(principal, items, &BucketChecks::new()).await
+    }
+
+    /// Like [`Self::propose`], for items with attachments that the caller has checked in the bucket.
+    pub async fn propose_checked(
+        &self,
+        principal: Principal,
+        items: Vec<Item>,
+        checked: &BucketChecks,
+    ) -> Vec<Result<Answer, ProposeError>> {
+        self.features().proposals.propose(principal, items, checked).await
     }
 }

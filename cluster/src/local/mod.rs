@@ -88,6 +88,11 @@ impl<E: Engine> LocalNode<E> {
         self.machine.view()
     }
 
+    /// Where attachments are stored. An unreadable state counts as the nodes, which have the stricter checks.
+    pub(crate) fn storage(&self) -> tally::storage::Storage {
+        tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
+    }
+
     /// The state machine, for hashes, dirty regions and snapshots.
     pub(crate) const fn machine(&self) -> &Machine<E> {
         &self.machine

@@ -6,6 +6,7 @@ use std::time::Duration;
 use store::Engine;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
+use tally::storage::Storage;
 
 use super::Membership;
 use crate::blobs::MissingBlobs;
@@ -77,6 +78,9 @@ impl<E: Engine> Membership<E> {
     pub(super) async fn wait_complete(&self, id: NodeId, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let deadline = runtime::after(runtime::now(), CATCH_UP_MAX);
         self.wait_caught_up(id).await?;
+        if self.node.storage().writes_to_bucket() {
+            return Ok(());
+        }
         loop {
             let lacking = self.missing_for(target).await?.lacking.get(&id).copied();
             let Some(lacking) = lacking else { return Ok(()) };
@@ -87,12 +91,23 @@ impl<E: Engine> Membership<E> {
         }
     }
 
+    /// Refuses to remove a running voter during a move to the bucket. No other node fetches its attachments then.
+    pub(super) fn refuse_during_move(&self, id: NodeId) -> Result<(), OperateError> {
+        if self.node.storage() == Storage::MovingToBucket && self.node.alive().contains(&id.0) {
+            return Err(OperateError::Precondition(texts::attachments_still_moving(id.0)));
+        }
+        Ok(())
+    }
+
     /// Refuses to remove a voter while the others could still fetch attachments. `forced` needs only one copy of each.
     pub(super) async fn refuse_losing_copies(
         &self,
         target: &BTreeSet<u64>,
         forced: bool,
     ) -> Result<(), OperateError> {
+        if self.node.storage().writes_to_bucket() {
+            return Ok(());
+        }
         let missing = self.missing_for(target).await?;
         let refusal = match (forced, missing.without_voter, missing.without_majority) {
             (true, 0, _) | (false, _, 0) => return Ok(()),

@@ -152,6 +152,7 @@ impl<E: Engine> Membership<E> {
         }
         self.refuse_other_release(new).await?;
         self.refuse_dead_quorum(&target).await?;
+        self.refuse_during_move(old)?;
         self.wait_complete(new, &target).await?;
         if old == self.node.id() {
             return self.pass_on(Change::Replace { old, new }).await;
@@ -193,6 +194,7 @@ impl<E: Engine> Membership<E> {
             return Err(OperateError::Precondition(texts::too_few_voters(id.0, target.len())));
         }
         self.refuse_dead_quorum(&target).await?;
+        self.refuse_during_move(id)?;
         self.refuse_losing_copies(&target, forced).await?;
         if id == self.node.id() {
             return self.pass_on(Change::Remove { id, forced }).await;

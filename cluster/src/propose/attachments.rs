@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use store::Engine;
 use tally::command::{Item, Principal};
-use tally::ids::AttachmentId;
 
 use super::{Proposals, Results};
-use crate::blobs::rule;
+use crate::blobs::Holders;
+use crate::blobs::rule::{self, BucketChecks};
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 use crate::runtime::Instant;
@@ -18,12 +18,16 @@ impl<E: Engine> Proposals<E> {
         &self,
         principal: Principal,
         mut items: Vec<Item>,
+        checked: &BucketChecks,
         deadline: Instant,
     ) -> Results {
-        let named = items.iter().filter_map(rule::naming);
-        let ids: BTreeSet<AttachmentId> =
-            named.flat_map(|naming| naming.attachments.iter().copied()).collect();
-        let holding = self.attachments.hold(&Vec::from_iter(ids), deadline).await;
+        let on_nodes: Vec<_> =
+            rule::named_by(&items).into_iter().filter(|id| !checked.contains_key(id)).collect();
+        let holding = if on_nodes.is_empty() {
+            Holders::default()
+        } else {
+            self.attachments.hold(&on_nodes, deadline).await
+        };
         let configurations = self.node.configurations();
         let mut refusals = Vec::with_capacity(items.len());
         // Forms with a refused item. Later items for such a form build on it, so the rules would refuse them
@@ -39,21 +43,21 @@ impl<E: Engine> Proposals<E> {
                 refusals.push(None);
                 continue;
             };
-            let holders = holding.of_all(naming.attachments);
-            refusals.push(match holders {
-                None => {
-                    waiting.extend(form);
-                    Some(ProposeError::AttachmentUnknown)
-                }
-                Some(holders) if is_majority(&configurations, &holders) => {
-                    rule::set_holders(item, &holders);
-                    None
-                }
-                Some(_) => {
-                    waiting.extend(form);
-                    Some(ProposeError::AttachmentNotHeld)
-                }
-            });
+            let mut checks = naming.attachments.iter().map(|id| checked.get(id));
+            let holders = match checks.clone().flatten().find_map(|check| check.err()) {
+                Some(error) => Err(error),
+                None if checks.all(|check| check.is_some()) => Ok(BTreeSet::new()),
+                None => match holding.of_all(naming.attachments) {
+                    Some(holders) if is_majority(&configurations, &holders) => Ok(holders),
+                    Some(_) => Err(ProposeError::AttachmentNotHeld),
+                    None => Err(ProposeError::AttachmentUnknown),
+                },
+            };
+            match &holders {
+                Ok(holders) => rule::set_holders(item, holders),
+                Err(_) => waiting.extend(form),
+            }
+            refusals.push(holders.err());
         }
         let admitted = items.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
         let admitted: Vec<Item> = admitted.map(|(item, _)| item).collect();

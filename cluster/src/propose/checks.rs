@@ -52,7 +52,8 @@ impl<E: Engine> WriteChecks<E> {
         // The proposing node collected the holders. The leader decides whether they are a majority.
         let configurations = LazyCell::new(|| self.node.configurations());
         let mut naming = proposal.items.iter().filter(|item| rule::naming(item).is_some());
-        if !naming.all(|item| rule::admits(&configurations, item)) {
+        let writes_to_bucket = LazyCell::new(|| self.node.storage().writes_to_bucket());
+        if !naming.all(|item| rule::admits(&configurations, *writes_to_bucket, item)) {
             return Some(Attempt::Refused(ProposeError::AttachmentNotHeld));
         }
         self.refuse_above_level(proposal, deadline).await

@@ -27,7 +27,7 @@ use self::size::{split, weight};
 use crate::adapter::RaftHandle;
 use crate::admission::queue::QueueOverload;
 use crate::admission::{Admission, Share};
-use crate::blobs::{Attachments, rule};
+use crate::blobs::{Attachments, BucketChecks, rule};
 use crate::error::{OperateError, ProposeError};
 use crate::local::LocalNode;
 use crate::rpc::forwarding::Forwarding;
@@ -81,7 +81,12 @@ impl<E: Engine> Proposals<E> {
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
-    pub(crate) async fn propose(&self, principal: Principal, items: Vec<Item>) -> Results {
+    pub(crate) async fn propose(
+        &self,
+        principal: Principal,
+        items: Vec<Item>,
+        checked: &BucketChecks,
+    ) -> Results {
         let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
         let count = items.len();
         let bytes = items.iter().map(weight).fold(0, usize::saturating_add);
@@ -89,14 +94,15 @@ impl<E: Engine> Proposals<E> {
             return vec![Err(ProposeError::Overloaded); count];
         };
         if !self.node.settings().edge && items.iter().any(|item| rule::naming(item).is_some()) {
-            return self.propose_naming(principal, items, deadline).await;
+            return self.propose_naming(principal, items, checked, deadline).await;
         }
         self.propose_chunks(principal, items, deadline, true).await
     }
 
     /// Proposes a command as the system principal. A refusal by the rules is an error.
     pub(crate) async fn system(&self, command: Command) -> Result<Outcome, OperateError> {
-        let mut results = self.propose(Principal::System, vec![Item { request: None, command }]).await;
+        let items = vec![Item { request: None, command }];
+        let mut results = self.propose(Principal::System, items, &BucketChecks::new()).await;
         system_outcome(results.pop().ok_or_else(|| OperateError::Failed("there was no answer".into()))?)
     }
 

@@ -75,6 +75,7 @@ pub(super) fn weight(item: &Item) -> usize {
         }
         Command::SetSecondFactor(factor) => factor.as_ref().map_or(0, |factor| factor.secret.len()),
         Command::SetSmsKey(key) => key.len(),
+        Command::SetStorage { url, .. } => url.len(),
         Command::ExpireSessions(sessions) => sessions.len().saturating_mul(16),
         Command::Observe(seen) => {
             sum(&mut seen.iter().map(|observation| observation.username.len().saturating_add(32)))

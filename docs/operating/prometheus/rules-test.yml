@@ -350,6 +350,20 @@ tests:
             exp_annotations:
               summary: 'a:9443 gets no verdict from its virus scanner and accepts no photos'
               runbook_url: docs/operating/alerts.md#scannerfailing
+  - name: BucketFailing
+    interval: 1m
+    input_series:
+      - series: 'rakit_bucket_failing{job="rakit",instance="a:9443"}'
+        values: '0x4 1x10'
+    alert_rule_test:
+      - {eval_time: 6m, alertname: BucketFailing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BucketFailing
+        exp_alerts:
+          - exp_labels: {job: rakit, instance: 'a:9443', severity: warning}
+            exp_annotations:
+              summary: 'a:9443 finds a fault in the bucket of photos'
+              runbook_url: docs/operating/alerts.md#bucketfailing
   - name: AttachmentsMissing
     interval: 1m
     input_series:

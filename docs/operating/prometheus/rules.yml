@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} gets no verdict from its virus scanner and accepts no photos'
           runbook_url: docs/operating/alerts.md#scannerfailing
+      - alert: BucketFailing
+        expr: rakit_bucket_failing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} finds a fault in the bucket of photos'
+          runbook_url: docs/operating/alerts.md#bucketfailing
       - alert: AttachmentsMissing
         expr: rakit_attachments_missing > 0
         for: 1h

@@ -3,6 +3,7 @@
 //! Shared by the serving process and the tools. Also holds their error type and their two languages, see [`messages`].
 #![forbid(unsafe_code)]
 
+pub mod bucket;
 pub mod ca;
 pub mod data;
 pub mod durable;

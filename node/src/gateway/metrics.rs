@@ -240,7 +240,8 @@ impl Gateway {
     }
 
     fn export_attachments(&self, figures: &mut Exposition) {
-        let blobs = self.cluster.blob_status();
+        let (blobs, bucket) =
+            (self.attachments.statistics(), self.attachments.scrub_summary().unwrap_or_default());
         for (name, help, value) in [
             ("rakit_attachments", "Attachments on this node", blobs.count),
             ("rakit_attachments_bytes", "Their bytes", blobs.bytes),
@@ -261,6 +262,17 @@ impl Gateway {
                 "Whether the last virus scan failed",
                 u64::from(self.scanner.failure().is_some()),
             ),
+            (
+                "rakit_bucket_failing",
+                "Whether the bucket has a fault",
+                u64::from(self.attachments.failure().is_some()),
+            ),
+            (
+                "rakit_bucket_attachments",
+                "Intact attachments that the scrub found in the bucket",
+                bucket.intact,
+            ),
+            ("rakit_bucket_bytes", "Their bytes", bucket.bytes),
         ] {
             figures.gauge(name, help).is(value);
         }
@@ -272,6 +284,11 @@ impl Gateway {
             ),
             ("rakit_attachments_scrub_errors_total", "Found damaged", blobs.scrub_errors_total),
             ("rakit_attachments_fetched_total", "Attachments fetched from other nodes", blobs.fetched_total),
+            (
+                "rakit_attachments_moved_total",
+                "Attachments moved to or from the bucket",
+                self.attachments.moved(),
+            ),
         ] {
             figures.counter(name, help).is(value);
         }

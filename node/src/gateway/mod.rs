@@ -3,7 +3,6 @@
 //! Invariant: nothing is decided here. Each call maps to one call of the cluster or the store, and each error maps to a
 //! port error according to what the caller should do next.
 
-mod attachments;
 mod backups;
 mod metrics;
 mod operations;
@@ -33,6 +32,7 @@ use tally::station::{CountKind, UNMARKED_LEVEL};
 use tokio::sync::watch;
 use view::NodeView;
 
+use crate::attachments::AttachmentStore;
 use crate::process::Process;
 use crate::scanner::Clamd;
 use crate::signer::Signer;
@@ -56,6 +56,7 @@ pub struct Gateway {
     rollout: Arc<ArcSwapOption<Rollout>>,
     process: Process,
     scanner: Arc<Clamd>,
+    attachments: Arc<AttachmentStore>,
     signer: Arc<Signer>,
     shares: Arc<ShareCache>,
     maps_leaders: bool,
@@ -66,7 +67,12 @@ pub struct Gateway {
 impl Gateway {
     /// A gateway to the running cluster.
     #[must_use]
-    pub fn new(cluster: Cluster<RocksEngine>, tls: Arc<LiveTls>, settings: &Settings) -> Self {
+    pub fn new(
+        cluster: Cluster<RocksEngine>,
+        attachments: Arc<AttachmentStore>,
+        tls: Arc<LiveTls>,
+        settings: &Settings,
+    ) -> Self {
         let process = Process::of(cluster.now());
         Self {
             signer: Arc::new(Signer::new(cluster.clone(), &settings.node.data)),
@@ -81,6 +87,7 @@ impl Gateway {
             rollout: Arc::default(),
             process,
             scanner: Arc::new(Clamd::new(&settings.scanner)),
+            attachments,
             maps_leaders: settings.site.leader_map,
             is_demo: Arc::default(),
         }
@@ -90,6 +97,11 @@ impl Gateway {
     #[must_use]
     pub fn scanner(&self) -> Arc<Clamd> {
         Arc::clone(&self.scanner)
+    }
+
+    /// The attachments that forms name.
+    pub(crate) fn attachments(&self) -> Arc<AttachmentStore> {
+        Arc::clone(&self.attachments)
     }
 
     /// The signer of the transparency log, whose totals this gateway proves.
@@ -206,8 +218,12 @@ impl Commands for Gateway {
             let refusals: Vec<Option<Answer>> = items.iter().map(|item| self.above_level(item)).collect();
             let known = items.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
             let known: Vec<Item> = known.map(|(item, _)| item).collect();
-            let answers =
-                if known.is_empty() { Vec::new() } else { self.cluster.propose(principal, known).await };
+            let checked = self.attachments.hold(&known).await;
+            let answers = if known.is_empty() {
+                Vec::new()
+            } else {
+                self.cluster.propose_checked(principal, known, &checked).await
+            };
             let mut answers = answers.into_iter().map(|answer| answer.map_err(submit_error));
             refusals.into_iter().filter_map(|refusal| refusal.map(Ok).or_else(|| answers.next())).collect()
         })

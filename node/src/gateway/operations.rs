@@ -247,6 +247,7 @@ impl Operations for Gateway {
         // Readiness reports an unreadable state.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let log = self.cluster.log().statistics();
+        let attachments = self.attachments.statistics();
         let seen = self.cluster.leaderships().into_iter();
         NodeSummary {
             release: self.cluster.settings().release.clone(),
@@ -262,9 +263,10 @@ impl Operations for Gateway {
             flush_mean_us: log.fsync_total_us.checked_div(log.fsyncs),
             free_bytes: self.cluster.free_bytes(),
             clock_deviation_ms: status.clock_deviation_ms,
-            attachments_missing: self.cluster.blob_status().missing,
-            attachments_lost: self.cluster.blob_status().lost,
+            attachments_missing: attachments.missing,
+            attachments_lost: attachments.lost,
             scanner_failure: self.scanner.failure(),
+            bucket_failure: self.attachments.failure(),
         }
     }
 

@@ -65,7 +65,8 @@ pub(crate) fn path_of(id: AttachmentId) -> String {
     format!("{}/{}", directory(shard_of(id)), hex(&id.0))
 }
 
-pub(crate) fn parse_name(name: &str) -> Option<AttachmentId> {
+/// The attachment that a file name or the end of a key names.
+pub fn parse_name(name: &str) -> Option<AttachmentId> {
     let mut id = AttachmentId::default();
     if name.len() != id.0.len().saturating_mul(2) {
         return None;

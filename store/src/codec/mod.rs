@@ -96,6 +96,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Log(row) => seal(Format::RowV1, &v1::LogStateV1::of(row)),
         Row::LogNode(row) => seal(Format::RowV1, &v1::LogNodeV1::of(row)),
         Row::Signatures(row) => seal(Format::RowV1, &v1::SignaturesV1::of(&**row)),
+        Row::Storage(row) => seal(Format::RowV1, &v1::StorageChoiceV1::of(row)),
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
     }
 }
@@ -155,6 +156,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Signatures => {
             Row::Signatures(unseal::<v1::SignaturesV1>(Format::RowV1, bytes)?.restore()?.into())
         }
+        RowKey::Storage => Row::Storage(unseal::<v1::StorageChoiceV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Node(_) => Row::Node(unseal::<v1::NodeReleaseV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Complaint(..) => Row::Complaint(unseal::<v1::ComplaintV1>(Format::RowV1, bytes)?.restore()?),
         RowKey::Complaints(..) => {

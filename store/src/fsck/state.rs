@@ -71,6 +71,7 @@ impl Kinds {
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
+            | RowKey::Storage
             | RowKey::Node(_) => {}
         }
     }

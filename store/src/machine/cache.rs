@@ -38,6 +38,7 @@ fn place_of(key: &RowKey) -> Option<u64> {
         RowKey::Log => Some(1),
         // Only the oldest few are read, so the new ones must not push out other rows.
         RowKey::RequestQueue(sequence) => Some(2 + sequence % 4),
+        RowKey::Storage => Some(6),
         RowKey::Account(id) => Some(xxh3_64(&id.0.to_be_bytes()) >> 32),
         RowKey::Session(id) => Some(xxh3_64(&id.0) >> 32),
         _ => None,

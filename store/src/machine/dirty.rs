@@ -74,6 +74,7 @@ impl DirtyRegions {
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
+            | RowKey::Storage
             | RowKey::Complaint(..) => {}
         }
     }

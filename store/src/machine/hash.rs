@@ -64,6 +64,7 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Log
         | RowKey::LogNode(..)
         | RowKey::Signatures
+        | RowKey::Storage
         | RowKey::Node(_) => 0,
         RowKey::Change(..) | RowKey::Attachment(_) | RowKey::Audit(..) | RowKey::Amendment(..) => 1,
         RowKey::Request(..) | RowKey::RequestQueue(_) => 2,

@@ -3,15 +3,24 @@
 use std::ops::ControlFlow;
 
 use tally::ids::AttachmentId;
-use tally::row::RowKey;
+use tally::row::{Row, RowKey};
+use tally::storage::Storage;
 
 use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
 use crate::error::StoreError;
-use crate::{blobs, directory, keys};
+use crate::{blobs, codec, directory, keys};
 
 /// Counts the attachments that the state on `disk` names and that none of `holders` has. No node may run on `disk`.
-pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<u64, StoreError> {
+/// `None` if attachments are in a bucket, which only a running node checks.
+pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>, StoreError> {
     let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;
+    let storage =
+        rows.get(&keys::row(&RowKey::Storage))?.map(|bytes| codec::decode_row(&RowKey::Storage, &bytes));
+    let storage =
+        storage.transpose().map_err(|source| StoreError::Damaged { what: "Storage".to_owned(), source })?;
+    if matches!(storage, Some(Row::Storage(choice)) if choice.storage != Storage::Nodes) {
+        return Ok(None);
+    }
     let [lowest, highest] = [0, u8::MAX].map(|byte| keys::row(&RowKey::Attachment(AttachmentId([byte; 32]))));
     let mut lost = 0;
     rows.scan(&lowest, &keys::after(highest), Direction::Forward, &mut |key, _| {
@@ -19,7 +28,7 @@ pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<u64, StoreEr
             u64::from(matches!(keys::parse_row(key), Some(RowKey::Attachment(id)) if is_lost(id, holders)));
         ControlFlow::Continue(())
     })?;
-    Ok(lost)
+    Ok(Some(lost))
 }
 
 /// A file that cannot be reached counts as lost.

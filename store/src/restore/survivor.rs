@@ -119,11 +119,12 @@ impl<D: Disk> Survivor<D> {
     }
 
     /// Counts the attachments that its state or log names and that none of `holders` has. The log may also name those of
-    /// refused forms.
-    pub fn lost_attachments(&self, holders: &[D]) -> Result<u64, StoreError> {
+    /// refused forms. `None` if attachments may be in a bucket.
+    pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
-        let mut only_in_log = BTreeSet::new();
+        let (mut only_in_log, mut has_moved) = (BTreeSet::new(), false);
         self.replay(|round| {
+            has_moved |= round.iter().any(moves_attachments);
             for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
                 if rows.get(&keys::row(&RowKey::Attachment(id)))?.is_none() {
                     only_in_log.insert(id);
@@ -131,7 +132,8 @@ impl<D: Disk> Survivor<D> {
             }
             Ok(())
         })?;
-        Ok(lost_attachments(&self.disk, holders)? + tally::units::to_u64(only_in_log.len()))
+        let in_state = lost_attachments(&self.disk, holders)?.filter(|_| !has_moved);
+        Ok(in_state.map(|lost| lost + tally::units::to_u64(only_in_log.len())))
     }
 
     /// Copies its state to a directory of another disk and applies its whole log, if that is usable.
@@ -247,6 +249,12 @@ fn attachments_of(entry: &LogEntry) -> Vec<AttachmentId> {
         }
     }
     named
+}
+
+fn moves_attachments(entry: &LogEntry) -> bool {
+    let Payload::Proposal(frame) = &entry.payload else { return false };
+    let items = codec::decode_proposal(frame).map(|proposal| proposal.items).unwrap_or_default();
+    items.iter().any(|item| matches!(item.command, Command::SetStorage { .. }))
 }
 
 /// Index of the first entry there is.

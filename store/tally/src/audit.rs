@@ -12,6 +12,7 @@ use crate::complaint::{ComplaintKind, ComplaintVerdict};
 use crate::ids::{AccountId, ContestId, LogTime, NodeId};
 use crate::principal::Principal;
 use crate::region::StationCode;
+use crate::storage::Storage;
 
 pub use crate::ids::Address;
 
@@ -245,6 +246,13 @@ pub enum AuditEvent {
         node: NodeId,
         /// The new public key.
         key: [u8; 32],
+    },
+    /// A move of the attachments began or finished.
+    StorageChanged {
+        /// The new storage.
+        storage: Storage,
+        /// The address of the bucket.
+        url: String,
     },
 }
 

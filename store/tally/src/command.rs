@@ -20,6 +20,7 @@ use crate::log::LogCommand;
 use crate::region::{Level, RegionCode, StationCode};
 use crate::seats::SeatPlan;
 use crate::station::{StationKind, Submission};
+use crate::storage::Storage;
 
 pub use crate::principal::Principal;
 
@@ -190,6 +191,13 @@ pub enum Command {
     SetSecondFactor(Option<SecondFactor>),
     /// Gives the calling officer this random SMS key, unless it has one. From level 9 on.
     SetSmsKey([u8; 32]),
+    /// Begins or finishes a move of the attachments. From level 9 on.
+    SetStorage {
+        /// The new storage.
+        storage: Storage,
+        /// The address of the bucket.
+        url: String,
+    },
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
     /// Records in the state and the audit log which release a node started with. From level 2 on.

@@ -53,6 +53,7 @@ pub mod seats;
 pub mod shares;
 pub mod state;
 pub mod station;
+pub mod storage;
 #[cfg(test)]
 mod tests;
 pub mod units;

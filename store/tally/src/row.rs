@@ -18,6 +18,7 @@ use crate::outcome::Outcome;
 use crate::region::{Region, RegionCode, StationCode};
 use crate::seats::SeatPlan;
 use crate::station::{Event, Station, Tally};
+use crate::storage::StorageChoice;
 
 /// Key of a row. The order of variants is the order of the prefixes on disk.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -76,6 +77,8 @@ pub enum RowKey {
     LogNode(u8, u64),
     /// Its checkpoints, keys and witnesses.
     Signatures,
+    /// Where attachments are stored; from level 9 on.
+    Storage,
 }
 
 /// A map of rows. It iterates in insertion order, so its hash decides nothing. Ordered maps cost a quarter of applying.
@@ -144,6 +147,8 @@ pub enum Row {
     LogNode(LogNode),
     /// See [`Signatures`].
     Signatures(Arc<Signatures>),
+    /// See [`StorageChoice`].
+    Storage(StorageChoice),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

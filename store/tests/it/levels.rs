@@ -195,6 +195,27 @@ fn the_bytes_of_sms_keys_do_not_change() {
 }
 
 #[test]
+fn the_choice_of_storage_matches_golden_bytes() {
+    use tally::storage::{Storage, StorageChoice};
+    let url = || "s3://pemilu/2029".to_owned();
+    let all = [Storage::Nodes, Storage::MovingToBucket, Storage::Bucket, Storage::MovingToNodes];
+    let item = |storage| Item { request: None, command: Command::SetStorage { storage, url: url() } };
+    let proposed = proposal(1, all.map(item).into());
+    let event = AuditEvent::StorageChanged { storage: Storage::Bucket, url: url() };
+    let record = AuditRecord { at: LogTime(5), actor: Actor::Operator, event };
+    let rows = [
+        (RowKey::Storage, Row::Storage(StorageChoice { storage: Storage::Bucket, url: url(), index: 9 })),
+        (RowKey::Audit(9, 0, 0), Row::Audit(record)),
+    ];
+    let frame = encode_proposal(&proposed);
+    golden("storage-v1", &[frame.to_vec(), encode_row(&rows[0].1), encode_row(&rows[1].1)]);
+    assert_eq!(decode_proposal(&frame).unwrap(), proposed);
+    for (key, row) in rows {
+        assert_eq!(decode_row(&key, &encode_row(&row)).unwrap(), row);
+    }
+}
+
+#[test]
 fn the_bytes_of_a_ledger_after_a_rehearsal_do_not_change() {
     let mut ledger = tally::row::Ledger { level: 9, ..Default::default() };
     ledger.master_data.rehearsal_ended_at = Some(LogTime(300));

@@ -76,6 +76,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
+            | RowKey::Storage
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };
         assert_eq!(found.as_ref(), Some(expected), "{key:?}");

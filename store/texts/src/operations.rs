@@ -74,6 +74,23 @@ catalog! {
     attachments_without_majority(count):
         "{count} lampiran akan ada di kurang dari mayoritas; tunggu sampai simpul lain mengambilnya",
         "{count} attachments would be on less than a majority; wait until the others have fetched them";
+    attachments_still_moving(node):
+        "simpul {node} mungkin masih memegang foto yang belum pindah; selesaikan dulu `rakit attachments move`",
+        "node {node} may still hold photos that have not moved; finish `rakit attachments move` first";
+    bucket_failing(cause): "bucket tidak dapat dipakai: {cause}", "the bucket cannot be used: {cause}";
+    bucket_differs(url):
+        "foto klaster ini ada di {url}; perbaiki bucket.url, atau pakai --take-over bila seluruh isinya sudah disalin",
+        "this cluster's photos are in {url}; correct bucket.url, or add --take-over if you have copied all of it";
+    bucket_has_other_owner(cluster, epoch):
+        "bucket ini milik klaster {cluster}, epoch {epoch}; pilih awalan lain, atau pakai --take-over bila klaster itu sudah berakhir",
+        "the bucket belongs to cluster {cluster}, epoch {epoch}; choose another prefix, or add --take-over if that cluster has ended";
+    bucket_not_scrubbed(cluster, epoch):
+        "bucket ini milik klaster {cluster}, epoch {epoch}, jadi tidak diperiksa; bila klaster itu sudah berakhir, jalankan `rakit attachments move --to bucket --take-over`",
+        "the bucket belongs to cluster {cluster}, epoch {epoch}, so it is not scrubbed; if that one has ended, run `rakit attachments move --to bucket --take-over`";
+    bucket_needs_level(level): "bucket perlu tingkat fitur {level}; jalankan `rakit level raise --all`",
+        "a bucket needs feature level {level}; run `rakit level raise --all`";
+    storage_out_of_order(state): "langkah ini tidak dapat mengikuti keadaan {state}; jalankan lagi `rakit attachments move`",
+        "this step cannot follow the state {state}; run `rakit attachments move` again";
     attachments_not_reported(node):
         "simpul {node} hidup tetapi tidak melaporkan lampirannya; periksa diskanya, atau hentikan",
         "node {node} runs but does not report its attachments; check its disk, or stop it";

@@ -106,6 +106,8 @@ catalog! {
         "The attachment is not on enough nodes yet. Upload the same file again.";
     upload_disk_full(): "Ruang untuk lampiran habis di simpul ini; unggah di simpul lain dan hubungi operator.",
         "This node has no space for attachments; upload at another node, and notify the operator.";
+    bucket_unavailable(): "Penyimpanan foto sedang tidak tersedia; coba lagi sebentar lagi. Angka tetap dapat dikirim.",
+        "The photo storage is unavailable; try again shortly. Numbers can still be sent.";
     upload_late(): "Berkas tidak tiba pada waktunya; coba lagi di jaringan yang lebih baik.",
         "The file did not arrive in time; try again on a better network.";
     upload_cut(): "Berkas terputus di tengah jalan; unggah lagi.", "The file was cut off; upload it again.";

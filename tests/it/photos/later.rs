@@ -4,11 +4,21 @@ use kit::country::{CONTEST, stations};
 use tests::pictures::pdf;
 use tests::program;
 
-use super::{World, report, upload};
+use super::{World, object_store, report, upload};
 
 #[tokio::test]
 async fn what_is_found_later_is_not_served_any_more_and_its_form_stays() {
-    let world = World::new().await;
+    withdraws_infected_photos(&World::new().await, 3).await;
+}
+
+#[tokio::test]
+async fn one_rescan_of_the_bucket_withdraws_a_photo_at_every_node() {
+    let store = object_store().await;
+    withdraws_infected_photos(&World::in_bucket(3, &store, &[]).await, 1).await;
+}
+
+/// The command needs `passes` passes to see every copy.
+async fn withdraws_infected_photos(world: &World, passes: usize) {
     let officer = world.cluster.admin(0).await;
     let bytes = pdf("/Lang (penanda-yang-kelak-dikenal)", &[]);
     let uploaded = upload(&officer, "application/pdf", bytes.clone()).await.expect_status(201).json();
@@ -23,7 +33,8 @@ async fn what_is_found_later_is_not_served_any_more_and_its_form_stays() {
     let file = world.cluster.file_path();
     let rescan = ["attachments", "rescan", "--json", "--cluster", file.to_str().unwrap()];
     let told = program::rakit(rescan).await.expect_code(0).json();
-    assert_eq!(told["nodes"][2]["rescan"]["state"], "done", "{told}");
+    assert_eq!(told["nodes"].as_array().unwrap().len(), passes, "{told}");
+    assert_eq!(told["nodes"][passes - 1]["rescan"]["state"], "done", "{told}");
 
     world.clamd.set_signature("Uji.Kelak", b"penanda-yang-kelak-dikenal").unwrap();
     world.clamd.reload();
@@ -33,10 +44,12 @@ async fn what_is_found_later_is_not_served_any_more_and_its_form_stays() {
     })
     .await;
     let told = program::rakit(rescan).await.expect_code(3).json();
-    for node in 0..3 {
+    for node in 0..passes {
         let rescanned = &told["nodes"][node]["rescan"];
         assert_eq!(rescanned["found"][0], uploaded["sha256"], "{told}");
         assert!(rescanned["engine"].as_str().is_some_and(|engine| engine.starts_with("ClamAV")), "{told}");
+    }
+    for node in 0..3 {
         world.cluster.public(node, &path).await.expect_problem(410, "gone");
         let shown = world.cluster.public(node, &page).await.expect_status(200).json();
         assert_eq!(

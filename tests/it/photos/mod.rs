@@ -2,21 +2,28 @@
 //!
 //! The scanner is a real one, with signatures of the test's own.
 
+mod bucket;
+mod bucket_faults;
 mod hostile;
 mod intake;
 mod later;
+mod moving;
 mod shared;
 
 use std::path::{Path, PathBuf};
 
 use kit::clamd::Clamd;
+use kit::command::CommandOutput;
 use kit::country;
 use kit::form;
+use kit::seaweed::Seaweed;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tests::client::{Answer, Officer, send};
 use tests::cluster::Cluster;
-use tests::register;
+use tests::pictures::{photo, sha256};
+use tests::program::rakit;
+use tests::{register, wait};
 
 /// Scan timeout. It is short because some tests wait for it.
 const SCAN_MS: u64 = 5_000;
@@ -29,11 +36,51 @@ struct World {
 impl World {
     /// Three nodes with a register and one scanner.
     async fn new() -> Self {
+        Self::with(3, Vec::new()).await
+    }
+
+    async fn with(nodes: u16, mut settings: Vec<(String, String)>) -> Self {
         let clamd = Clamd::start().await.unwrap();
-        let settings = vec![clamd.setting(), ("RAKIT_SCANNER_DEADLINE_MS".to_owned(), SCAN_MS.to_string())];
-        let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;
+        settings.extend([clamd.setting(), ("RAKIT_SCANNER_DEADLINE_MS".to_owned(), SCAN_MS.to_string())]);
+        let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, settings).await;
         register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
         Self { cluster, clamd }
+    }
+
+    /// Nodes that keep their photos in the bucket of `store`.
+    async fn in_bucket(nodes: u16, store: &Seaweed, settings: &[(&str, &str)]) -> Self {
+        let more = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        let world = Self::with(nodes, store.settings().into_iter().chain(more).collect()).await;
+        drop(world.attachments(&["move", "--to", "bucket"]).await.expect_code(0));
+        world
+    }
+
+    /// Runs `rakit attachments`.
+    async fn attachments(&self, words: &[&str]) -> CommandOutput {
+        let file = self.cluster.file_path();
+        rakit([&["attachments"], words, &["--cluster", file.to_str().unwrap()]].concat()).await
+    }
+
+    /// A node's report of the storage.
+    async fn storage(&self, node: usize) -> Option<Value> {
+        Some(self.cluster.ops(node, "/api/v1/attachments/storage").await?.json())
+    }
+
+    /// The status of a download from a node's public listener. Panics if it has the wrong bytes.
+    async fn download(&self, public: &str, uploaded: &Value) -> u16 {
+        let url = format!("{public}/api/v1/attachments/{}?consistency=linearizable", name(uploaded));
+        let response = self.cluster.http().get(url).send().await.unwrap();
+        let (status, bytes) = (response.status().as_u16(), response.bytes().await.unwrap());
+        assert!(status != 200 || sha256(&bytes) == name(uploaded), "wrong bytes for {uploaded}");
+        status
+    }
+
+    async fn assert_served(&self, photos: &[Value]) {
+        for node in self.cluster.nodes() {
+            for uploaded in photos {
+                assert_eq!(self.download(&node.public, uploaded).await, 200, "node {}: {uploaded}", node.id);
+            }
+        }
     }
 
     fn data(&self, node: usize) -> PathBuf {
@@ -77,6 +124,39 @@ async fn upload(officer: &Officer, kind: &str, bytes: Vec<u8>) -> Answer {
 async fn report(officer: &Officer, station: &str, uploaded: &Value) -> u64 {
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([uploaded["sha256"]]);
-    let stored = officer.put(station, 0, &body).await.expect_status(201);
+    let key = uuid::Uuid::new_v4();
+    let stored = wait::until("a report", async || {
+        send(officer.put_request(station, 0, key, &body)).await.ok().filter(|answer| answer.status != 503)
+    });
+    let stored = stored.await.expect_status(201);
     stored.json()["receipt"]["index"].as_u64().expect("an index")
+}
+
+async fn object_store() -> Seaweed {
+    Seaweed::start(&std::env::temp_dir()).await.unwrap()
+}
+
+fn name(uploaded: &Value) -> &str {
+    uploaded["sha256"].as_str().unwrap()
+}
+
+/// The key of an upload in a folder of the test's bucket.
+fn key(folder: &str, name: &str) -> String {
+    format!("2029/{folder}/{}/{name}", &name[..2])
+}
+
+/// Uploads a photo that differs for each number. Retries like a phone.
+async fn upload_photo(officer: &Officer, number: u32) -> Value {
+    let answer = wait::until("an upload", async || {
+        Some(upload(officer, "image/jpeg", photo(number, (64 + number, 48))).await)
+            .filter(|answer| answer.status != 503)
+    });
+    answer.await.expect_status(201).json()
+}
+
+/// Uploads a photo and reports it with the form of the station of that number.
+async fn named_photo(officer: &Officer, number: u32) -> Value {
+    let uploaded = upload_photo(officer, number).await;
+    report(officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;
+    uploaded
 }

@@ -1,10 +1,10 @@
-//! A photo is uploaded at one node, attached at another and read at all.
+//! A photo is uploaded at one node, attached at another and read at all. Both kinds of storage pass the same test.
 
 use kit::country::{CONTEST, stations};
 use kit::form;
 use tests::pictures::{contains, photo, sha256, shown};
 
-use super::{World, report, upload};
+use super::{World, object_store, report, upload};
 
 async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
     let url = format!("{}{path}", world.cluster.nodes()[node].public);
@@ -14,11 +14,20 @@ async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
 }
 
 #[tokio::test]
-async fn a_photo_is_the_same_at_every_node_and_forgets_where_it_was_taken() {
-    let world = World::new().await;
+async fn photos_on_the_nodes_keep_the_contract() {
+    keeps_the_contract(&World::new().await, 1).await;
+}
+
+#[tokio::test]
+async fn photos_in_a_bucket_keep_the_contract() {
+    let store = object_store().await;
+    keeps_the_contract(&World::in_bucket(3, &store, &[]).await, 0).await;
+}
+
+/// Each node ends with `files_each` files on its disk.
+async fn keeps_the_contract(world: &World, files_each: usize) {
     let officer = world.cluster.admin(0).await;
     let came = photo(1, (640, 480));
-    assert!(contains(&came, b"Exif"), "the telephone wrote its note");
     let uploaded = upload(&officer, "image/jpeg", came.clone()).await.expect_status(201).json();
     assert_eq!(
         (uploaded["media_type"].as_str(), uploaded["scan"].as_str()),
@@ -37,25 +46,20 @@ async fn a_photo_is_the_same_at_every_node_and_forgets_where_it_was_taken() {
         assert_eq!(shown["attachments"][0]["media_type"], "image/jpeg");
         assert_eq!(shown["attachments"][0]["size"], uploaded["size"]);
     }
-    let (status, first) = bytes_at(&world, 0, &path).await;
+    let (status, first) = bytes_at(world, 0, &path).await;
     assert_eq!((status, sha256(&first)), (200, uploaded["sha256"].as_str().unwrap().to_owned()));
-    assert!(!contains(&first, b"Exif") && !contains(&first, b"II*"), "the place is gone");
-    let upright = shown(&first);
-    assert_eq!(upright.dimensions(), (480, 640), "turned as the telephone was held");
-    assert!(upright.get_pixel(240, 100)[0] > 200 && upright.get_pixel(240, 540)[2] > 200);
+    assert_cleaned(&came, &first);
 
     for node in 0..3 {
-        assert_eq!(bytes_at(&world, node, &path).await, (200, first.clone()), "node {node}");
+        assert_eq!(bytes_at(world, node, &path).await, (200, first.clone()), "node {node}");
         let files = world.stored(node);
-        assert_eq!(files.len(), 1, "node {node}: {files:?}");
-        std::fs::remove_file(&files[0]).unwrap();
-        assert_eq!(bytes_at(&world, node, &path).await, (200, first.clone()), "node {node} fetched it again");
+        assert_eq!(files.len(), files_each, "node {node}: {files:?}");
+        for file in files {
+            std::fs::remove_file(file).unwrap();
+        }
+        assert_eq!(bytes_at(world, node, &path).await, (200, first.clone()), "node {node} fetched it again");
     }
-    let answer = world.cluster.public(2, &path).await;
-    assert!(answer.header("cache-control").contains("immutable"), "{:?}", answer.headers);
-    assert!(answer.header("content-disposition").starts_with("attachment"), "{:?}", answer.headers);
-    assert_eq!(answer.header("x-content-type-options"), "nosniff");
-    assert!(answer.header("content-security-policy").contains("sandbox"));
+    assert_download_headers(world, &path).await;
 
     // The same photo yields the same attachment. A form cannot refer to a photo that was never uploaded.
     let again = upload(&other, "image/jpeg", came).await.expect_status(201).json();
@@ -63,4 +67,20 @@ async fn a_photo_is_the_same_at_every_node_and_forgets_where_it_was_taken() {
     let mut body = form::body(&form::of_votes([90, 60, 40], 5));
     body["attachments"] = serde_json::json!(["ab".repeat(32)]);
     other.put(&stations()[1], 0, &body).await.expect_problem(422, "invalid-form");
+}
+
+fn assert_cleaned(came: &[u8], stored: &[u8]) {
+    assert!(contains(came, b"Exif"), "the telephone wrote its note");
+    assert!(!contains(stored, b"Exif") && !contains(stored, b"II*"), "the place is gone");
+    let upright = shown(stored);
+    assert_eq!(upright.dimensions(), (480, 640), "turned as the telephone was held");
+    assert!(upright.get_pixel(240, 100)[0] > 200 && upright.get_pixel(240, 540)[2] > 200);
+}
+
+async fn assert_download_headers(world: &World, path: &str) {
+    let answer = world.cluster.public(2, path).await;
+    assert!(answer.header("cache-control").contains("immutable"), "{:?}", answer.headers);
+    assert!(answer.header("content-disposition").starts_with("attachment"), "{:?}", answer.headers);
+    assert_eq!(answer.header("x-content-type-options"), "nosniff");
+    assert!(answer.header("content-security-policy").contains("sandbox"));
 }

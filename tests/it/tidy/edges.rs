@@ -13,6 +13,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("tlog", &[]),
     ("transparency", &["tally", "tlog"]),
     ("store", &["tally"]),
+    ("bucket", &["store", "tally"]),
     ("cluster", &["store", "tally", "texts"]),
     ("table", &[]),
     ("sms", &["tally"]),
@@ -40,7 +41,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
         ],
     ),
     // These two and `chaos` name no crate with pages or routes, so a change there does not rebuild them.
-    ("node-setup", &["api-contract", "api-http", "cluster", "store", "tally", "texts"]),
+    ("node-setup", &["api-contract", "api-http", "bucket", "cluster", "store", "tally", "texts"]),
     (
         "node-tools",
         &[
@@ -65,6 +66,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "api-http",
             "api-reads",
             "api-site",
+            "bucket",
             "cluster",
             "node-setup",
             "node-tools",
@@ -88,6 +90,7 @@ const FENCES: &[(&str, &[&str])] = &[
     ("openraft", &["cluster"]),
     ("openraft-rt", &["cluster"]),
     ("openraft-rt-tokio", &["cluster"]),
+    ("object_store", &["bucket"]),
     ("calamine", &["table"]),
     ("axum", &["api", "api-desk", "api-site"]),
     // Only the traits that make a problem a response and an address an extractor.

@@ -118,6 +118,11 @@ impl Clamd {
         table.lines().filter(|line| line.ends_with(&socket)).count() > 1
     }
 
+    /// Its PID, while it runs.
+    pub fn pid(&self) -> Option<u32> {
+        self.process.as_ref().map(Process::id)
+    }
+
     /// Sends it a signal.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
         self.process.as_ref().ok_or(io::ErrorKind::NotFound)?.signal(signal)

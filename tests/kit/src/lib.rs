@@ -1,4 +1,4 @@
-//! The test kit of `tests` and `chaos`: starts nodes, `clamd` and etcd as real processes, and defines the sample
+//! The test kit of `tests` and `chaos`: starts nodes, `clamd`, SeaweedFS and etcd as real processes, and defines the sample
 //! country that they are loaded with.
 //!
 //! Invariant: the kit shares no code with the product. It knows only its command line, files and HTTP. Every process
@@ -20,6 +20,7 @@ pub mod invitation;
 pub mod node;
 pub mod ports;
 pub mod process;
+pub mod seaweed;
 pub mod tls;
 pub mod wait;
 

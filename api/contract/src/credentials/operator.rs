@@ -47,8 +47,15 @@ impl OperatorRole {
     /// The lowest role that may send this request.
     #[must_use]
     pub fn needed_for(method: &Method, path: &str) -> Self {
-        const VIEWS: [&str; 6] =
-            ["cluster", "cluster/epochs", "state-hash", "state-hash/points", "attachments/rescan", "log"];
+        const VIEWS: [&str; 7] = [
+            "cluster",
+            "cluster/epochs",
+            "state-hash",
+            "state-hash/points",
+            "attachments/rescan",
+            "attachments/storage",
+            "log",
+        ];
         match path.strip_prefix("/api/v1/") {
             Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,
             _ if !matches!(*method, Method::GET | Method::HEAD) => Self::Admin,

@@ -42,6 +42,7 @@ pub mod sms;
 pub mod stations;
 pub mod status;
 pub mod steps;
+pub mod storage;
 pub mod submission;
 pub mod text;
 pub mod trend;

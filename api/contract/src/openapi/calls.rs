@@ -264,7 +264,10 @@ pub(super) fn master_data() -> Vec<Call> {
 
 pub(super) fn photos() -> Vec<Call> {
     const RESCAN: &str = "/api/v1/attachments/rescan";
-    let answers: &'static [(&str, Option<&str>)] = &[("200", None), ("404", None), ("410", None)];
+    const STORAGE: &str = "/api/v1/attachments/storage";
+    let answers: &'static [(&str, Option<&str>)] =
+        &[("200", None), ("302", None), ("404", None), ("410", None)];
+    let storage: &'static [(&str, Option<&str>)] = &[("200", Some("StorageStatus"))];
     vec![
         read("/api/v1/attachments/{sha256}", "Foto atau pindaian formulir", answers),
         Call {
@@ -284,6 +287,21 @@ pub(super) fn photos() -> Vec<Call> {
         Call {
             listeners: OFFICER_AND_OPS,
             ..write(RESCAN, "Periksa ulang semua lampiran simpul ini", None, &[("202", Some("Rescanned"))])
+        },
+        Call { listeners: OPS, query: &[], ..read(STORAGE, "Tempat penyimpanan lampiran", storage) },
+        Call {
+            method: HttpMethod::Put,
+            listeners: OPS,
+            ..write(STORAGE, "Mulai atau akhiri pemindahan lampiran", Some("StorageBody"), storage)
+        },
+        Call {
+            listeners: OPS,
+            ..write(
+                "/api/v1/attachments/storage/check",
+                "Coba bucket dari simpul ini",
+                None,
+                &[("204", None)],
+            )
         },
         write(
             "/api/v1/pages/reload",

@@ -98,6 +98,8 @@ fn schemas() -> Vec<(String, RefOr<Schema>)> {
 fn register_ops(schemas: &mut Vec<(String, RefOr<Schema>)>) {
     register::<dto::cluster::Cluster>(schemas);
     register::<dto::cluster::MemberBody>(schemas);
+    register::<dto::storage::StorageBody>(schemas);
+    register::<dto::storage::StorageStatus>(schemas);
     register::<dto::rollout::Rollout>(schemas);
     register::<dto::log::LogSettings>(schemas);
     register::<dto::witnesses::WitnessBody>(schemas);

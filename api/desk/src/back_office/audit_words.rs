@@ -1,7 +1,7 @@
 //! The audit log's names in Indonesian. An unknown name is shown as it is.
 
 /// Events, by their names in the API.
-pub(super) const EVENTS: [(&str, &str); 30] = [
+pub(super) const EVENTS: [(&str, &str); 31] = [
     ("signed_in", "Masuk"),
     ("signed_out", "Keluar"),
     ("sign_in_failed", "Gagal masuk"),
@@ -32,6 +32,7 @@ pub(super) const EVENTS: [(&str, &str); 30] = [
     ("witness_changed", "Saksi log didaftarkan"),
     ("witness_removed", "Saksi log dihapus"),
     ("log_key_changed", "Kunci log diganti"),
+    ("storage_changed", "Penyimpanan foto diubah"),
 ];
 
 const DETAILS: [(&str, &str); 28] = [

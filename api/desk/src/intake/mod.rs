@@ -36,7 +36,7 @@ use tokio::sync::Semaphore;
 
 /// Maximum stored length of the scanner's name and signature version, in bytes.
 const ENGINE_BYTES_MAX: usize = 100;
-/// Chunk size for reads from quarantine and writes to the store.
+/// Chunk size for reads from quarantine.
 const PART_BYTES: usize = 256 * 1024;
 /// Memory for a file of any type but JPEG. Its header does not show how far its compressed parts expand.
 const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
@@ -83,7 +83,7 @@ fn wrong_type() -> Problem {
     Problem::with_detail(Code::UnsupportedMediaType, texts::upload_type_wrong())
 }
 
-/// Runs the whole pipeline. Returns once a majority of nodes has stored the attachment.
+/// Runs the whole pipeline. Returns once the attachment is stored durably.
 pub async fn receive(
     intake: &Intake,
     ports: &Ports,
@@ -92,8 +92,7 @@ pub async fn receive(
     body: Body,
 ) -> Result<AttachmentInfo, Problem> {
     let mut slot = intake.upload_slots.take(account)?;
-    // Check for disk space before receiving the body.
-    let mut upload = ports.attachments.begin().await?;
+    ports.attachments.admit()?;
     let mut waiting = ports.scratch.begin().await?;
     let size = arrival::receive(body, &mut slot, waiting.as_mut()).await?;
     let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), intake.processing.acquire());
@@ -115,10 +114,7 @@ pub async fn receive(
         check_whole_file(intake, waiting.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
     let (media_type, bytes) = cleaned.await?.map_err(|fault| fault.problem())?;
     drop(waiting);
-    for part in bytes.chunks(PART_BYTES) {
-        upload.write(part).await?;
-    }
-    Ok(upload.finish(media_type, Some(scan)).await?)
+    Ok(ports.attachments.store(bytes, media_type, scan).await?)
 }
 
 /// Runs a check of the whole file on a decoder thread. The file is loaded only once its `size` and the `memory` of the

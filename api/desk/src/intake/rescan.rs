@@ -79,8 +79,8 @@ impl Rescan {
     async fn scan_one(&self, ports: &Ports, id: AttachmentId) -> Result<(), String> {
         let reader = match ports.attachments.open(id).await {
             Ok(reader) => reader,
-            // Deleted since it was listed, because no form refers to it.
-            Err(AttachmentError::Unknown) => return Ok(()),
+            // Deleted since it was listed, because no form refers to it. A damaged one is not served.
+            Err(AttachmentError::Unknown | AttachmentError::Damaged) => return Ok(()),
             Err(error) => return Err(error.to_string()),
         };
         let info = reader.info();
@@ -92,7 +92,7 @@ impl Rescan {
         self.note(&info, &finding);
         let scan = Some(scan_of(finding, ports.queries.now()));
         let noted = ports.attachments.rescanned(AttachmentInfo { scan, ..info }).await;
-        noted.map(|_| ()).map_err(|error| error.to_string())
+        noted.map_err(|error| error.to_string())
     }
 
     fn note(&self, info: &AttachmentInfo, finding: &Finding) {

@@ -1,13 +1,17 @@
 //! Ports for uploading, scanning and serving attachments.
 //!
 //! Invariant: bytes are streamed in chunks. An upload stays in quarantine until the scanner has read all of it, and is
-//! acknowledged once a majority has it on disk. A reader serves only bytes that were verified against their hash.
+//! acknowledged once a majority of the nodes or the bucket has it. A reader serves only bytes that were verified against their hash.
 
 use api_contract::dto::attachments::LostAttachments;
+use api_contract::dto::storage::StorageStatus;
 use api_contract::media::MediaType;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tally::ids::{AttachmentId, LogTime};
+use tally::storage::Storage;
+
+use super::OperationError;
 
 /// The result of one virus scan.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -45,24 +49,18 @@ pub enum AttachmentError {
     /// Too few nodes stored it, or none answered in time. A retry may succeed.
     #[error("{0}")]
     Unavailable(String),
+    /// The bucket sent wrong bytes, and there is no other copy.
+    #[error("the attachment is damaged")]
+    Damaged,
+    /// The bucket fails. A retry may succeed.
+    #[error("{0}")]
+    Bucket(String),
     /// This node lacks disk space for more attachments.
     #[error("too little disk space for attachments")]
     DiskFull,
     /// The disk of this node failed.
     #[error("the attachment store failed: {0}")]
     Store(String),
-}
-
-/// An upload in progress. Dropping it discards the bytes.
-pub trait AttachmentUpload: Send {
-    /// Appends bytes.
-    fn write<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, Result<(), AttachmentError>>;
-    /// Completes the upload. Resolves once a majority has it on disk.
-    fn finish(
-        self: Box<Self>,
-        media_type: MediaType,
-        scan: Option<AttachmentScan>,
-    ) -> BoxFuture<'static, Result<AttachmentInfo, AttachmentError>>;
 }
 
 /// Bytes that are read in chunks.
@@ -109,10 +107,19 @@ pub trait Scanner: Send + Sync + 'static {
     fn scan<'a>(&'a self, content: &'a dyn Content) -> BoxFuture<'a, Result<Finding, ScannerError>>;
 }
 
-/// Photos and scans of forms.
+/// Photos and scans of forms, on the nodes or in a bucket.
 pub trait Attachments: Send + Sync + 'static {
-    /// Starts an upload.
-    fn begin(&self) -> BoxFuture<'_, Result<Box<dyn AttachmentUpload>, AttachmentError>>;
+    /// Fails if an upload would be refused now, so that its body need not be received.
+    fn admit(&self) -> Result<(), AttachmentError>;
+    /// Stores an upload. Resolves once a majority has it on disk, or the bucket has confirmed it.
+    fn store(
+        &self,
+        bytes: Bytes,
+        media_type: MediaType,
+        scan: AttachmentScan,
+    ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>>;
+    /// Where a CDN serves the attachment. `None` without a CDN, or unless the bucket has a copy that may be served.
+    fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;
     /// Opens an attachment, fetching it from another node if it is missing here. Use [`super::StateView`] to check that
     /// an accepted form refers to it.
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>>;
@@ -122,7 +129,7 @@ pub trait Attachments: Send + Sync + 'static {
         &self,
         ids: Vec<AttachmentId>,
     ) -> BoxFuture<'_, Result<Vec<Option<AttachmentInfo>>, AttachmentError>>;
-    /// Lists about `limit` of this node's attachments, in order, starting after the given one.
+    /// Lists about `limit` attachments of this node and of the bucket, in order, starting after the given one.
     fn list(
         &self,
         after: Option<AttachmentId>,
@@ -130,6 +137,12 @@ pub trait Attachments: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>>;
     /// Asks all nodes about the next page of the attachments that accepted forms name.
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
-    /// Replaces the stored scan result on this node. Returns whether the attachment is here.
-    fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<bool, AttachmentError>>;
+    /// Replaces the stored scan result on this node, and a different verdict in the bucket.
+    fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;
+    /// Where attachments are stored, and this node's part of a move.
+    fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>>;
+    /// Tries the bucket of this node's settings.
+    fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>>;
+    /// Begins or ends a move for the whole cluster.
+    fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>>;
 }

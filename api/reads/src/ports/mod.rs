@@ -23,8 +23,8 @@ use tally::region::RegionCode;
 use tokio::time::Instant;
 
 pub use attachments::{
-    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, AttachmentUpload, Attachments,
-    Content, Finding, Scanner, ScannerError, Scratch, ScratchFile,
+    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
+    Scanner, ScannerError, Scratch, ScratchFile,
 };
 pub use backups::{Backups, OfferedBackup};
 pub use diagnostics::Diagnostics;

@@ -46,6 +46,8 @@ pub struct NodeSummary {
     pub attachments_lost: u64,
     /// The virus scanner's error, if its last scan failed recently.
     pub scanner_failure: Option<String>,
+    /// Why this node cannot use the bucket.
+    pub bucket_failure: Option<String>,
 }
 
 /// One line of a health check.

@@ -20,6 +20,8 @@ use self::encoding::Encoding;
 
 /// The content security policy of all pages: only same-origin styles, scripts, images and data.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+/// [`POLICY`] with the origin of a CDN, which browsers check after a redirect too.
+static CDN_POLICY: OnceLock<String> = OnceLock::new();
 /// The policy of the pages that other sites may embed. They have no form.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
 /// Caches may serve results for 2 s, for 30 s more while revalidating, and for a day if no node responds.
@@ -271,6 +273,16 @@ fn variant_tagged(kind: Kind, etag: HeaderValue, encoding: Encoding, body: Ready
     Variant { encoding, body, etag, whole, unchanged }
 }
 
+/// Lets the pages of this process show photos from a CDN. Call it before the first page is rendered. `origin` is a scheme
+/// and a host, in visible ASCII.
+pub fn allow_photos_from(origin: &str) {
+    CDN_POLICY.get_or_init(|| POLICY.replacen("img-src 'self'", &format!("img-src 'self' {origin}"), 1));
+}
+
+fn policy() -> &'static str {
+    CDN_POLICY.get().map_or(POLICY, String::as_str)
+}
+
 /// The headers of a page in one encoding.
 fn headers(kind: Kind, encoding: Encoding, etag: &HeaderValue) -> HeaderMap {
     // Reserve space for the per-response headers to avoid a reallocation.
@@ -283,7 +295,7 @@ fn headers(kind: Kind, encoding: Encoding, etag: &HeaderValue) -> HeaderMap {
     set(header::VARY, "Accept-Encoding");
     set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
     if kind != Kind::Json {
-        set(header::CONTENT_SECURITY_POLICY, if kind == Kind::Embedded { EMBEDDED_POLICY } else { POLICY });
+        set(header::CONTENT_SECURITY_POLICY, if kind == Kind::Embedded { EMBEDDED_POLICY } else { policy() });
         set(header::REFERRER_POLICY, "no-referrer");
     }
     if let Some(name) = encoding.name() {

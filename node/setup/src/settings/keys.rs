@@ -5,7 +5,7 @@
 use crate::text;
 
 /// Every settings key, in the order of the file. Its variable is `RAKIT_` and the name in capitals with `_` for `.`.
-pub const KEYS: [&str; 48] = [
+pub const KEYS: [&str; 57] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -50,6 +50,15 @@ pub const KEYS: [&str; 48] = [
     "scanner.scans_max",
     "sms.numbers",
     "site.leader_map",
+    "bucket.url",
+    "bucket.endpoint",
+    "bucket.region",
+    "bucket.virtual_hosted",
+    "bucket.ca",
+    "bucket.credentials_file",
+    "bucket.instance_credentials",
+    "bucket.cdn_url",
+    "bucket.keep_unnamed_s",
     "telemetry.format",
     "telemetry.filter",
     "telemetry.otlp_endpoint",

@@ -71,6 +71,8 @@ pub fn load(path: &Path, flags: &[String]) -> Result<Settings, Failure> {
     .chain(&mut settings.tls.crl)
     .chain(&mut settings.tls.common_certificate)
     .chain(&mut settings.tls.common_key)
+    .chain(&mut settings.bucket.ca)
+    .chain(&mut settings.bucket.credentials_file)
     {
         *relative = directory.join(&*relative);
     }
@@ -120,13 +122,23 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
     let mut parts = change.key.split('.').peekable();
     while let Some(part) = parts.next() {
         if parts.peek().is_none() {
-            let numeric = ["limits.", "log.", "scrub.", "attachments.", "scanner.", "telemetry.otlp_percent"]
-                .iter()
-                .any(|section| change.key.starts_with(section));
+            let numeric = [
+                "limits.",
+                "log.",
+                "scrub.",
+                "attachments.",
+                "scanner.",
+                "bucket.keep_",
+                "telemetry.otlp_percent",
+            ]
+            .iter()
+            .any(|section| change.key.starts_with(section));
             let number = numeric.then(|| change.value.parse::<i64>().ok()).flatten().map(Value::Integer);
             let answer = [
                 "tls.public",
                 "site.leader_map",
+                "bucket.virtual_hosted",
+                "bucket.instance_credentials",
                 "listeners.public.proxy_protocol",
                 "listeners.officer.proxy_protocol",
             ];
@@ -220,6 +232,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     scrub(settings, name)?;
     scanner(settings, name)?;
     sms(settings, name)?;
+    settings.bucket.check(name)?;
     let listeners = &settings.listeners;
     let public = ("public", &listeners.public, &["http://", "https://"][..]);
     let officer = listeners.officer.as_ref().map(|officer| ("officer", officer, &["https://"][..]));

@@ -75,6 +75,8 @@ fn every_key_of_the_file_is_listed_and_can_be_overridden() {
     let content = format!(
         "{content}\n[telemetry]\notlp_endpoint = \"http://127.0.0.1:4318\"\notlp_percent = 5\n[sms]\nnumbers = '9168'\n[site]\nleader_map = false\n"
     );
+    let content = content
+        + "[bucket]\nurl = 's3://foto'\nendpoint = 'https://s3.example'\nca = 'a'\ncredentials_file = 'b'\n";
     let settings = parse(&content, "rakit.toml", &limits).expect("valid");
     let mut found = Vec::new();
     let values = Value::try_from(settings).expect("serialises");

@@ -4,6 +4,7 @@
 //! relations between values hold. Flags override the environment, which overrides the file.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+mod bucket;
 mod keys;
 mod load;
 pub mod log_filter;
@@ -11,6 +12,7 @@ pub mod scanner_address;
 mod sections;
 mod write;
 
+pub use bucket::Bucket;
 pub use keys::{KEYS, misspelt_variables};
 pub use load::{Override, load, parse};
 pub use sections::{

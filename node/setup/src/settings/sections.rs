@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use super::bucket::Bucket;
 use crate::failure::Failure;
 use crate::text;
 
@@ -42,18 +43,12 @@ pub struct Settings {
     /// `[site]`. Left out while unchanged, for the same reason.
     #[serde(default, skip_serializing_if = "Site::is_default")]
     pub site: Site,
+    /// `[bucket]`. The same.
+    #[serde(default, skip_serializing_if = "Bucket::is_default")]
+    pub bucket: Bucket,
     /// `[telemetry]`
     #[serde(default)]
     pub telemetry: Telemetry,
-}
-
-impl Settings {
-    /// The settings of a file that has only the required sections.
-    #[must_use]
-    pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
-        let (timers, limits, log, scrub, attachments, scanner, sms, site, telemetry) = Default::default();
-        Self { node, listeners, tls, timers, limits, log, scrub, attachments, scanner, sms, site, telemetry }
-    }
 }
 
 /// Which node this is and where its data lies.

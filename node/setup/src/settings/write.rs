@@ -1,4 +1,4 @@
-//! Writes settings as a file.
+//! Makes new settings, and writes them as a file.
 //!
 //! Invariant: the file has no key with its default value. So a later release's defaults apply, an earlier release meets
 //! no unknown key, and a default that depends on the machine is not copied from another one.
@@ -6,7 +6,7 @@
 use toml::{Table, Value};
 
 use super::keys::KEYS;
-use super::sections::Settings;
+use super::sections::{Listeners, Node, Settings, Tls};
 use crate::failure::Failure;
 
 /// Removes a dotted key, and a table that is then empty.
@@ -21,6 +21,28 @@ fn remove(table: &mut Table, key: &str) {
 }
 
 impl Settings {
+    /// The settings of a file that has only the required sections.
+    #[must_use]
+    pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
+        let (timers, limits, log, scrub, attachments, scanner, sms, site, bucket, telemetry) =
+            Default::default();
+        Self {
+            node,
+            listeners,
+            tls,
+            timers,
+            limits,
+            log,
+            scrub,
+            attachments,
+            scanner,
+            sms,
+            site,
+            bucket,
+            telemetry,
+        }
+    }
+
     /// The shortest file that gives these settings.
     pub fn to_file(&self) -> Result<String, Failure> {
         let failed = |error: toml::ser::Error| Failure::failed(error.to_string());

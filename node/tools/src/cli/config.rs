@@ -90,6 +90,7 @@ fn check(file: &Path, set: &[String], output: &Output) -> Result<(), Failure> {
 fn findings(settings: &Settings) -> Findings {
     let mut findings = Findings { warnings: settings::misspelt_variables(), ..Findings::default() };
     findings.faults.extend(file_system::check(&settings.node.data).err().map(|failure| failure.to_string()));
+    findings.faults.extend(check_bucket(settings).err().map(|failure| failure.to_string()));
     if let Some((path, error)) =
         settings.tls.paths().find_map(|path| Some((path, OpenFile::open(path).err()?)))
     {
@@ -114,6 +115,21 @@ fn findings(settings: &Settings) -> Findings {
         }
     }
     findings
+}
+
+/// Tries a write, a read and a list. An edge needs no right to write.
+fn check_bucket(settings: &Settings) -> Result<(), Failure> {
+    if settings.bucket.url.is_empty() {
+        return Ok(());
+    }
+    let is_edge = NodeTls::load(&settings.tls).is_ok_and(|tls| tls.name.edge);
+    block_on(async {
+        let bucket = node_setup::bucket::connect(&settings.bucket, tokio::runtime::Handle::current())?;
+        bucket
+            .check(!is_edge)
+            .await
+            .map_err(|error| Failure::unavailable(format!("{}: {error}", bucket.url())))
+    })
 }
 
 /// Peer addresses by number: from the founding plan, or from this node if it runs.

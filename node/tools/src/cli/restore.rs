@@ -83,7 +83,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
     let photos = planned.first().map(|node| photos::copy(&arguments.dir, &node.data, output)).transpose()?;
-    let photos_lost = planned.first().map_or(Ok(0), |node| count_lost_photos(&node.data))?;
+    let photos_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_photos(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
     let (context, tunnels) = blueprint.context(&made, admin);
@@ -125,19 +125,27 @@ fn settings_line(model: Option<&settings::Settings>) -> String {
             "all settings have their defaults, also proxies, limits and SMS numbers; --settings FILE takes over the old ones\n"
         );
     };
-    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key).map(|path| path.display());
+    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key);
+    let files =
+        files.chain(&model.bucket.ca).chain(&model.bucket.credentials_file).map(|path| path.display());
     files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()
 }
 
-/// Counts the photos that the new data names and lacks.
-pub(super) fn count_lost_photos(data: &Path) -> Result<u64, Failure> {
+/// Counts the photos that the new data names and lacks. `None` if they are in a bucket.
+pub(super) fn count_lost_photos(data: &Path) -> Result<Option<u64>, Failure> {
     let disk = RocksDisk::new(data);
     store::restore::lost_attachments(&disk, std::slice::from_ref(&disk))
         .map_err(|error| data::refused(&error))
 }
 
 /// With its line break; empty if no photo is lost.
-pub(super) fn lost_photos_line(count: u64) -> String {
+pub(super) fn lost_photos_line(count: Option<u64>) -> String {
+    let Some(count) = count else {
+        return text!(
+            "foto ada di bucket dan tidak diperiksa; simpul baru perlu [bucket]. Hanya bila klaster lama sudah berakhir, bukan dalam latihan: `rakit attachments move --to bucket --take-over`\n",
+            "the photos are in a bucket and were not checked; the new nodes need [bucket]. Only if the old cluster has ended, never in a drill: `rakit attachments move --to bucket --take-over`\n"
+        );
+    };
     if count == 0 {
         return String::new();
     }

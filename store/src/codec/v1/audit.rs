@@ -3,6 +3,7 @@
 use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation};
 
 use super::amendments::{SubjectV1, ValueChangeV1};
+use super::rows::StorageV1;
 use super::{ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
@@ -63,6 +64,7 @@ choice! {
         // From level 9 on.
         21 => WitnessChanged { name: String, key: Option<String> },
         22 => LogKeyChanged { node: u64, key: [u8; 32] },
+        23 => StorageChanged { storage: StorageV1, url: String },
     }
 }
 

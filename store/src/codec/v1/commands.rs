@@ -10,7 +10,7 @@ use super::audit::ObservationV1;
 use super::complaints::NewComplaintV1;
 use super::form::{FormV1, SubmissionV1};
 use super::log::LogCommandV1;
-use super::rows::{ContestV1, EarlierResultV1, SeatPlanV1, SecondFactorV1};
+use super::rows::{ContestV1, EarlierResultV1, SeatPlanV1, SecondFactorV1, StorageV1};
 use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
@@ -135,6 +135,7 @@ choice! {
         31 => Log(command: LogCommandV1),
         // From level 9 on.
         32 => SetSmsKey(key: [u8; 32]),
+        33 => SetStorage { storage: StorageV1, url: String },
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

@@ -23,7 +23,7 @@ pub(super) use outcomes::AnswersV1;
 pub(super) use rows::{
     AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, LedgerV1,
     NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, RequestRecordV1, SeatPlanV1, SessionV1,
-    SmsKeyV1, StationV1, TallyV1,
+    SmsKeyV1, StationV1, StorageChoiceV1, TallyV1,
 };
 
 use tally::account::{Role, Scope};

@@ -11,6 +11,7 @@ use tally::region::Region;
 use tally::row::{Change, Ledger, NodeRelease, QueuedRequest, RememberedAnswer, RequestRecord};
 use tally::seats::{ConstituencySeats, SeatPlan};
 use tally::station::{Event, Reading, Readings, Station, Tally};
+use tally::storage::{Storage, StorageChoice};
 
 use super::form::{FlagV1, FormV1};
 use super::outcomes::OutcomeV1;
@@ -309,4 +310,19 @@ record! {
         hash: u128,
         given_up: Vec<u64>,
     }
+}
+
+choice! {
+    /// See [`Storage`].
+    StorageV1 for Storage {
+        1 => Nodes,
+        2 => MovingToBucket,
+        3 => Bucket,
+        4 => MovingToNodes,
+    }
+}
+
+record! {
+    /// See [`StorageChoice`]; from level 9 on.
+    StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 }
 }

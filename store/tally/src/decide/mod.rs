@@ -41,6 +41,7 @@ mod rights;
 mod set_password;
 mod set_second_factor;
 mod set_sms_key;
+mod set_storage;
 mod sums;
 mod tallying;
 
@@ -236,6 +237,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::DefineEarlier { .. } => crate::earlier::EARLIER_LEVEL,
         Command::Log(_) => LOG_LEVEL,
         Command::SetSmsKey(_) => SMS_KEY_LEVEL,
+        Command::SetStorage { .. } => crate::storage::BUCKET_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -306,6 +308,7 @@ fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandResu
         }
         Command::SetSecondFactor(factor) => set_second_factor::decide(&caller, draft, factor.as_ref()),
         Command::SetSmsKey(key) => set_sms_key::decide(&caller, draft, *key),
+        Command::SetStorage { storage, url } => set_storage::decide(case, &caller, draft, (*storage, url)),
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, (*node, release)),
         Command::Log(command) => log::decide(case, &caller, draft, command),

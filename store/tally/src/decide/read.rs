@@ -127,6 +127,7 @@ impl<'a> Rows<'a> {
         station(code: StationCode) -> Station = Station, RowKey::Station(code);
         contest(id: ContestId) -> Contest = Contest, RowKey::Contest(id);
         log() -> LogState = Log, RowKey::Log;
+        storage() -> crate::storage::StorageChoice = Storage, RowKey::Storage;
         signatures() -> Signatures = Signatures, RowKey::Signatures;
         change(index: u64, item: u16) -> Change = Change, RowKey::Change(index, item);
         seat_plan(election: ContestId) -> SeatPlan = SeatPlan, RowKey::SeatPlan(election);

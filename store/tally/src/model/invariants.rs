@@ -187,6 +187,7 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::Amendment(..), Row::Amendment(_))
             | (RowKey::LogNode(..), Row::LogNode(_))
             | (RowKey::Signatures, Row::Signatures(_))
+            | (RowKey::Storage, Row::Storage(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::SetAside(contest, station), Row::SetAside(tally)) => {
                 self.set_aside(*contest, *station, tally);
@@ -206,12 +207,7 @@ impl<'a, S: Source> Check<'a, S> {
             (RowKey::Change(..), Row::Change(change)) => self.change(*change),
             (RowKey::Log, Row::Log(_)) => self.must(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),
-            (RowKey::Username(name), Row::Username(id)) => {
-                let account = self.rows.row(&RowKey::Account(*id));
-                let known =
-                    matches!(account.as_deref(), Some(Row::Account(account)) if account.username == *name);
-                self.must(known, Violation::Account(*id));
-            }
+            (RowKey::Username(name), Row::Username(id)) => self.username(name, *id),
             (RowKey::Session(id), Row::Session(session)) => {
                 let owned = self.has(&RowKey::Account(session.account));
                 self.must(owned && session.id == *id, Violation::Session(*id));
@@ -246,6 +242,12 @@ impl<'a, S: Source> Check<'a, S> {
             }
             _ => self.found.push(Violation::Kind(key.clone())),
         }
+    }
+
+    fn username(&mut self, name: &str, id: AccountId) {
+        let account = self.rows.row(&RowKey::Account(id));
+        let known = matches!(account.as_deref(), Some(Row::Account(account)) if account.username == name);
+        self.must(known, Violation::Account(id));
     }
 
     fn change(&mut self, change: Change) {

@@ -228,6 +228,11 @@ pub trait StateQueries {
         Ok(found)
     }
 
+    /// Where attachments are stored.
+    fn storage(&self) -> Result<crate::storage::StorageChoice, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Storage)?, Storage).unwrap_or_default())
+    }
+
     /// The event that named an attachment first; `None` while no accepted form names it.
     fn attachment(&self, id: AttachmentId) -> Result<Option<Change>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Attachment(id))?, Attachment))

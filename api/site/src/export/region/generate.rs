@@ -130,6 +130,8 @@ fn on_disk(error: &AttachmentError) -> Failure {
         AttachmentError::Unknown
         | AttachmentError::Refused(_)
         | AttachmentError::Unavailable(_)
+        | AttachmentError::Damaged
+        | AttachmentError::Bucket(_)
         | AttachmentError::Store(_) => failed(error),
     }
 }

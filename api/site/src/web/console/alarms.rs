@@ -135,6 +135,13 @@ fn of_this_node(Situation { words, now, cluster, summary, memory }: &Situation) 
         );
         alarms.push(Alarm { quoted: Some(cause.clone()), ..Alarm::new(Tone::Bad, text) });
     }
+    if let Some(cause) = &summary.bucket_failure {
+        let text = words.pick(
+            "bucket foto bermasalah, jadi foto dapat tertahan di HP petugas; lihat `rakit attachments status`",
+            "the bucket of photos has a fault, so photos may wait on the phones; see `rakit attachments status`",
+        );
+        alarms.push(Alarm { quoted: Some(cause.clone()), ..Alarm::new(Tone::Bad, text) });
+    }
     if summary.attachments_lost > 0 {
         let lost = words.count(summary.attachments_lost);
         let text = say!(

@@ -56,6 +56,23 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Menampilkan lampiran formulir yang tidak ada di simpul mana pun",
         "List the attachments of accepted forms that no node has",
     ),
+    (
+        "Memindahkan lampiran dari simpul ke bucket, atau sebaliknya",
+        "Move the attachments from the nodes to the bucket, or back",
+    ),
+    (
+        "Menampilkan tempat penyimpanan lampiran dan keadaan bucket",
+        "Show where the attachments are stored, and the state of the bucket",
+    ),
+    ("Tujuan lampiran: bucket atau nodes", "Where the attachments go: bucket or nodes"),
+    (
+        "Mengambil alih bucket klaster yang sudah berakhir, atau salinan bucket klaster ini",
+        "Claim the bucket of a cluster that has ended, or a copy of this cluster's bucket",
+    ),
+    (
+        "Kembali ke simpul tanpa lampiran yang hanya ada di bucket",
+        "Return to the nodes without what is only in the bucket",
+    ),
     ("Menampilkan anggota beserta alamatnya", "List the members with their addresses"),
     (
         "Menampilkan, mengundang, menaikkan, dan mengeluarkan simpul; menyerahkan kepemimpinan",

@@ -18,9 +18,9 @@ pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failur
     let judged = judge(directories)?;
     let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();
     let photos_lost = judged.best().map(|best| best.lost_attachments(&disks)).transpose();
-    let photos_lost = photos_lost.map_err(|error| data::refused(&error))?;
+    let photos_lost = photos_lost.map_err(|error| data::refused(&error))?.flatten();
     let value = describe(directories, &judged, photos_lost)?;
-    output.answer(&value, || assessment_text(directories, &judged, photos_lost.unwrap_or(0)));
+    output.answer(&value, || assessment_text(directories, &judged, photos_lost));
     if judged.plan.majority_lives {
         return Err(majority_lives());
     }
@@ -121,7 +121,7 @@ pub(super) fn cost(judged: &RecoveryAssessment) -> String {
     lines
 }
 
-fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_lost: u64) -> String {
+fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_lost: Option<u64>) -> String {
     let mut lines = String::new();
     for (directory, report) in directories.iter().zip(judged.reports()) {
         let (directory, node, last) = (shown(directory), report.identity.node, report.last);

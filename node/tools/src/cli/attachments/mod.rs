@@ -2,6 +2,8 @@
 //!
 //! Invariant: a pass is clean only if every queried node scanned all its attachments and found nothing.
 
+mod storage;
+
 use std::time::Duration;
 
 use api_contract::dto::attachments::Rescanned;
@@ -38,13 +40,22 @@ enum Verb {
         #[command(flatten)]
         operator: Operator,
     },
+    /// Move the attachments from the nodes to the bucket, or back
+    Move(storage::MoveArguments),
+    /// Show where the attachments are stored, and the state of the bucket
+    Status {
+        #[command(flatten)]
+        operator: Operator,
+    },
 }
 
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Rescan { operator } => rescan_all(operator, output),
-        Verb::Lost { operator } => block_on(list_lost(&operator.any(ANSWER_MAX)?, output)),
+        Verb::Lost { operator } => block_on(list_lost(&operator.any(ANSWER_MAX * 3)?, output)),
+        Verb::Move(arguments) => block_on(storage::move_all(arguments, output)),
+        Verb::Status { operator } => block_on(storage::show(operator, output)),
     }
 }
 
@@ -82,9 +93,14 @@ fn rescan_all(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let bar = progress(None);
     let ended = block_on(async {
         // One node at a time: all hold the same files, and several may share one scanner.
-        let mut ended = Vec::new();
+        let (mut ended, mut is_bucket_scanned) = (Vec::new(), false);
         for (url, client) in &clients {
+            let has_only_bucket = storage::has_only_bucket(client).await;
+            if has_only_bucket && is_bucket_scanned {
+                continue;
+            }
             let rescanned = rescan(client, |scanned| bar.set_position(scanned)).await;
+            is_bucket_scanned |= has_only_bucket && rescanned.as_ref().is_ok_and(|pass| pass.state == "done");
             ended.push((url.clone(), rescanned));
         }
         Ok(ended)

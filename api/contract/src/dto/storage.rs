@@ -1,0 +1,82 @@
+//! Where attachments are stored, and how far a move has come.
+
+use serde::{Deserialize, Serialize};
+use tally::storage::Storage;
+use utoipa::ToSchema;
+
+use super::description::body;
+
+/// The name of a storage in JSON.
+pub const fn storage_name(storage: Storage) -> &'static str {
+    match storage {
+        Storage::Nodes => "nodes",
+        Storage::MovingToBucket => "moving-to-bucket",
+        Storage::Bucket => "bucket",
+        Storage::MovingToNodes => "moving-to-nodes",
+    }
+}
+
+const ALL: [Storage; 4] = [Storage::Nodes, Storage::MovingToBucket, Storage::Bucket, Storage::MovingToNodes];
+
+body! {
+    /// Body of `PUT /attachments/storage`.
+    #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+    pub struct StorageBody {
+        /// `moving-to-bucket` or `moving-to-nodes` begins a move; `bucket` or `nodes` ends it without a check.
+        pub storage: String => one_of(ALL, storage_name, texts::storage_unknown()),
+        /// Whether to claim a bucket of another cluster or epoch, or a copy of this cluster's bucket.
+        #[serde(default)]
+        pub take_over: bool => optional().flag(),
+    }
+
+    fn build(body) -> Option<(Storage, bool)> {
+        Some((storage?, take_over.unwrap_or(false)))
+    }
+}
+
+/// Response of `GET /attachments/storage`: the view of one node.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct StorageStatus {
+    /// The node.
+    pub node: u64,
+    /// `nodes`, `moving-to-bucket`, `bucket` or `moving-to-nodes`.
+    pub storage: String,
+    /// Log index at which that was chosen.
+    pub index: u64,
+    /// The cluster's bucket; null while the storage is `nodes`.
+    #[schema(required)]
+    pub url: Option<String>,
+    /// The bucket in this node's settings.
+    #[schema(required)]
+    pub configured_url: Option<String>,
+    /// Attachments on this node's disk.
+    pub local: u64,
+    /// Attachments that this node has moved since its start.
+    pub moved: u64,
+    /// Whether this node has nothing left to move.
+    pub done: bool,
+    /// Why this node cannot use the bucket.
+    #[schema(required)]
+    pub failure: Option<String>,
+    /// What the scrub of the bucket has found; null before its first start.
+    #[schema(required)]
+    pub scrub: Option<BucketScrub>,
+}
+
+/// The findings of the last complete pass over the bucket, or of the running pass where they are higher.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct BucketScrub {
+    /// Complete passes.
+    pub passes: u64,
+    /// How far the running pass has come; null between passes.
+    #[schema(required)]
+    pub percent: Option<u8>,
+    /// Intact attachments that forms name.
+    pub intact: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// Attachments that forms name and that are nowhere.
+    pub missing: u64,
+    /// Attachments that forms name and that have no intact copy.
+    pub damaged: u64,
+}

@@ -1,0 +1,76 @@
+//! Builds the client of the object store from the settings.
+//!
+//! Invariant: without a key, the cloud's metadata address is asked only if the settings allow it.
+
+use std::io::Read as _;
+use std::time::Duration;
+
+use bucket::{Bucket, BucketUrl, Connection, Credentials};
+use tokio::runtime::Handle;
+
+use crate::failure::Failure;
+use crate::{settings, text, tls};
+
+const CONNECT_MAX: Duration = Duration::from_secs(3);
+const IDLE_CONNECTIONS_MAX: usize = 64;
+const CREDENTIALS_BYTES_MAX: u64 = 64 * 1024;
+
+/// The client, whose requests run on `runtime`. It reads local files and sends nothing.
+pub fn connect(settings: &settings::Bucket, runtime: Handle) -> Result<Bucket, Failure> {
+    let url = BucketUrl::parse(&settings.url)
+        .ok_or_else(|| Failure::precondition(text!("bucket.url belum diisi", "bucket.url is not set")))?;
+    let connection = Connection {
+        url,
+        endpoint: settings.endpoint.clone(),
+        region: settings.region.clone(),
+        virtual_hosted: settings.virtual_hosted,
+        credentials: credentials(settings)?,
+        http: http_client(settings)?,
+        runtime,
+    };
+    Bucket::new(connection).map_err(|error| Failure::precondition(error.to_string()))
+}
+
+fn credentials(settings: &settings::Bucket) -> Result<Credentials, Failure> {
+    let Some(path) = &settings.credentials_file else {
+        let key = Credentials::from_variables(|name| std::env::var(name).ok());
+        return key.or(settings.instance_credentials.then_some(Credentials::Instance)).ok_or_else(|| {
+            Failure::precondition(text!(
+                "kunci akses bucket tidak ada; isi bucket.credentials_file, atau AWS_ACCESS_KEY_ID dan AWS_SECRET_ACCESS_KEY",
+                "the bucket has no access key; set bucket.credentials_file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+            ))
+        });
+    };
+    let (shown, mut bytes) = (path.display(), Vec::new());
+    let read =
+        std::fs::File::open(path).and_then(|file| file.take(CREDENTIALS_BYTES_MAX).read_to_end(&mut bytes));
+    read.map_err(|error| Failure::precondition(format!("bucket.credentials_file {shown}: {error}")))?;
+    Credentials::from_file(&String::from_utf8_lossy(&bytes)).ok_or_else(|| {
+        Failure::precondition(text!(
+            "{shown}: harus memuat tepat satu baris aws_access_key_id=... dan satu aws_secret_access_key=...",
+            "{shown}: must have exactly one line aws_access_key_id=... and one aws_secret_access_key=..."
+        ))
+    })
+}
+
+fn http_client(settings: &settings::Bucket) -> Result<reqwest::Client, Failure> {
+    // One HTTP/2 connection would carry all transfers through one window.
+    let builder = reqwest::Client::builder()
+        .http1_only()
+        .connect_timeout(CONNECT_MAX)
+        .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
+        .no_proxy()
+        .redirect(reqwest::redirect::Policy::none());
+    let builder = match &settings.ca {
+        Some(ca) => builder.tls_backend_preconfigured(tls::client_config(ca, None)?),
+        None if settings.endpoint.starts_with("http://") => {
+            builder.tls_backend_preconfigured(tls::plain_client_config()?)
+        }
+        None => {
+            // reqwest needs a provider for TLS. This fails only if one is already installed.
+            drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+            builder
+        }
+    };
+    builder.build().map_err(|error| Failure::precondition(format!("bucket.ca: {error}")))
+}

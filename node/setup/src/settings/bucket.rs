@@ -1,0 +1,136 @@
+//! The section `[bucket]`: how this node reaches the object store.
+
+use std::path::PathBuf;
+
+use bucket::BucketUrl;
+use serde::{Deserialize, Serialize};
+
+use crate::failure::Failure;
+use crate::text;
+
+/// Must exceed the time from the check of an attachment to the commit of its form.
+const KEEP_UNNAMED_S_MIN: u64 = 10;
+const KEEP_UNNAMED_S_MAX: u64 = 366 * 24 * 60 * 60;
+
+/// The object store for attachments. It is used only after `rakit attachments move`.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Bucket {
+    /// `s3://BUCKET/PREFIX`; empty for none.
+    pub url: String,
+    /// The store's address, without the bucket.
+    pub endpoint: String,
+    /// The region that requests are signed for.
+    pub region: String,
+    /// Whether the bucket is part of the host name instead of the path.
+    pub virtual_hosted: bool,
+    /// The authority of the store's certificate; without it, those of the system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<PathBuf>,
+    /// The file with the access key; without it, the environment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credentials_file: Option<PathBuf>,
+    /// Whether a node without a key asks the cloud's metadata address for one.
+    pub instance_credentials: bool,
+    /// Where a CDN serves the prefix to browsers; empty for none.
+    pub cdn_url: String,
+    /// How long an upload that no form names stays before it goes to the trash, and then stays there.
+    pub keep_unnamed_s: u64,
+}
+
+impl Default for Bucket {
+    fn default() -> Self {
+        Self {
+            url: String::new(),
+            endpoint: String::new(),
+            region: "us-east-1".to_owned(),
+            virtual_hosted: false,
+            ca: None,
+            credentials_file: None,
+            instance_credentials: false,
+            cdn_url: String::new(),
+            keep_unnamed_s: cluster::settings::ATTACHMENT_UNNAMED_MS / 1_000,
+        }
+    }
+}
+
+/// Scheme and host of an HTTP address that has no user, query or unusual character.
+fn origin(url: &str) -> Option<String> {
+    let is_plain = url.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/._-[]".contains(&byte));
+    let uri = url.parse::<http::Uri>().ok().filter(|_| is_plain && reqwest::Url::parse(url).is_ok())?;
+    let scheme = uri.scheme_str().filter(|scheme| matches!(*scheme, "http" | "https"))?;
+    Some(format!("{scheme}://{}", uri.authority()?))
+}
+
+impl Bucket {
+    pub(super) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Scheme and host of the CDN, if there is one.
+    pub fn cdn_origin(&self) -> Option<String> {
+        origin(&self.cdn_url)
+    }
+
+    /// Values are not repeated in the error, because an address may have a password in it.
+    pub(super) fn check(&self, name: &str) -> Result<(), Failure> {
+        let is_numeric = |host: &str| host.starts_with('[') || host.parse::<std::net::IpAddr>().is_ok();
+        let host = self.endpoint.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(is_numeric));
+        let is_region = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+        let (key, example) = if self.is_default() {
+            return Ok(());
+        } else if BucketUrl::parse(&self.url).is_none() {
+            ("url", "s3://pemilu/2029")
+        } else if origin(&self.endpoint).is_none_or(|origin| origin != self.endpoint.trim_end_matches('/'))
+            || (self.virtual_hosted && host == Some(true))
+        {
+            ("endpoint", "https://s3.example:8333")
+        } else if self.region.is_empty() || !self.region.bytes().all(is_region) {
+            ("region", "ap-southeast-3")
+        } else if !self.cdn_url.is_empty() && self.cdn_origin().is_none() {
+            ("cdn_url", "https://foto.example/2029")
+        } else if !(KEEP_UNNAMED_S_MIN..=KEEP_UNNAMED_S_MAX).contains(&self.keep_unnamed_s) {
+            return Err(Failure::usage(text!(
+                "{name}: bucket.keep_unnamed_s harus {KEEP_UNNAMED_S_MIN} sampai {KEEP_UNNAMED_S_MAX}",
+                "{name}: bucket.keep_unnamed_s must be {KEEP_UNNAMED_S_MIN} to {KEEP_UNNAMED_S_MAX}"
+            )));
+        } else {
+            return Ok(());
+        };
+        Err(Failure::usage(text!(
+            "{name}: bucket.{key} harus seperti {example}",
+            "{name}: bucket.{key} must look like {example}"
+        )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_value_is_refused_by_its_key_without_repeating_it() {
+        let valid = Bucket {
+            url: "s3://foto".into(),
+            endpoint: "http://127.0.0.1:8333/".into(),
+            ..Bucket::default()
+        };
+        assert_eq!(valid.check("f"), Ok(()));
+        for (key, wrong) in [
+            ("url", Bucket { url: String::new(), ..valid.clone() }),
+            ("endpoint", Bucket { endpoint: String::new(), ..valid.clone() }),
+            ("endpoint", Bucket { endpoint: "https://k:rahasia@s3.example".into(), ..valid.clone() }),
+            ("endpoint", Bucket { endpoint: "https://s3.example/foto".into(), ..valid.clone() }),
+            ("endpoint", Bucket { virtual_hosted: true, ..valid.clone() }),
+            ("region", Bucket { region: "a\nb".into(), ..valid.clone() }),
+            ("cdn_url", Bucket { cdn_url: "https://a.example; script-src *".into(), ..valid.clone() }),
+            ("keep_unnamed_s", Bucket { keep_unnamed_s: 0, ..valid.clone() }),
+        ] {
+            let refusal = wrong.check("f").unwrap_err().to_string();
+            assert!(
+                refusal.starts_with(&format!("f: bucket.{key} ")) && !refusal.contains("rahasia"),
+                "{refusal}"
+            );
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Converts attachments' metadata and errors between the store and the ports of `api`.
+
+use api_contract::media::MediaType;
+use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentScan};
+use bucket::BucketError;
+use cluster::BlobError;
+use store::{AttachmentMetadata, Scan, ScanResult};
+use tally::ids::AttachmentId;
+
+pub(super) fn about(media_type: MediaType, scan: Option<AttachmentScan>) -> AttachmentMetadata {
+    let media_type = match media_type {
+        MediaType::Jpeg => store::MediaType::Jpeg,
+        MediaType::Png => store::MediaType::Png,
+        MediaType::Webp => store::MediaType::Webp,
+        MediaType::Pdf => store::MediaType::Pdf,
+    };
+    let scan = scan.map(|AttachmentScan { at, engine, clean }| {
+        let verdict = if clean { ScanResult::Clean } else { ScanResult::Infected };
+        Scan { at, engine, verdict }
+    });
+    AttachmentMetadata { media_type, scan }
+}
+
+pub(super) fn info(id: AttachmentId, size: u64, about: &AttachmentMetadata) -> AttachmentInfo {
+    let media_type = match about.media_type {
+        store::MediaType::Jpeg => MediaType::Jpeg,
+        store::MediaType::Png => MediaType::Png,
+        store::MediaType::Webp => MediaType::Webp,
+        store::MediaType::Pdf => MediaType::Pdf,
+    };
+    let scan = about.scan.as_ref().map(|scan| AttachmentScan {
+        at: scan.at,
+        engine: scan.engine.clone(),
+        clean: scan.verdict == ScanResult::Clean,
+    });
+    AttachmentInfo { id, size, media_type, scan }
+}
+
+pub(super) fn from_nodes(error: BlobError) -> AttachmentError {
+    let text = error.to_string();
+    match error {
+        BlobError::Unknown => AttachmentError::Unknown,
+        BlobError::Refused(reason) => AttachmentError::Refused(reason),
+        BlobError::NotHeld(_) | BlobError::Unavailable(_) => AttachmentError::Unavailable(text),
+        BlobError::Storage(_) => AttachmentError::Store(text),
+    }
+}
+
+pub(super) fn from_bucket(error: BucketError) -> AttachmentError {
+    match error {
+        BucketError::Unavailable(cause) => AttachmentError::Bucket(cause),
+        BucketError::Damaged(_) => AttachmentError::Damaged,
+    }
+}

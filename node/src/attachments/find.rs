@@ -1,0 +1,131 @@
+//! Finds attachments while the cluster has a bucket: there, in its trash, or on a node that has not moved them yet.
+//!
+//! Invariant: a copy arrives in its new place before it leaves the old one. So a search that misses it in the old place
+//! looks in the new one again.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bucket::{Attachment, Bucket, BucketError, Folder};
+use bytes::BytesMut;
+use cluster::BlobError;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use store::blobs::PART_BYTES_MAX;
+use store::{BlobReader, RocksDisk, StoreError};
+use tally::ids::{AttachmentId, hex};
+use tally::storage::{Storage, StorageChoice};
+
+use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
+
+/// Timeout for fetching an attachment from another node.
+pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
+/// The same after a move, when nodes have only the attachments of forms that raced with its start.
+const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
+
+type Found = Result<Option<Attachment>, BucketError>;
+
+/// Reads all of a checked file. It blocks on the disk.
+pub(super) fn read_whole(reader: &BlobReader<RocksDisk>) -> Result<Attachment, StoreError> {
+    let (record, mut bytes) = (reader.record(), BytesMut::new());
+    for offset in (0..record.size).step_by(PART_BYTES_MAX) {
+        bytes.extend_from_slice(&reader.read(offset, PART_BYTES_MAX)?);
+    }
+    Ok(Attachment { id: record.id, bytes: bytes.freeze(), about: record.about.clone() })
+}
+
+/// The id before this one; `None` before the first.
+fn predecessor(AttachmentId(mut id): AttachmentId) -> Option<AttachmentId> {
+    for byte in id.iter_mut().rev() {
+        *byte = byte.wrapping_sub(1);
+        if *byte != u8::MAX {
+            return Some(AttachmentId(id));
+        }
+    }
+    None
+}
+
+/// An intact copy from either folder.
+pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Found {
+    let mut outcome = Ok(None);
+    for folder in [Folder::Photos, Folder::Trash, Folder::Photos] {
+        match bucket.get(folder, id).await {
+            Ok(None) => {}
+            damaged @ Err(BucketError::Damaged(_)) => outcome = damaged,
+            found => return found,
+        }
+    }
+    outcome
+}
+
+impl AttachmentStore {
+    /// An intact copy from anywhere. `None` only if the bucket has answered that it has none.
+    pub(super) async fn find(&self, choice: &StorageChoice, id: AttachmentId) -> Found {
+        let in_bucket = async || find_in_bucket(self.bucket(choice)?, id).await;
+        let first = in_bucket().await;
+        if matches!(first, Ok(Some(_))) {
+            return first;
+        }
+        let has_moved = choice.storage == Storage::Bucket;
+        let on_nodes =
+            self.find_on_nodes(id, if has_moved { LEFTOVER_DEADLINE } else { FETCH_DEADLINE }).await;
+        if matches!(on_nodes, Ok(Some(_))) {
+            return on_nodes;
+        }
+        first?;
+        match in_bucket().await? {
+            None if !has_moved => on_nodes,
+            found => Ok(found),
+        }
+    }
+
+    async fn find_on_nodes(&self, id: AttachmentId, deadline: Duration) -> Found {
+        match self.cluster.open_blob(id, deadline).await {
+            Ok(reader) => self.on_disk(move |_| read_whole(&reader)).await.map(Some),
+            Err(BlobError::Unknown) => Ok(None),
+            Err(error) => Err(unavailable(error)),
+        }
+    }
+
+    /// Those of the sorted `ids` that the bucket lacks, or that the scrub found damaged and that still are.
+    pub(super) async fn lacking(
+        &self,
+        choice: &StorageChoice,
+        ids: Vec<AttachmentId>,
+    ) -> Result<Vec<AttachmentId>, BucketError> {
+        let bucket = self.verified_bucket(choice).await?;
+        let (mut listed, mut through) = (BTreeSet::new(), None);
+        for id in &ids {
+            while through.is_none_or(|through| through < *id) {
+                let page = bucket.page(Folder::Photos, through.max(predecessor(*id))).await?;
+                listed.extend(
+                    page.objects.iter().map(|object| object.id).filter(|id| ids.binary_search(id).is_ok()),
+                );
+                through = Some(page.through);
+            }
+        }
+        let damaged = self.known().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
+        let suspects = ids.into_iter().filter(|id| !listed.contains(id) || damaged.contains(&hex(&id.0)));
+        let checks = stream::iter(suspects.collect::<Vec<_>>()).map(|id| async move {
+            match find_in_bucket(bucket, id).await {
+                Ok(Some(_)) => Ok(None),
+                Ok(None) | Err(BucketError::Damaged(_)) => Ok(Some(id)),
+                Err(error) => Err(error),
+            }
+        });
+        let lacking: Vec<_> = checks.buffered(BACKGROUND_MAX).try_collect().await?;
+        Ok(lacking.into_iter().flatten().collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_predecessor_borrows_across_bytes() {
+        let (mut id, mut before) = ([0; 32], [0xff; 32]);
+        (id[0], before[0]) = (8, 7);
+        assert_eq!(predecessor(AttachmentId(id)), Some(AttachmentId(before)));
+        assert_eq!(predecessor(AttachmentId([0; 32])), None);
+    }
+}

@@ -1,0 +1,121 @@
+//! Checks that the attachments of a form are stored, before the form is proposed.
+//!
+//! Invariant: an attachment that was seen in the bucket's folder of photos stays readable for `bucket.keep_unnamed_s`,
+//! because the scrub moves it to the trash first. Its form is committed long before that.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bucket::{BucketError, Folder};
+use cluster::ProposeError;
+use cluster::blobs::{BucketChecks, named_by};
+use futures_util::{StreamExt as _, stream};
+use tally::command::Item;
+use tally::ids::AttachmentId;
+use tally::query::StateQueries as _;
+use tally::storage::{Storage, StorageChoice};
+use tokio::time::{Instant, timeout_at};
+
+use super::find::find_in_bucket;
+use super::{AttachmentStore, HOLDS_MAX, unavailable};
+
+/// Timeout for all checks of one request. A retry continues with those that are not confirmed yet.
+const HOLD_DEADLINE: Duration = Duration::from_secs(2);
+/// Ids in each generation of [`Confirmed`].
+const CONFIRMED_MAX: usize = 50_000;
+
+/// Attachments that the bucket had a short time ago. Their forms need no request, and go on during an outage.
+#[derive(Default)]
+pub(super) struct Confirmed {
+    /// The log index of the choice that they belong to.
+    index: u64,
+    newer: BTreeMap<AttachmentId, Instant>,
+    older: BTreeMap<AttachmentId, Instant>,
+}
+
+impl Confirmed {
+    /// `at` is the start of the request that confirmed it.
+    pub(super) fn insert(&mut self, choice: &StorageChoice, id: AttachmentId, at: Instant) {
+        if self.index != choice.index {
+            *self = Self { index: choice.index, ..Self::default() };
+        }
+        if self.newer.len() >= CONFIRMED_MAX {
+            self.older = std::mem::take(&mut self.newer);
+        }
+        self.newer.insert(id, at);
+    }
+
+    fn has(&self, choice: &StorageChoice, id: AttachmentId, age_max: Duration) -> bool {
+        let at = self.newer.get(&id).or_else(|| self.older.get(&id));
+        self.index == choice.index && at.is_some_and(|at| at.elapsed() < age_max)
+    }
+}
+
+impl AttachmentStore {
+    /// What the bucket says about the attachments of these items. The voters are asked about all others.
+    pub async fn hold(&self, items: &[Item]) -> BucketChecks {
+        let ids = named_by(items);
+        if ids.is_empty() {
+            return BucketChecks::new();
+        }
+        let (choice, deadline) = (&self.choice(), Instant::now() + HOLD_DEADLINE);
+        if choice.storage == Storage::Nodes {
+            return BucketChecks::new();
+        }
+        let checks = stream::iter(ids).map(|id| async move {
+            let check = timeout_at(deadline, Box::pin(self.hold_one(choice, id))).await;
+            if check.is_err() {
+                self.known().slow_at = Some(Instant::now());
+            }
+            let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
+                // The scrub removes nothing that a form names, so a correction with the same photos need not wait.
+                let is_named = matches!(self.cluster.view().attachment(id), Ok(Some(_)));
+                Some(if is_named && choice.storage.writes_to_bucket() {
+                    Ok(())
+                } else {
+                    Err(ProposeError::AttachmentNotHeld)
+                })
+            });
+            check.map(|check| (id, check))
+        });
+        checks.buffer_unordered(HOLDS_MAX).filter_map(std::future::ready).collect().await
+    }
+
+    /// `None` leaves the attachment to the voters.
+    async fn hold_one(
+        &self,
+        choice: &StorageChoice,
+        id: AttachmentId,
+    ) -> Result<Option<Result<(), ProposeError>>, BucketError> {
+        let began = Instant::now();
+        if self.known().confirmed.has(choice, id, self.keep_unnamed / 4) {
+            return Ok(Some(Ok(())));
+        }
+        if !choice.storage.writes_to_bucket() {
+            return self.bring_to_nodes(choice, id).await.map(|()| None);
+        }
+        let _turn = self.holds.acquire().await.map_err(unavailable)?;
+        let bucket = self.verified_bucket(choice).await?;
+        if bucket.head(Folder::Photos, id).await?.is_none() {
+            let Some(attachment) = self.find(choice, id).await? else {
+                return Ok(Some(Err(ProposeError::AttachmentUnknown)));
+            };
+            bucket.put(Folder::Photos, &attachment).await?;
+        }
+        self.known().confirmed.insert(choice, id, began);
+        Ok(Some(Ok(())))
+    }
+
+    /// Copies an upload from before the move back, so that the voters can fetch it from this node.
+    async fn bring_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
+        let on_nodes = self.cluster.describe_blobs(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;
+        if on_nodes.iter().all(Option::is_some) {
+            return Ok(());
+        }
+        let _turn = self.holds.acquire().await.map_err(unavailable)?;
+        match find_in_bucket(self.bucket(choice)?, id).await? {
+            Some(attachment) => self.write_here(attachment).await,
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Stores attachments where the cluster has chosen: on the nodes, which `cluster` replicates, or in a bucket.
+//!
+//! Invariant: a copy is removed only while another one is known to be intact, or after no form has named it for two
+//! periods of `bucket.keep_unnamed_s`. A reader looks in every place that a move or the scrub may have left it.
+
+mod choice;
+mod convert;
+mod find;
+mod hold;
+mod moving;
+mod port;
+mod scrub;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use api_reads::ports::Scratch;
+use bucket::{Bucket, BucketError, Owner, ScrubProgress};
+use cluster::Cluster;
+use node_setup::settings::Settings;
+use store::{Blobs, RocksDisk, RocksEngine, StoreError};
+use tally::ids::hex;
+use tally::query::StateQueries as _;
+use tally::storage::StorageChoice;
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+
+/// Concurrent requests to the bucket for readers, of each kind. A download is in memory until it is checked.
+const READS_MAX: usize = 16;
+/// Concurrent checks for forms. They have their own limit, so that readers cannot delay them.
+const HOLDS_MAX: usize = 32;
+/// Attachments that a move or the scrub works on at once.
+const BACKGROUND_MAX: usize = 8;
+/// Interval at which background tasks read the choice of storage.
+const TICK: Duration = Duration::from_secs(1);
+/// Pause of a background task after a failure.
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
+
+/// The attachments of a node.
+pub struct AttachmentStore {
+    cluster: Cluster<RocksEngine>,
+    scratch: Arc<dyn Scratch>,
+    /// The bucket of the settings, or why there is none.
+    bucket: Result<Bucket, String>,
+    /// Without a slash at the end.
+    cdn_url: Option<String>,
+    keep_unnamed: Duration,
+    downloads: Semaphore,
+    lookups: Semaphore,
+    holds: Semaphore,
+    known: Mutex<Known>,
+}
+
+/// What this process has learnt about the bucket.
+#[derive(Default)]
+struct Known {
+    owner: OwnerNote,
+    scrub: Option<ScrubProgress>,
+    confirmed: hold::Confirmed,
+    moved: u64,
+    /// Why the last pass of a move did not finish.
+    move_failure: Option<String>,
+    /// Why the scrub cannot go on.
+    scrub_failure: Option<String>,
+    /// When the check of a form's attachment last timed out.
+    slow_at: Option<tokio::time::Instant>,
+    /// The log index of the choice for which this node has copied the whole bucket.
+    copied_index: Option<u64>,
+}
+
+#[derive(Default)]
+enum OwnerNote {
+    #[default]
+    Unread,
+    Missing,
+    Found(Owner),
+}
+
+impl AttachmentStore {
+    /// Starts the background tasks on `runtime`, if the settings name a bucket. A bucket that cannot be used stops no form.
+    pub fn start(
+        cluster: Cluster<RocksEngine>,
+        scratch: Arc<dyn Scratch>,
+        settings: &Settings,
+        runtime: &Handle,
+    ) -> Arc<Self> {
+        let settings = &settings.bucket;
+        let bucket =
+            node_setup::bucket::connect(settings, runtime.clone()).map_err(|failure| failure.to_string());
+        if let (Err(cause), false) = (&bucket, settings.url.is_empty()) {
+            tracing::error!(cause, "the bucket cannot be used; correct its settings and restart the node");
+        }
+        let cdn_origin = settings.cdn_origin().inspect(|origin| api_site::page::allow_photos_from(origin));
+        let store = Arc::new(Self {
+            cluster,
+            scratch,
+            bucket,
+            cdn_url: cdn_origin.map(|_| settings.cdn_url.trim_end_matches('/').to_owned()),
+            keep_unnamed: Duration::from_secs(settings.keep_unnamed_s),
+            downloads: Semaphore::new(READS_MAX),
+            lookups: Semaphore::new(READS_MAX),
+            holds: Semaphore::new(HOLDS_MAX),
+            known: Mutex::default(),
+        });
+        if store.bucket.is_ok() {
+            runtime.spawn(Arc::clone(&store).watch_bucket());
+            runtime.spawn(Arc::clone(&store).keep_moving());
+            runtime.spawn(Arc::clone(&store).keep_scrubbing());
+        }
+        store
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The choice in this node's state. Readiness reports a state that cannot be read.
+    fn choice(&self) -> StorageChoice {
+        self.cluster.view().storage().unwrap_or_default()
+    }
+
+    fn own_name(&self) -> Owner {
+        let settings = self.cluster.settings();
+        Owner { cluster: hex(&settings.cluster), epoch: settings.epoch }
+    }
+
+    /// The bucket of the settings, if it is the cluster's.
+    fn bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
+        let bucket = self.bucket.as_ref().map_err(|cause| BucketError::Unavailable(cause.clone()))?;
+        if bucket.url().to_string() != choice.url {
+            return Err(BucketError::Unavailable(format!("bucket.url must be {}", choice.url)));
+        }
+        Ok(bucket)
+    }
+
+    /// Like [`Self::bucket`], once the owner's note was seen there. Another store may have a bucket of the same name.
+    async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
+        let bucket = self.bucket(choice)?;
+        if !matches!(self.known().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none() {
+            return Err(BucketError::Unavailable(choice::OWNER_MISSING.to_owned()));
+        }
+        Ok(bucket)
+    }
+
+    async fn read_owner(&self, bucket: &Bucket) -> Result<Option<Owner>, BucketError> {
+        let owner = bucket.read_note::<Owner>().await?.map(|(owner, _)| owner);
+        self.known().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
+        Ok(owner)
+    }
+
+    /// Runs `work` on this node's files, on the blocking pool.
+    async fn on_disk<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Blobs<RocksDisk>) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, BucketError> {
+        let blobs = self.cluster.machine().blobs().clone();
+        tokio::task::spawn_blocking(move || work(&blobs)).await.map_err(unavailable)?.map_err(unavailable)
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
+fn unavailable(error: impl ToString) -> BucketError {
+    BucketError::Unavailable(error.to_string())
+}
+
+/// Waits as long as `count` attachments of `bytes` in all take at a rate. Each request counts as 4 KiB.
+async fn pace(count: usize, bytes: u64, bytes_per_s: u64) {
+    let cost = bytes + 4_096 * tally::units::to_u64(count);
+    tokio::time::sleep(Duration::from_micros(cost * 1_000_000 / bytes_per_s.max(1))).await;
+}

@@ -1,0 +1,194 @@
+//! Moves attachments between this node's disk and the bucket. Every node does its own part.
+//!
+//! Invariant: a file is removed only after the bucket has returned the same bytes. A move back removes nothing. No
+//! progress is stored: a pass skips what is already in its place.
+
+use std::sync::Arc;
+
+use bucket::{Attachment, Bucket, BucketError, Folder};
+use cluster::DiskLevel;
+use cluster::settings::ATTACHMENT_BYTES_MAX;
+use futures_util::future::try_join_all;
+use store::StoreError;
+use tally::ids::AttachmentId;
+use tally::query::StateQueries as _;
+use tally::storage::{Storage, StorageChoice};
+use tally::units;
+
+use super::find::{find_in_bucket, read_whole};
+use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, pace, unavailable};
+
+/// Ids of one listing of this node's files.
+const PAGE: usize = 1_024;
+
+impl AttachmentStore {
+    pub(super) async fn keep_moving(self: Arc<Self>) {
+        let mut drained_index = None;
+        loop {
+            let (choice, files) = (self.choice(), self.cluster.blob_status());
+            // The count saves a scan of all directories. It misses files that an operator has copied in.
+            let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
+            let must_copy = !self.cluster.settings().edge && self.known().copied_index != Some(choice.index);
+            let outcome = match choice.storage {
+                Storage::MovingToBucket => self.drain(&choice).await,
+                Storage::Bucket if has_files => {
+                    self.drain(&choice).await.inspect(|()| drained_index = Some(choice.index))
+                }
+                Storage::MovingToNodes if must_copy => self.copy_back(&choice).await,
+                Storage::Nodes | Storage::Bucket | Storage::MovingToNodes => Ok(()),
+            };
+            let failure = outcome.err().map(|error| error.to_string());
+            let pause = if failure.is_some() { RETRY_PAUSE } else { TICK };
+            if let (None, Some(cause)) =
+                (std::mem::replace(&mut self.known().move_failure, failure.clone()), failure)
+            {
+                tracing::warn!(cause, "attachments cannot be moved now; the node keeps trying");
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Counts and paces some moved attachments. Returns whether the move still runs.
+    async fn note_moved(&self, choice: &StorageChoice, sizes: &[Option<u64>]) -> bool {
+        let (count, bytes) = (sizes.iter().flatten().count(), sizes.iter().flatten().sum());
+        if count > 0 {
+            {
+                let mut known = self.known();
+                known.moved += units::to_u64(count);
+                known.move_failure = None;
+            }
+            pace(count, bytes, self.cluster.settings().attachment_pace.pull_bytes_per_s).await;
+        }
+        self.choice() == *choice
+    }
+
+    /// One pass over this node's files.
+    async fn drain(&self, choice: &StorageChoice) -> Result<(), BucketError> {
+        let mut after = None;
+        loop {
+            let page = self.on_disk(move |blobs| blobs.list(after, PAGE)).await?;
+            after = page.last().copied();
+            if after.is_none() {
+                return Ok(());
+            }
+            let bucket = self.verified_bucket(choice).await?;
+            for ids in page.chunks(BACKGROUND_MAX) {
+                let sizes = try_join_all(ids.iter().map(|id| self.drain_one(bucket, *id))).await?;
+                if !self.note_moved(choice, &sizes).await {
+                    return Ok(());
+                }
+            }
+        }
+    }
+
+    async fn drain_one(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
+        // An edge's files are a cache.
+        let size =
+            if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
+        self.on_disk(move |blobs| if size.is_some() { blobs.remove(id) } else { blobs.set_aside(id) })
+            .await?;
+        Ok(size)
+    }
+
+    /// Returns the size of the bucket's checked copy. `None` if neither the bucket nor this node has an intact one.
+    async fn copy_to_bucket(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
+        let local = self.on_disk(move |blobs| {
+            match blobs.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose()) {
+                Err(StoreError::BlobDamaged(_)) => Ok(None),
+                read => read,
+            }
+        });
+        let local = local.await?;
+        let mut stored = match bucket.get(Folder::Photos, id).await {
+            Err(BucketError::Damaged(_)) => None,
+            stored => stored?,
+        };
+        // Each node has its own verdict, and a finding of any of them must last.
+        let is_needed = |local: &Attachment| {
+            stored.as_ref().is_none_or(|stored| local.is_infected() && !stored.is_infected())
+        };
+        if let Some(local) = local.filter(is_needed) {
+            bucket.put(Folder::Photos, &local).await?;
+            let read = bucket.get(Folder::Photos, id).await?;
+            stored =
+                Some(read.ok_or_else(|| unavailable("the store lacks an object that it has confirmed"))?);
+        }
+        Ok(stored.map(|stored| units::to_u64(stored.bytes.len())))
+    }
+
+    /// One pass over the bucket. It includes uploads that no form names yet.
+    async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
+        // An empty bucket at another store must not count as copied.
+        let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
+        for folder in [Folder::Photos, Folder::Trash] {
+            if !self.copy_folder(bucket, folder, choice, &mut damaged).await? {
+                return Ok(());
+            }
+        }
+        damaged.map_or(Ok(()), Err)?;
+        self.known().copied_index = Some(choice.index);
+        Ok(())
+    }
+
+    /// Returns `false` if the move has been called off. `damaged` gets the first damage found.
+    async fn copy_folder(
+        &self,
+        bucket: &Bucket,
+        folder: Folder,
+        choice: &StorageChoice,
+        damaged: &mut Option<BucketError>,
+    ) -> Result<bool, BucketError> {
+        let mut next = Some(None);
+        while let Some(after) = next {
+            let page = bucket.page(folder, after).await?;
+            for objects in page.objects.chunks(BACKGROUND_MAX) {
+                let copies =
+                    try_join_all(objects.iter().map(|object| self.copy_one(bucket, object.id))).await?;
+                *damaged = damaged.take().or_else(|| copies.iter().find_map(|copy| copy.clone().err()));
+                let sizes: Vec<Option<u64>> = copies.into_iter().flatten().collect();
+                if !self.note_moved(choice, &sizes).await {
+                    return Ok(false);
+                }
+            }
+            next = page.next().map(Some);
+        }
+        Ok(true)
+    }
+
+    /// Returns the size if it was copied now. The inner error is damage to a named attachment, which does not end the pass.
+    async fn copy_one(
+        &self,
+        bucket: &Bucket,
+        id: AttachmentId,
+    ) -> Result<Result<Option<u64>, BucketError>, BucketError> {
+        if self.on_disk(move |blobs| blobs.contains(id)).await? {
+            return Ok(Ok(None));
+        }
+        let attachment = match find_in_bucket(bucket, id).await {
+            Ok(Some(attachment)) => attachment,
+            Ok(None) => return Ok(Ok(None)),
+            Err(damage @ BucketError::Damaged(_)) => {
+                let is_named = self.cluster.view().attachment(id).map_err(unavailable)?.is_some();
+                return Ok(if is_named { Err(damage) } else { Ok(None) });
+            }
+            Err(error) => return Err(error),
+        };
+        let size = units::to_u64(attachment.bytes.len());
+        self.write_here(attachment).await?;
+        Ok(Ok(Some(size)))
+    }
+
+    /// Stores an attachment durably on this node.
+    pub(super) async fn write_here(&self, attachment: Attachment) -> Result<(), BucketError> {
+        if self.cluster.room() != DiskLevel::Plenty {
+            return Err(unavailable("this node has too little disk space for attachments"));
+        }
+        let at = self.cluster.now();
+        self.on_disk(move |blobs| {
+            let mut writer = blobs.begin(ATTACHMENT_BYTES_MAX)?;
+            writer.write(&attachment.bytes)?;
+            writer.finish_as(Some(attachment.id), &attachment.about, at).map(drop)
+        })
+        .await
+    }
+}

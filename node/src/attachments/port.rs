@@ -1,0 +1,338 @@
+//! Implements the attachment port of `api` for both kinds of storage.
+
+use std::time::Duration;
+
+use api_contract::dto::attachments::{LostAttachment, LostAttachments};
+use api_contract::dto::storage::StorageStatus;
+use api_contract::media::MediaType;
+use api_reads::ports::{
+    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, OperationError,
+};
+use bucket::{Attachment, BucketError, Folder};
+use bytes::Bytes;
+use cluster::{BlobError, DiskLevel};
+use futures_util::future::{BoxFuture, join_all};
+use store::{AttachmentMetadata, BlobReader, RocksDisk};
+use tally::ids::{AttachmentId, hex};
+use tally::query::StateQueries as _;
+use tally::storage::{Storage, StorageChoice};
+use tally::units;
+use tokio::sync::SemaphorePermit;
+use tokio::time::{Instant, timeout};
+
+use super::convert::{about, from_bucket, from_nodes, info};
+use super::find::{FETCH_DEADLINE, read_whole};
+use super::{AttachmentStore, unavailable};
+
+/// Longest wait for a majority to have an upload.
+const FINISH_DEADLINE: Duration = Duration::from_secs(30);
+/// Timeout for looking up an attachment's kind and size on the nodes.
+const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
+/// The same in the bucket. A form's numbers wait for it, and the shipped proxies give up after two seconds.
+const HEAD_DEADLINE: Duration = Duration::from_secs(1);
+/// How long such lookups are skipped after a read has failed. It exceeds the time until the node's next own read fails.
+const SKIP_TIME: Duration = Duration::from_secs(20);
+/// Longest wait of a download for its turn at the bucket.
+const TURN_DEADLINE: Duration = Duration::from_secs(5);
+/// How long uploads are refused at once after the bucket has refused one.
+const REFUSAL_TIME: Duration = Duration::from_secs(5);
+/// A larger attachment from the bucket waits for its reader in a temporary file.
+const IN_MEMORY_BYTES_MAX: usize = 256 * 1024;
+
+struct Reader(AttachmentInfo, Box<dyn Content>);
+
+struct InMemory(Bytes);
+
+struct InFile(BlobReader<RocksDisk>);
+
+impl AttachmentReader for Reader {
+    fn info(&self) -> AttachmentInfo {
+        self.0.clone()
+    }
+}
+
+impl Content for Reader {
+    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
+        self.1.read(offset, length)
+    }
+}
+
+impl Content for InMemory {
+    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
+        let rest = self.0.slice(usize::try_from(offset).unwrap_or(usize::MAX).min(self.0.len())..);
+        Box::pin(async move { Ok(rest.slice(..length.min(rest.len()))) })
+    }
+}
+
+impl Content for InFile {
+    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
+        let reader = self.0.clone();
+        Box::pin(async move {
+            let read = tokio::task::spawn_blocking(move || reader.read(offset, length)).await;
+            let read = read.map_err(|error| AttachmentError::Store(error.to_string()))?;
+            read.map_err(|error| AttachmentError::Store(error.to_string()))
+        })
+    }
+}
+
+impl AttachmentStore {
+    async fn store_in_bucket(
+        &self,
+        choice: &StorageChoice,
+        bytes: Bytes,
+        about: AttachmentMetadata,
+    ) -> Result<AttachmentId, BucketError> {
+        let (began, bucket) = (Instant::now(), self.verified_bucket(choice).await?);
+        let id = bucket.id_of(bytes.clone()).await?;
+        bucket.put(Folder::Photos, &Attachment { id, bytes, about }).await?;
+        self.known().confirmed.insert(choice, id, began);
+        Ok(id)
+    }
+
+    async fn store_on_nodes(
+        &self,
+        bytes: &[u8],
+        about: AttachmentMetadata,
+    ) -> Result<AttachmentInfo, BlobError> {
+        let mut upload = self.cluster.begin_blob().await?;
+        for part in bytes.chunks(cluster::settings::ATTACHMENT_PART_BYTES) {
+            upload.write(part).await?;
+        }
+        let record = upload.finish(about, FINISH_DEADLINE).await?.record;
+        Ok(info(record.id, record.size, &record.about))
+    }
+
+    async fn open_on_nodes(&self, id: AttachmentId, storage: Storage) -> Result<Reader, AttachmentError> {
+        let file = self.cluster.open_blob(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
+        if storage.writes_to_bucket() {
+            // The move may remove the file before its reader has all of it.
+            let _turn = self.turn().await?;
+            return self.reader(self.on_disk(move |_| read_whole(&file)).await.map_err(from_bucket)?).await;
+        }
+        Ok(Reader(info(id, file.record().size, &file.record().about), Box::new(InFile(file))))
+    }
+
+    async fn turn(&self) -> Result<SemaphorePermit<'_>, AttachmentError> {
+        let turn = timeout(TURN_DEADLINE, self.downloads.acquire()).await.ok().and_then(Result::ok);
+        turn.ok_or_else(|| AttachmentError::Bucket("too many downloads".to_owned()))
+    }
+
+    async fn open_anywhere(
+        &self,
+        choice: &StorageChoice,
+        id: AttachmentId,
+    ) -> Result<Reader, AttachmentError> {
+        let _turn = self.turn().await?;
+        self.reader(self.find(choice, id).await.map_err(from_bucket)?.ok_or(AttachmentError::Unknown)?).await
+    }
+
+    async fn reader(&self, Attachment { id, bytes, about }: Attachment) -> Result<Reader, AttachmentError> {
+        let info = info(id, units::to_u64(bytes.len()), &about);
+        if bytes.len() <= IN_MEMORY_BYTES_MAX {
+            return Ok(Reader(info, Box::new(InMemory(bytes))));
+        }
+        if self.cluster.room() != DiskLevel::Plenty {
+            return Err(AttachmentError::Bucket("too little disk space for a temporary file".to_owned()));
+        }
+        let mut file = self.scratch.begin().await?;
+        file.write(bytes).await?;
+        Ok(Reader(info, file))
+    }
+
+    /// `None` also if the bucket does not answer in time.
+    async fn describe_in_bucket(&self, choice: &StorageChoice, id: AttachmentId) -> Option<AttachmentInfo> {
+        let bucket = self.bucket(choice).ok().filter(|bucket| bucket.read_failure(SKIP_TIME).is_none())?;
+        let head = async {
+            let _turn = self.lookups.acquire().await.map_err(unavailable)?;
+            bucket.head(Folder::Photos, id).await
+        };
+        let (size, about) = timeout(HEAD_DEADLINE, head).await.ok()?.ok()??;
+        Some(info(id, size, &about))
+    }
+
+    /// The next attachments in the bucket; empty after the last.
+    async fn list_bucket(
+        &self,
+        choice: &StorageChoice,
+        after: Option<AttachmentId>,
+    ) -> Result<Vec<AttachmentId>, BucketError> {
+        let bucket = self.verified_bucket(choice).await?;
+        let mut page = bucket.page(Folder::Photos, after).await?;
+        while page.objects.is_empty() && page.next().is_some() {
+            page = bucket.page(Folder::Photos, page.next()).await?;
+        }
+        Ok(page.objects.iter().map(|object| object.id).collect())
+    }
+
+    /// Rewrites the object only for another verdict, because a rescan would otherwise write the whole bucket.
+    async fn set_verdict(
+        &self,
+        choice: &StorageChoice,
+        id: AttachmentId,
+        about: AttachmentMetadata,
+    ) -> Result<(), BucketError> {
+        let bucket = self.verified_bucket(choice).await?;
+        let verdict = |about: &AttachmentMetadata| about.scan.as_ref().map(|scan| scan.verdict);
+        if bucket
+            .head(Folder::Photos, id)
+            .await?
+            .is_some_and(|(_, stored)| verdict(&stored) != verdict(&about))
+            && let Some(stored) = bucket.get(Folder::Photos, id).await?
+        {
+            bucket.put(Folder::Photos, &Attachment { about, ..stored }).await?;
+        }
+        Ok(())
+    }
+}
+
+impl Attachments for AttachmentStore {
+    fn admit(&self) -> Result<(), AttachmentError> {
+        if self.cluster.room() != DiskLevel::Plenty {
+            return Err(AttachmentError::DiskFull);
+        }
+        let choice = self.choice();
+        if !choice.storage.writes_to_bucket() {
+            return Ok(());
+        }
+        let failure = self.bucket(&choice).map_err(from_bucket)?.write_failure(REFUSAL_TIME);
+        failure.map_or(Ok(()), |cause| Err(AttachmentError::Bucket(cause)))
+    }
+
+    fn store(
+        &self,
+        bytes: Bytes,
+        media_type: MediaType,
+        scan: AttachmentScan,
+    ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>> {
+        Box::pin(async move {
+            let (choice, about) = (self.choice(), about(media_type, Some(scan)));
+            if choice.storage.writes_to_bucket() {
+                let id =
+                    self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
+                // A move back that began meanwhile may have passed this object already.
+                if self.choice().storage.writes_to_bucket() {
+                    return Ok(info(id, units::to_u64(bytes.len()), &about));
+                }
+            }
+            self.store_on_nodes(&bytes, about).await.map_err(from_nodes)
+        })
+    }
+
+    fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async move {
+            let base = self.cdn_url.as_ref()?;
+            let choice = Some(self.choice()).filter(|choice| choice.storage.writes_to_bucket())?;
+            let is_clean = self.describe_in_bucket(&choice, id).await?.scan.is_none_or(|scan| scan.clean);
+            is_clean.then(|| format!("{base}/{}", Folder::Photos.key(id)))
+        })
+    }
+
+    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>> {
+        Box::pin(async move {
+            let mut opened = Err(AttachmentError::Unknown);
+            let is_here = async || self.on_disk(move |blobs| blobs.contains(id)).await == Ok(true);
+            let storage = self.choice().storage;
+            if !storage.writes_to_bucket() || (storage == Storage::MovingToBucket && is_here().await) {
+                opened = self.open_on_nodes(id, storage).await;
+            }
+            // A move may have begun meanwhile, so the choice is read again.
+            let choice = self.choice();
+            if opened.is_err() && choice.storage != Storage::Nodes {
+                opened = self.open_anywhere(&choice, id).await;
+            }
+            let reader: Box<dyn AttachmentReader> = Box::new(opened?);
+            Ok(reader)
+        })
+    }
+
+    fn describe(
+        &self,
+        ids: Vec<AttachmentId>,
+    ) -> BoxFuture<'_, Result<Vec<Option<AttachmentInfo>>, AttachmentError>> {
+        Box::pin(async move {
+            let choice = self.choice();
+            let mut found = match choice.storage {
+                Storage::Nodes => vec![None; ids.len()],
+                Storage::MovingToBucket | Storage::Bucket | Storage::MovingToNodes => {
+                    join_all(ids.iter().map(|id| self.describe_in_bucket(&choice, *id))).await
+                }
+            };
+            let unknown = ids.iter().zip(&found).filter(|(_, info)| info.is_none()).map(|(id, _)| *id);
+            let unknown: Vec<AttachmentId> = unknown.collect();
+            if choice.storage != Storage::Bucket && !unknown.is_empty() {
+                let records =
+                    self.cluster.describe_blobs(unknown, DESCRIBE_DEADLINE).await.map_err(from_nodes)?;
+                for (place, record) in found.iter_mut().filter(|info| info.is_none()).zip(records) {
+                    *place = record.map(|record| info(record.id, record.size, &record.about));
+                }
+            }
+            Ok(found)
+        })
+    }
+
+    fn list(
+        &self,
+        after: Option<AttachmentId>,
+        limit: usize,
+    ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>> {
+        Box::pin(async move {
+            let (mut ids, choice) =
+                (self.cluster.list_blobs(after, limit).await.map_err(from_nodes)?, self.choice());
+            if choice.storage != Storage::Nodes {
+                let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
+                // Beyond the end of either list, the other one may be incomplete.
+                let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
+                ids.extend(in_bucket);
+                ids.retain(|id| Some(*id) <= end);
+                ids.sort_unstable();
+                ids.dedup();
+            }
+            Ok(ids)
+        })
+    }
+
+    fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>> {
+        Box::pin(async move {
+            let (mut page, choice) =
+                (self.cluster.lost_blobs(after).await.map_err(from_nodes)?, self.choice());
+            if choice.storage != Storage::Nodes {
+                page.lost = self.lacking(&choice, page.lost).await.map_err(from_bucket)?;
+                page.silent.retain(|_| choice.storage != Storage::Bucket);
+            }
+            let (view, mut lost) = (self.cluster.view(), Vec::new());
+            for id in page.lost {
+                let form = view.attachment(id).map_err(|error| AttachmentError::Store(error.to_string()))?;
+                lost.extend(form.map(|form| LostAttachment {
+                    sha256: hex(&id.0),
+                    contest: form.contest.to_string(),
+                    station: form.station.to_string(),
+                }));
+            }
+            let unanswered = page.silent.iter().map(|node| node.0).collect();
+            Ok(LostAttachments { lost, unanswered, next: page.next.map(|id| hex(&id.0)) })
+        })
+    }
+
+    fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>> {
+        Box::pin(async move {
+            let (choice, about) = (self.choice(), about(info.media_type, info.scan));
+            self.cluster.set_blob_about(info.id, about.clone()).await.map_err(from_nodes)?;
+            if choice.storage == Storage::Nodes {
+                return Ok(());
+            }
+            self.set_verdict(&choice, info.id, about).await.map_err(from_bucket)
+        })
+    }
+
+    fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>> {
+        Box::pin(async { self.report().await.map_err(|error| AttachmentError::Store(error.to_string())) })
+    }
+
+    fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(self.check())
+    }
+
+    fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(self.set_storage(storage, take_over))
+    }
+}

@@ -1,0 +1,235 @@
+//! The leader's passes over the bucket: it checks what forms name, and removes what none does.
+//!
+//! Invariant: an object is deleted only from the trash, by the bucket's owner, after a linearizable read. Ages are measured
+//! on the store's clock alone. The position is saved in the bucket, so the next leader continues there.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bucket::{Bucket, BucketError, Folder, Page, ScrubCounts, ScrubProgress};
+use cluster::ReadMode;
+use futures_util::future::try_join_all;
+use tally::ids::{AttachmentId, hex};
+use tally::query::StateQueries as _;
+use tally::storage::{Storage, StorageChoice};
+use tally::units;
+use tokio::time::{Instant, sleep};
+
+use super::find::find_in_bucket;
+use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, pace, unavailable};
+
+/// Interval between saves of the position.
+const SAVE_INTERVAL: Duration = Duration::from_secs(5);
+/// Most named attachments in one step. It exceeds a page of the bucket.
+const NAMED_MAX: usize = 2_048;
+/// Most damaged attachments that are listed by id.
+const DAMAGED_MAX: usize = 1_000;
+
+/// What the check of one attachment found.
+enum Finding {
+    Intact(u64),
+    Missing,
+    Damaged,
+    /// No form names it, or it was in the trash.
+    Other,
+}
+
+/// A running pass.
+struct Pass<'a> {
+    store: &'a AttachmentStore,
+    choice: &'a StorageChoice,
+    bucket: &'a Bucket,
+    progress: ScrubProgress,
+    saved_at: Instant,
+    /// The store's clock at the last save, in seconds.
+    now_s: i64,
+}
+
+impl AttachmentStore {
+    pub(super) async fn keep_scrubbing(self: Arc<Self>) {
+        let pause = Duration::from_millis(self.cluster.settings().attachment_pace.scrub_pause_ms);
+        loop {
+            let choice = self.choice();
+            let outcome = if self.scrubs(&choice) { Some(self.scrub(&choice).await) } else { None };
+            let failure = outcome.clone().and_then(Result::err).filter(|_| self.scrubs(&choice));
+            self.known().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
+            sleep(match outcome {
+                None => TICK,
+                Some(Err(_)) => RETRY_PAUSE,
+                Some(Ok(())) => pause.min(self.keep_unnamed / 4),
+            })
+            .await;
+        }
+    }
+
+    fn scrubs(&self, choice: &StorageChoice) -> bool {
+        choice.storage == Storage::Bucket && self.cluster.is_leader() && self.choice() == *choice
+    }
+
+    async fn scrub(&self, choice: &StorageChoice) -> Result<(), BucketError> {
+        let bucket = self.bucket(choice)?;
+        let mut progress = match bucket.read_note::<ScrubProgress>().await {
+            Err(BucketError::Damaged(_)) => ScrubProgress::default(),
+            note => note?.map(|(progress, _)| progress).unwrap_or_default(),
+        };
+        // The trash comes first, so that what it gives back does not count as missing.
+        progress.folder.get_or_insert(Folder::Trash);
+        let mut pass = Pass { store: self, choice, bucket, progress, saved_at: Instant::now(), now_s: 0 };
+        pass.save().await?;
+        while let Some(folder) = pass.progress.folder {
+            pass.step(folder).await?;
+            self.known().scrub_failure = None;
+        }
+        let ScrubCounts { intact, missing, damaged, .. } = pass.progress.last;
+        tracing::debug!(intact, missing, damaged, "the bucket is scrubbed");
+        pass.save().await
+    }
+}
+
+impl Pass<'_> {
+    /// Fails unless this history owns the bucket.
+    async fn save(&mut self) -> Result<(), BucketError> {
+        if self.store.read_owner(self.bucket).await? != Some(self.store.own_name()) {
+            return Err(unavailable("the bucket has another owner"));
+        }
+        self.bucket.write_note(&self.progress).await?;
+        let saved = self.bucket.read_note::<ScrubProgress>().await?;
+        (self.saved_at, self.now_s) = (Instant::now(), saved.map_or(0, |(_, written_s)| written_s));
+        self.store.known().scrub = Some(self.progress.clone());
+        Ok(())
+    }
+
+    /// Fails if this node must stop. Saves the position when that is due.
+    async fn go_on(&mut self) -> Result<(), BucketError> {
+        if !self.store.scrubs(self.choice) {
+            return Err(unavailable("the leader or the storage has changed"));
+        }
+        if self.saved_at.elapsed() < SAVE_INTERVAL { Ok(()) } else { self.save().await }
+    }
+
+    /// Checks the next page of a folder, and the named attachments in its range.
+    async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
+        self.go_on().await?;
+        let after = self.progress.after.as_deref().and_then(store::blobs::parse_name);
+        let mut page = self.bucket.page(folder, after).await?;
+        let named = if folder == Folder::Photos { self.named(after, &mut page)? } else { Vec::new() };
+        let listed = page.objects.iter().filter(|object| object.id <= page.through);
+        let work = named
+            .into_iter()
+            .map(|id| (id, None))
+            .chain(listed.map(|object| (object.id, Some(object.written_s))));
+        let work = Vec::from_iter(work.collect::<BTreeMap<_, _>>());
+        if !page.objects.is_empty() {
+            // Every form from before the listing is then in this node's state.
+            self.store.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(unavailable)?;
+        }
+        for some in work.chunks(BACKGROUND_MAX) {
+            let findings =
+                try_join_all(some.iter().map(|(id, written_s)| self.check(folder, *id, *written_s))).await?;
+            let before = self.progress.running.bytes;
+            some.iter().zip(findings).for_each(|((id, _), finding)| self.count(*id, &finding));
+            let rate = self.store.cluster.settings().attachment_pace.scrub_bytes_per_s;
+            pace(some.len(), self.progress.running.bytes - before, rate).await;
+            self.go_on().await?;
+        }
+        let progress = &mut self.progress;
+        progress.after = page.next().map(|id| hex(&id.0));
+        match (&progress.after, folder) {
+            (Some(_), _) => {}
+            (None, Folder::Trash) => progress.folder = Some(Folder::Photos),
+            (None, Folder::Photos) => {
+                progress.folder = None;
+                progress.last = std::mem::take(&mut progress.running);
+                progress.passes += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// The named attachments in the range of a page. If they are too many, the range is shortened.
+    fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
+        let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
+        if let Some(last) = named.get(NAMED_MAX - 1) {
+            page.through = page.through.min(*last);
+        }
+        named.retain(|id| *id <= page.through);
+        Ok(named)
+    }
+
+    fn count(&mut self, id: AttachmentId, finding: &Finding) {
+        let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), &mut self.progress);
+        damaged.remove(&name);
+        match finding {
+            Finding::Intact(bytes) => {
+                running.intact += 1;
+                running.bytes += bytes;
+            }
+            Finding::Missing => running.missing += 1,
+            Finding::Damaged => {
+                running.damaged += 1;
+                damaged.extend((damaged.len() < DAMAGED_MAX).then(|| name.clone()));
+            }
+            Finding::Other => {}
+        }
+        *after = Some(name);
+    }
+
+    async fn check(
+        &self,
+        folder: Folder,
+        id: AttachmentId,
+        written_s: Option<i64>,
+    ) -> Result<Finding, BucketError> {
+        let is_named = self.store.cluster.view().attachment(id).map_err(unavailable)?.is_some();
+        let age_s = written_s.and_then(|written_s| u64::try_from(self.now_s - written_s).ok());
+        let is_old = age_s.is_some_and(|age_s| age_s > self.store.keep_unnamed.as_secs());
+        let attempt = async || match (folder, is_named, is_old) {
+            (Folder::Photos, true, _) => self.verify(id).await,
+            (Folder::Photos, false, true) => self.discard(id).await.map(|()| Finding::Other),
+            (Folder::Trash, true, _) => self.take_back(id, is_old).await.map(|()| Finding::Other),
+            (Folder::Trash, false, true) => self.bucket.delete(folder, id).await.map(|()| Finding::Other),
+            (_, false, false) => Ok(Finding::Other),
+        };
+        let mut checked = attempt().await;
+        if matches!(checked, Err(BucketError::Unavailable(_))) {
+            self.store.read_owner(self.bucket).await?;
+            checked = attempt().await;
+        }
+        let Err(error) = checked else { return checked };
+        // While the store answers for other objects, this one must not stop the pass. It stays where it is.
+        self.store.read_owner(self.bucket).await?;
+        self.bucket.report(&error);
+        Ok(if is_named && folder == Folder::Photos { Finding::Damaged } else { Finding::Other })
+    }
+
+    /// Reads a named attachment, and repairs it from any other copy.
+    async fn verify(&self, id: AttachmentId) -> Result<Finding, BucketError> {
+        let attachment = match self.bucket.get(Folder::Photos, id).await {
+            Ok(Some(attachment)) => attachment,
+            Ok(None) | Err(BucketError::Damaged(_)) => {
+                let Some(attachment) = self.store.find(self.choice, id).await? else {
+                    return Ok(Finding::Missing);
+                };
+                self.bucket.put(Folder::Photos, &attachment).await?;
+                attachment
+            }
+            Err(error) => return Err(error),
+        };
+        Ok(Finding::Intact(units::to_u64(attachment.bytes.len())))
+    }
+
+    /// Writes the copy itself. A copy by the store might keep the old time, and would then expire at once.
+    async fn discard(&self, id: AttachmentId) -> Result<(), BucketError> {
+        let Some(attachment) = self.bucket.get(Folder::Photos, id).await? else { return Ok(()) };
+        self.bucket.put(Folder::Trash, &attachment).await?;
+        self.bucket.delete(Folder::Photos, id).await
+    }
+
+    /// A young copy stays in the trash too, because the delete of an earlier leader may still be on its way.
+    async fn take_back(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
+        let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
+        self.bucket.put(Folder::Photos, &attachment).await?;
+        if is_old { self.bucket.delete(Folder::Trash, id).await } else { Ok(()) }
+    }
+}

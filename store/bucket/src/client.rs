@@ -1,0 +1,297 @@
+//! The connection to a bucket: single requests with deadlines and retries, and the record of what fails.
+//!
+//! Invariant: requests run on the runtime that the connection names, and end when their caller gives up.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use futures_util::TryStreamExt as _;
+use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::client::{HttpClient, HttpConnector};
+use object_store::list::{PaginatedListOptions, PaginatedListResult, PaginatedListStore as _};
+use object_store::path::Path;
+use object_store::{
+    Attributes, ClientOptions, GetOptions, ObjectMeta, ObjectStore as _, ObjectStoreExt as _, PutOptions,
+    RetryConfig,
+};
+use tokio::runtime::Handle;
+use tokio::time::{Instant, timeout};
+use tokio_util::task::AbortOnDropHandle;
+use tracing::instrument::WithSubscriber as _;
+
+use crate::credentials::Credentials;
+use crate::error::{BucketError, cause};
+use crate::url::BucketUrl;
+
+/// Deadline of a request, with its retries. The largest attachment then needs 2 MB/s.
+const REQUEST_MAX: Duration = Duration::from_secs(10);
+const RETRIES_MAX: usize = 3;
+/// Largest object that is read, in bytes: the largest attachment.
+const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Keys in one list request. S3 returns no more, and Alibaba OSS only 100 unless it is asked for more.
+const LIST_KEYS_MAX: usize = 1_000;
+/// How long a failure raises the alarm unless a success ends it. Phones with a waiting photo try again sooner.
+const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
+
+/// What is needed to reach a bucket.
+pub struct Connection {
+    /// The bucket and the prefix.
+    pub url: BucketUrl,
+    /// The store's `http://` or `https://` address, without the bucket.
+    pub endpoint: String,
+    /// The region that requests are signed for.
+    pub region: String,
+    /// Whether the bucket is part of the host name instead of the path.
+    pub virtual_hosted: bool,
+    /// How requests are signed.
+    pub credentials: Credentials,
+    /// Decides about TLS and proxies.
+    pub http: reqwest::Client,
+    /// Runs the requests and the hashing.
+    pub runtime: Handle,
+}
+
+/// A client of one bucket. Clones share it.
+#[derive(Clone)]
+pub struct Bucket(Arc<Shared>);
+
+struct Shared {
+    s3: AmazonS3,
+    url: BucketUrl,
+    secrets: Vec<String>,
+    runtime: Handle,
+    /// The last failure of each kind of access. A full store still answers reads, so they must not end its alarm.
+    failures: [Mutex<Option<(Instant, String)>>; 3],
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Access {
+    Write,
+    Read,
+    Content,
+}
+
+/// An object with its headers.
+pub(crate) struct Object {
+    pub(crate) meta: ObjectMeta,
+    pub(crate) attributes: Attributes,
+    pub(crate) bytes: Bytes,
+}
+
+#[derive(Debug)]
+struct Connector(reqwest::Client);
+
+impl HttpConnector for Connector {
+    fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.0.clone()))
+    }
+}
+
+impl Bucket {
+    /// Builds the client. It sends nothing.
+    pub fn new(connection: Connection) -> Result<Self, BucketError> {
+        let Connection { url, endpoint, region, virtual_hosted, credentials, http, runtime } = connection;
+        if !credentials.is_printable() {
+            return Err(BucketError::Unavailable(
+                "the access key has a space or an unusual character".to_owned(),
+            ));
+        }
+        let host = if virtual_hosted { format!("://{}.", url.name) } else { "://".to_owned() };
+        let builder = AmazonS3Builder::new()
+            .with_bucket_name(&url.name)
+            .with_endpoint(endpoint.trim_end_matches('/').replacen("://", &host, 1))
+            .with_virtual_hosted_style_request(virtual_hosted)
+            .with_region(region)
+            // Stores differ in the checksum that a bulk delete needs.
+            .with_disable_bulk_delete(true)
+            .with_retry(RetryConfig {
+                max_retries: RETRIES_MAX,
+                retry_timeout: REQUEST_MAX / 2,
+                ..RetryConfig::default()
+            })
+            .with_http_connector(Connector(http));
+        let secrets = credentials.secrets();
+        let builder = match credentials {
+            Credentials::Key { id, secret, token } => {
+                let builder = builder.with_access_key_id(id).with_secret_access_key(secret);
+                token.into_iter().fold(builder, AmazonS3Builder::with_token)
+            }
+            // Without a key the library asks the metadata address.
+            Credentials::Instance => builder,
+        };
+        let s3 = builder.build().map_err(|error| BucketError::Unavailable(cause(&error, &secrets)))?;
+        Ok(Self(Arc::new(Shared { s3, url, secrets, runtime, failures: Default::default() })))
+    }
+
+    /// Its address.
+    pub fn url(&self) -> &BucketUrl {
+        &self.0.url
+    }
+
+    /// A recent failure that no success of the same kind has followed.
+    pub fn failure(&self) -> Option<String> {
+        let mut kinds = [Access::Write, Access::Read, Access::Content].into_iter();
+        kinds.find_map(|access| self.failure_within(access, FAILURE_REMEMBERED))
+    }
+
+    /// The cause, if the last write failed less than `age` ago.
+    pub fn write_failure(&self, age: Duration) -> Option<String> {
+        self.failure_within(Access::Write, age)
+    }
+
+    /// The same for reads.
+    pub fn read_failure(&self, age: Duration) -> Option<String> {
+        self.failure_within(Access::Read, age)
+    }
+
+    /// Raises the alarm for a fault of single objects. Successes with other objects do not end it.
+    pub fn report(&self, error: &BucketError) {
+        self.record(Access::Content, Some(error.to_string()));
+    }
+
+    fn failure_within(&self, access: Access, age: Duration) -> Option<String> {
+        self.last_failure(access).clone().filter(|(at, _)| at.elapsed() < age).map(|(_, cause)| cause)
+    }
+
+    fn last_failure(&self, access: Access) -> MutexGuard<'_, Option<(Instant, String)>> {
+        let [write, read, content] = &self.0.failures;
+        let failure = match access {
+            Access::Write => write,
+            Access::Read => read,
+            Access::Content => content,
+        };
+        failure.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Logs only changes, because an outage fails thousands of requests.
+    fn record(&self, access: Access, failure: Option<String>) {
+        let was_failing = self.failure_within(access, FAILURE_REMEMBERED).is_some();
+        match &failure {
+            Some(cause) if !was_failing => {
+                tracing::error!(?access, cause, "the bucket fails; check the object store");
+            }
+            None if was_failing => tracing::info!(?access, "the bucket works again"),
+            Some(_) | None => {}
+        }
+        *self.last_failure(access) = failure.map(|cause| (Instant::now(), cause));
+    }
+
+    /// Records that an object is not what was stored.
+    pub(crate) fn damaged(&self, key: &str) -> BucketError {
+        let error = BucketError::Damaged(format!("{}/{key}", self.0.url));
+        self.report(&error);
+        error
+    }
+
+    /// The whole key of an object.
+    pub(crate) fn key(&self, below_prefix: &str) -> String {
+        format!("{}{below_prefix}", self.0.url.prefix)
+    }
+
+    /// Runs `work` on the bucket's runtime.
+    pub(crate) async fn spawn<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> Result<T, BucketError> {
+        let task = AbortOnDropHandle::new(self.0.runtime.spawn(work));
+        task.await.map_err(|_| BucketError::Unavailable("the request was aborted".to_owned()))
+    }
+
+    async fn request<T: Send + 'static>(
+        &self,
+        access: Access,
+        request: impl Future<Output = object_store::Result<T>> + Send + 'static,
+    ) -> Result<T, BucketError> {
+        // The library would log every retry.
+        let request = Box::pin(request.with_subscriber(tracing::Dispatch::none()));
+        let result = match self.spawn(async { timeout(REQUEST_MAX, request).await }).await? {
+            Ok(result) => result.map_err(|error| cause(&error, &self.0.secrets)),
+            Err(_) => Err(format!("no answer within {} s", REQUEST_MAX.as_secs())),
+        };
+        self.record(access, result.as_ref().err().cloned());
+        result.map_err(BucketError::Unavailable)
+    }
+
+    /// The signature covers the SHA-256 of the bytes, so the store refuses bytes that changed on the way.
+    pub(crate) async fn write(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        attributes: Attributes,
+    ) -> Result<(), BucketError> {
+        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+        let options = PutOptions { attributes, ..PutOptions::default() };
+        self.request(Access::Write, async move { s3.put_opts(&path, bytes.into(), options).await.map(drop) })
+            .await
+    }
+
+    /// `None` if there is no such object. With `head`, the result has no bytes. An oversized object is cut short.
+    pub(crate) async fn read(&self, key: &str, head: bool) -> Result<Option<Object>, BucketError> {
+        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+        self.request(Access::Read, async move {
+            let found = match s3.get_opts(&path, GetOptions { head, ..GetOptions::default() }).await {
+                Err(object_store::Error::NotFound { .. }) => return Ok(None),
+                found => found?,
+            };
+            let (meta, attributes) = (found.meta.clone(), found.attributes.clone());
+            let (mut parts, mut bytes) = (found.into_stream(), BytesMut::new());
+            while !head
+                && bytes.len() <= OBJECT_BYTES_MAX
+                && let Some(part) = parts.try_next().await?
+            {
+                bytes.extend_from_slice(&part);
+            }
+            Ok(Some(Object { meta, attributes, bytes: bytes.freeze() }))
+        })
+        .await
+    }
+
+    /// Succeeds also if there is no such object. A full store may still delete, so this ends no failure of writes.
+    pub(crate) async fn remove(&self, key: &str) -> Result<(), BucketError> {
+        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+        self.request(Access::Read, async move {
+            match s3.delete(&path).await {
+                Err(object_store::Error::NotFound { .. }) => Ok(()),
+                deleted => deleted,
+            }
+        })
+        .await
+    }
+
+    /// One page of a folder, after a key or from the token of the page before.
+    pub(crate) async fn list(
+        &self,
+        folder: &str,
+        after: Option<&str>,
+        page_token: Option<String>,
+    ) -> Result<PaginatedListResult, BucketError> {
+        let (s3, prefix, offset) = (self.0.s3.clone(), self.key(folder), after.map(|key| self.key(key)));
+        let options = PaginatedListOptions {
+            offset,
+            page_token,
+            max_keys: Some(LIST_KEYS_MAX),
+            ..PaginatedListOptions::default()
+        };
+        self.request(Access::Read, async move { s3.list_paginated(Some(&prefix), options).await }).await
+    }
+
+    /// Lists the bucket. With `may_write`, also writes an object, reads it, finds it in the list and removes it.
+    pub async fn check(&self, may_write: bool) -> Result<(), BucketError> {
+        let folder = format!("check/{}/", uuid::Uuid::new_v4().simple());
+        if !may_write {
+            return self.list(&folder, None, None).await.map(drop);
+        }
+        let (key, bytes) = (format!("{folder}probe"), Bytes::from(folder.clone()));
+        self.write(&key, bytes.clone(), Attributes::new()).await?;
+        let read = self.read(&key, false).await;
+        let listed = self.list(&folder, None, None).await;
+        self.remove(&key).await?;
+        if read?.is_none_or(|object| object.bytes != bytes) || listed?.result.objects.len() != 1 {
+            return Err(BucketError::Unavailable(
+                "a new object was not read or listed as it was written".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,73 @@
+//! Access keys, from variables or from a file with the same names.
+
+/// How requests are signed. It has no `Debug`, so that it cannot be logged.
+#[derive(Clone, Eq, PartialEq)]
+pub enum Credentials {
+    /// An access key.
+    Key {
+        /// Its public part.
+        id: String,
+        /// Its secret part.
+        secret: String,
+        /// The token of a temporary key.
+        token: Option<String>,
+    },
+    /// The role of this machine, from the cloud's metadata address.
+    Instance,
+}
+
+impl Credentials {
+    /// Reads the usual variables of AWS. `None` unless both parts of the key are there.
+    pub fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
+        let value =
+            |name| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
+        let (id, secret) = (value("AWS_ACCESS_KEY_ID")?, value("AWS_SECRET_ACCESS_KEY")?);
+        Some(Self::Key { id, secret, token: value("AWS_SESSION_TOKEN") })
+    }
+
+    /// Reads a credentials file of AWS, or an environment file. `None` unless it has exactly one key.
+    pub fn from_file(text: &str) -> Option<Self> {
+        let lines = text.trim_start_matches('\u{feff}').lines();
+        let pairs: Vec<_> =
+            lines.filter_map(|line| line.trim().trim_start_matches("export ").split_once('=')).collect();
+        Self::from_variables(|wanted| {
+            let mut values = pairs.iter().filter(|(name, _)| name.trim().eq_ignore_ascii_case(wanted));
+            let (_, value) = values.next().filter(|_| values.next().is_none())?;
+            Some(value.trim().trim_matches(['"', '\'']).to_owned())
+        })
+    }
+
+    /// The texts that no error may contain.
+    pub(crate) fn secrets(&self) -> Vec<String> {
+        let Self::Key { id, secret, token } = self else { return Vec::new() };
+        token.iter().chain([secret, id]).cloned().collect()
+    }
+
+    /// Whether the key can be sent in a header.
+    pub(crate) fn is_printable(&self) -> bool {
+        self.secrets().iter().all(|text| text.bytes().all(|byte| byte.is_ascii_graphic()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_kinds_of_file_give_the_same_key() {
+        for text in [
+            "[default]\naws_access_key_id = A\naws_secret_access_key = b/c=\n",
+            "\u{feff}export AWS_ACCESS_KEY_ID=\"A\"\r\n# AWS_ACCESS_KEY_ID=old\r\nAWS_SECRET_ACCESS_KEY='b/c='\r\n",
+        ] {
+            assert_eq!(Credentials::from_file(text).unwrap().secrets(), ["b/c=", "A"]);
+        }
+    }
+
+    #[test]
+    fn a_file_with_half_a_key_or_two_keys_is_refused() {
+        let whole = "aws_access_key_id=A\naws_secret_access_key=b\n";
+        for text in ["", "aws_access_key_id=A\naws_secret_access_key=", &whole.repeat(2)] {
+            assert!(Credentials::from_file(text).is_none(), "{text}");
+        }
+    }
+}

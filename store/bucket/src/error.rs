@@ -1,0 +1,51 @@
+//! Errors as one short line for an operator.
+
+use std::error::Error;
+
+/// Longest cause, in characters.
+const CAUSE_LETTERS_MAX: usize = 400;
+
+/// Why a call to the bucket failed.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum BucketError {
+    /// The store refused the request, or did not answer in time.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The store sent an object that is not what was stored under this key.
+    #[error("the object {0} is damaged")]
+    Damaged(String),
+}
+
+/// Keeps the code and message of an S3 error. The rest of its body can repeat the signed request.
+pub(crate) fn cause(error: &(dyn Error + 'static), secrets: &[String]) -> String {
+    let whole = error.to_string();
+    let mut text =
+        whole.split('<').next().unwrap_or_default().trim_start_matches("Generic S3 error: ").to_owned();
+    for tag in ["Code", "Message"] {
+        let inner = whole.split_once(&format!("<{tag}>")).and_then(|(_, rest)| rest.split('<').next());
+        text.extend(inner.into_iter().flat_map(|inner| [" ", inner]));
+    }
+    let root = std::iter::successors(Some(error), |error| (*error).source()).last().map(ToString::to_string);
+    text.extend(
+        root.iter()
+            .filter(|root| !whole.contains(*root) && !root.contains('<'))
+            .flat_map(|root| [": ", root]),
+    );
+    for secret in secrets {
+        text = text.replace(secret, "[secret]");
+    }
+    text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(CAUSE_LETTERS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cause_has_the_code_and_no_credential() {
+        let body = "403 Forbidden: <?xml version=\"1.0\"?>\n<Error><Code>InvalidAccessKeyId</Code>\
+            <Message>No key AKIA7</Message><CanonicalRequest>x-amz-security-token:T0KEN</CanonicalRequest></Error>";
+        let cause = cause(&std::io::Error::other(body), &["AKIA7".to_owned()]);
+        assert_eq!(cause, "403 Forbidden: InvalidAccessKeyId No key [secret]");
+    }
+}

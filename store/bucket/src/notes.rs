@@ -1,0 +1,97 @@
+//! Small JSON objects that nodes keep in the bucket. The version of the format is part of each name.
+
+use std::collections::BTreeSet;
+
+use object_store::Attributes;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::client::Bucket;
+use crate::error::BucketError;
+use crate::objects::Folder;
+
+/// An object with a fixed name.
+pub trait Note: Serialize + DeserializeOwned + Sync {
+    /// Its key below the prefix.
+    const KEY: &'static str;
+}
+
+/// The only history that may remove objects. Another one does not know which of them forms name.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Owner {
+    /// The cluster's identifier, hexadecimal.
+    pub cluster: String,
+    /// Its epoch.
+    pub epoch: u64,
+}
+
+impl Note for Owner {
+    const KEY: &'static str = "owner-v1.json";
+}
+
+/// What a pass of the scrub has found.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct ScrubCounts {
+    /// Intact attachments that forms name.
+    pub intact: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// Attachments that forms name and that are nowhere.
+    pub missing: u64,
+    /// Attachments that forms name and that have no intact copy.
+    pub damaged: u64,
+}
+
+/// Where the scrub stands, so that any node can continue it.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct ScrubProgress {
+    /// Completed passes.
+    pub passes: u64,
+    /// The folder of the running pass; `None` between passes.
+    pub folder: Option<Folder>,
+    /// The last id that it has checked there, hexadecimal.
+    pub after: Option<String>,
+    /// The findings of the running pass.
+    pub running: ScrubCounts,
+    /// Those of the last completed pass.
+    pub last: ScrubCounts,
+    /// Ids of damaged attachments, up to a limit.
+    pub damaged: BTreeSet<String>,
+}
+
+impl Note for ScrubProgress {
+    const KEY: &'static str = "scrub-v1.json";
+}
+
+impl Bucket {
+    /// A note, and when it was written, in seconds on the store's clock.
+    pub async fn read_note<N: Note>(&self) -> Result<Option<(N, i64)>, BucketError> {
+        let Some(object) = self.read(N::KEY, false).await? else { return Ok(None) };
+        let note = serde_json::from_slice(&object.bytes).map_err(|_| self.damaged(N::KEY))?;
+        Ok(Some((note, object.meta.last_modified.timestamp())))
+    }
+
+    /// Replaces a note.
+    pub async fn write_note<N: Note>(&self, note: &N) -> Result<(), BucketError> {
+        let bytes = serde_json::to_vec(note).map_err(|error| BucketError::Unavailable(error.to_string()))?;
+        self.write(N::KEY, bytes.into(), Attributes::new()).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn round_trip<N: Note>(golden: &str) {
+        assert_eq!(serde_json::to_string(&serde_json::from_str::<N>(golden).unwrap()).unwrap(), golden);
+    }
+
+    #[test]
+    fn notes_match_golden_json() {
+        round_trip::<Owner>(r#"{"cluster":"0a","epoch":2}"#);
+        round_trip::<ScrubProgress>(concat!(
+            r#"{"passes":1,"folder":"trash","after":"0b","running":{"intact":1,"bytes":2,"missing":3,"damaged":4},"#,
+            r#""last":{"intact":5,"bytes":6,"missing":7,"damaged":8},"damaged":["0c"]}"#,
+        ));
+    }
+}

@@ -1,0 +1,31 @@
+//! `SetStorage`: begins or finishes a move of the attachments between the nodes and a bucket.
+//!
+//! Invariant: a repeated command changes nothing.
+
+use crate::audit::AuditEvent;
+use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::row::{Row, RowKey};
+use crate::storage::{Storage, StorageChoice};
+
+use super::draft::Draft;
+use super::rights::Caller;
+use super::{Case, CommandResult};
+
+pub(super) fn decide(
+    case: &Case<'_>,
+    caller: &Caller<'_>,
+    draft: &mut Draft,
+    (storage, url): (Storage, &str),
+) -> CommandResult {
+    caller.housekeeping()?;
+    let before = case.rows.storage()?.cloned().unwrap_or_default();
+    if !before.allows(storage, url) {
+        return Err(Refusal::DefinitionConflict(DefinitionProblem::Malformed { position: 0 }).into());
+    }
+    if before.storage != storage || before.url != url {
+        let choice = StorageChoice { storage, url: url.into(), index: case.place.index };
+        draft.put(RowKey::Storage, Row::Storage(choice));
+        draft.note(AuditEvent::StorageChanged { storage, url: url.into() });
+    }
+    Ok(Outcome::Done)
+}

@@ -1,0 +1,237 @@
+//! Photos in a bucket: settings, the scrub, a CDN, members and restores.
+
+use kit::country::{CONTEST, stations};
+use kit::node::{self, Node};
+use kit::seaweed::{KEY_ID, SECRET, URL};
+use tests::client::send;
+use tests::cluster::{Cluster, serve};
+use tests::pictures::{pdf, sha256};
+use tests::program::{command, path_of, rakit, run, write_file};
+use tests::wait;
+
+use super::{World, key, name, named_photo, object_store, report, upload, upload_photo};
+use crate::joining::join;
+
+#[tokio::test]
+async fn config_check_tries_the_bucket_and_shows_no_credential() {
+    let (mut store, cluster) =
+        (object_store().await, Cluster::alone(&std::env::temp_dir(), Vec::new()).await);
+    let (settings, file) = (store.settings(), cluster.folder().join("kunci"));
+    let check = async |more: &[(&str, &str)]| {
+        let mut check = command();
+        check.args(["config", "check"]).arg(cluster.nodes()[0].settings()).envs(settings.clone());
+        let output = run(check.envs(more.iter().copied())).await;
+        assert!(![KEY_ID, SECRET].iter().any(|secret| format!("{output:?}").contains(secret)), "{output:?}");
+        output
+    };
+    drop(check(&[]).await.expect_code(0));
+    write_file(
+        &file,
+        &format!("[default]\naws_access_key_id = {KEY_ID}\naws_secret_access_key = {SECRET}\n"),
+    );
+    let from_file = [("AWS_ACCESS_KEY_ID", ""), ("RAKIT_BUCKET_CREDENTIALS_FILE", file.to_str().unwrap())];
+    drop(check(&from_file).await.expect_code(0));
+    for (variable, cause) in [
+        (("AWS_ACCESS_KEY_ID", ""), "has no access key"),
+        (("AWS_SECRET_ACCESS_KEY", "salah"), "SignatureDoesNotMatch"),
+        (("RAKIT_BUCKET_CREDENTIALS_FILE", "tidak-ada"), "No such file"),
+    ] {
+        let refused = check(&[variable]).await.expect_code(5);
+        assert!(refused.stdout.contains(cause), "{refused:?}");
+    }
+    store.kill();
+    assert!(check(&[]).await.expect_code(5).stdout.contains("Connection refused"));
+}
+
+#[tokio::test]
+async fn a_move_is_refused_without_a_bucket_or_below_its_level() {
+    let store = object_store().await;
+    for (settings, level, cause) in
+        [(Vec::new(), None, "bucket.url is not set"), (store.settings(), Some(8), "level 9")]
+    {
+        let cluster = Cluster::create(&std::env::temp_dir(), 1, settings, level).await;
+        let refused =
+            rakit(["attachments", "move", "--to", "bucket", "--ops", &cluster.nodes()[0].ops]).await;
+        assert!(refused.code == 5 && refused.stderr.contains(cause), "{refused:?}");
+    }
+    assert!(!store.has("2029/owner-v1.json").await);
+}
+
+#[tokio::test]
+async fn the_scrub_removes_only_uploads_that_no_form_names() {
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let foreign = sha256(b"asing");
+    let foreign =
+        [format!("2029-lain/photos/{}/{foreign}", &foreign[..2]), "2029/photos/ab/catatan".to_owned()];
+    for key in &foreign {
+        assert!(store.put(key, "image/jpeg", b"asing".to_vec()).await);
+    }
+    let officer = world.cluster.admin(0).await;
+    let (named, unnamed, late) =
+        (named_photo(&officer, 0).await, upload_photo(&officer, 1).await, upload_photo(&officer, 2).await);
+    let is_in = async |folder, uploaded| store.has(&key(folder, name(uploaded))).await;
+    wait::until("the late one in the trash", async || (!is_in("photos", &late).await).then_some(())).await;
+    report(&officer, &stations()[2], &late).await;
+    wait::until("an empty trash", async || {
+        let left =
+            [is_in("photos", &unnamed).await, is_in("trash", &unnamed).await, is_in("trash", &late).await];
+        (left == [false; 3]).then_some(())
+    })
+    .await;
+    assert!(is_in("photos", &named).await && is_in("photos", &late).await);
+    assert!(store.has(&foreign[0]).await && store.has(&foreign[1]).await);
+    world.assert_served(&[named, late]).await;
+    let mut body = kit::form::body(&kit::form::of_votes([90, 60, 40], 5));
+    body["attachments"] = serde_json::json!([name(&unnamed)]);
+    officer.put(&stations()[1], 0, &body).await.expect_problem(422, "invalid-form");
+}
+
+#[tokio::test]
+async fn a_new_leader_continues_the_scrub_where_it_was() {
+    const PHOTOS: u32 = 24;
+    let store = object_store().await;
+    // A pass then takes about half a second for each photo.
+    let slow = [("RAKIT_BUCKET_KEEP_UNNAMED_S", "10"), ("RAKIT_ATTACHMENTS_SCRUB_BYTES_PER_SECOND", "10000")];
+    let world = World::in_bucket(3, &store, &slow).await;
+    let (officer, leader) = (world.cluster.admin(0).await, world.cluster.leader().await);
+    for number in 0..PHOTOS {
+        named_photo(&officer, number).await;
+    }
+    let note = async || {
+        Some(send(world.cluster.http().get(store.address_of("2029/scrub-v1.json"))).await.ok()?.json())
+    };
+    let is_midway =
+        |note: &serde_json::Value| note["running"]["intact"].as_u64().is_some_and(|intact| intact > 2);
+    wait::until("a pass in the middle", async || note().await.filter(is_midway)).await;
+    world.cluster.kill(leader).await;
+    let before = note().await.unwrap();
+    wait::until("the end of that pass", async || {
+        let now = note().await?;
+        let is_same_pass = now["passes"] == before["passes"];
+        assert!(!is_same_pass || now["after"].as_str() >= before["after"].as_str(), "{before} became {now}");
+        (!is_same_pass).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn pictures_in_pages_are_redirected_to_the_cdn_and_programs_get_the_bytes() {
+    let store = object_store().await;
+    let cdn = store.address_of("2029");
+    let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_CDN_URL", &cdn)]).await;
+    let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[0].public);
+    let (named, unnamed) = (named_photo(&officer, 0).await, upload_photo(&officer, 1).await);
+    let as_picture = async |uploaded| {
+        let request = world.cluster.http().get(format!("{public}/api/v1/attachments/{}", name(uploaded)));
+        request.header("Accept", "image/*").send().await.unwrap()
+    };
+    let shown = as_picture(&named).await;
+    assert_eq!(shown.url().as_str(), store.address_of(&key("photos", name(&named))));
+    assert_eq!(sha256(&shown.bytes().await.unwrap()), name(&named));
+    assert_eq!(as_picture(&unnamed).await.status(), 404);
+    let direct = world.cluster.public(0, &format!("/api/v1/attachments/{}", name(&named))).await;
+    assert!(
+        direct.header("content-security-policy").contains("sandbox"),
+        "from the node: {:?}",
+        direct.headers
+    );
+    let page = world.cluster.public(0, &format!("/tps/{}/{CONTEST}", stations()[0])).await.expect_status(200);
+    let origin = cdn.split("/buckets").next().unwrap();
+    assert!(
+        page.header("content-security-policy").contains(&format!("img-src 'self' {origin} ")),
+        "{:?}",
+        page.headers
+    );
+}
+
+#[tokio::test]
+async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
+    let store = object_store().await;
+    let world = World::in_bucket(3, &store, &[]).await;
+    let (cluster, officer) = (&world.cluster, world.cluster.admin(0).await);
+    // Too large to wait for its reader in memory.
+    let padding = format!("({})", "x".repeat(600_000)).into_bytes();
+    let large = upload(&officer, "application/pdf", pdf("", &[padding])).await.expect_status(201).json();
+    report(&officer, &stations()[1], &large).await;
+    let photos = [named_photo(&officer, 0).await, large];
+    let mut guests = Vec::new();
+    for (name, flags) in [("voter", &[][..]), ("edge", &["--edge"])] {
+        let invitation = cluster.folder().join(format!("{name}.json"));
+        let host = cluster.invite(&invitation, flags).await;
+        let mut guest = cluster.guest(name, name == "edge");
+        guest.environment.extend(store.settings());
+        drop(join(&guest, &invitation, &[]).await.expect_code(0));
+        host.guest().await.unwrap();
+        guests.push((serve(std::slice::from_ref(&guest)).await, guest));
+    }
+    cluster.kill(2).await;
+    let file = cluster.file_path();
+    drop(rakit(["node", "replace", "3", "4", "--cluster", file.to_str().unwrap()]).await.expect_code(0));
+    for (_, guest) in &guests {
+        for uploaded in &photos {
+            wait::until("a photo", async || {
+                (world.download(&guest.public, uploaded).await == 200).then_some(())
+            })
+            .await;
+        }
+        assert!(!guest.dir.join("data/blobs").exists(), "{}", guest.dir.display());
+    }
+}
+
+#[tokio::test]
+async fn a_restored_cluster_serves_the_bucket_and_removes_nothing_until_it_takes_over() {
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
+    let path = |name: &str| old.folder().join(name).to_str().unwrap().to_owned();
+    let in_backup = named_photo(&officer, 0).await;
+    drop(rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0));
+    let newer = named_photo(&officer, 1).await;
+    let port = kit::ports::free(1).unwrap().to_string();
+    let words = [
+        "restore",
+        &path("backups"),
+        "--cluster-dir",
+        &path("new"),
+        "--nodes",
+        "1",
+        "--base-port",
+        &port,
+        "--json",
+    ];
+    let restored = rakit(words).await.expect_code(0);
+    assert!(restored.json()["photos_lost"].is_null(), "{restored:?}");
+    let mut environment = store.settings();
+    environment.push(("RAKIT_BUCKET_KEEP_UNNAMED_S".to_owned(), "10".to_owned()));
+    let new = Node { environment, ..node::parse(&path_of("rakit"), &restored.stdout).unwrap().remove(0) };
+    let _process = serve(std::slice::from_ref(&new)).await;
+    assert_eq!(world.download(&new.public, &in_backup).await, 200);
+    let attachments =
+        async |words: &[&str]| rakit([&["attachments"], words, &["--ops", &new.ops]].concat()).await;
+    let alarm = wait::until("the alarm", async || {
+        Some(attachments(&["status"]).await).filter(|shown| shown.code == 3)
+    })
+    .await;
+    assert!(alarm.stdout.contains("so it is not scrubbed") && alarm.stdout.contains(URL), "{alarm:?}");
+    assert!(attachments(&["move", "--to", "bucket"]).await.expect_code(5).stderr.contains("--take-over"));
+    assert!(store.has(&key("photos", name(&newer))).await);
+    let scrub = send(old.http().get(store.address_of("2029/scrub-v1.json"))).await.unwrap().json();
+    assert!(
+        scrub["passes"] == 0 || (scrub["passes"] == 1 && scrub["folder"].is_null()),
+        "only the old owner's pass: {scrub}"
+    );
+
+    old.kill(0).await;
+    drop(attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0));
+    wait::until("the scrub of the new owner", async || {
+        store.has(&key("trash", name(&newer))).await.then_some(())
+    })
+    .await;
+    wait::until("the end of the alarm", async || (attachments(&["status"]).await.code == 0).then_some(()))
+        .await;
+    // An empty bucket is no copy of this one.
+    store.delete("2029/owner-v1.json").await.unwrap();
+    let refused = attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(5);
+    assert!(refused.stderr.contains("has no owner-v1.json"), "{refused:?}");
+}

@@ -1,0 +1,127 @@
+//! The object store hangs, dies, fills up or sends wrong bytes. Forms go on, and no acknowledged photo is lost.
+
+use kit::country::stations;
+use kit::form;
+use kit::seaweed::{KEY_ID, SECRET};
+use rustix::process::Signal;
+use serde_json::json;
+use tests::client::Officer;
+use tests::pictures::photo;
+use tests::wait;
+
+use super::{World, key, name, named_photo, object_store, report, upload, upload_photo};
+
+async fn metric(world: &World, node: usize, line: &str) {
+    let has = async || {
+        world.cluster.ops(node, "/metrics").await?.text.contains(&format!("\n{line}\n")).then_some(())
+    };
+    wait::until(line, has).await;
+}
+
+/// Uploads are refused with a cause, and a form without a photo is accepted.
+async fn only_numbers_go_on(world: &World, officer: &Officer, station: usize, cause: &str) {
+    wait::until(cause, async || {
+        let refused = upload(officer, "image/jpeg", photo(9, (64, 48))).await;
+        refused.expect_problem(503, "overloaded");
+        assert_eq!(refused.header("retry-after"), "10");
+        world
+            .attachments(&["status"])
+            .await
+            .expect_code(3)
+            .stdout
+            .lines()
+            .next()?
+            .contains(cause)
+            .then_some(())
+    })
+    .await;
+    let body = form::body(&form::of_votes([90, 60, 40], 5));
+    drop(officer.put(&stations()[station], 0, &body).await.expect_status(201));
+    metric(world, 0, "rakit_bucket_failing 1").await;
+    assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("rakit attachments status"));
+}
+
+#[tokio::test]
+async fn forms_go_on_while_the_store_hangs_is_dead_or_is_full() {
+    let mut store = object_store().await;
+    let world = World::in_bucket(3, &store, &[]).await;
+    let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[1].public);
+    let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
+
+    store.signal(Signal::STOP).unwrap();
+    // Another node cannot know that the photo is stored. The node that stored it does.
+    let mut body = form::body(&form::of_votes([100, 60, 40], 5));
+    body["attachments"] = json!([name(&photos[1])]);
+    let other = officer.at(&world.cluster.nodes()[1].officer);
+    other.put(&stations()[1], 0, &body).await.expect_problem(503, "no-leader");
+    report(&officer, &stations()[1], &photos[1]).await;
+    only_numbers_go_on(&world, &officer, 10, "no answer within").await;
+    store.signal(Signal::CONT).unwrap();
+    photos.push(named_photo(&officer, 2).await);
+
+    store.kill();
+    only_numbers_go_on(&world, &officer, 11, "Connection refused").await;
+    assert_eq!(world.download(public, &photos[0]).await, 503, "an outage is no loss");
+    drop(world.attachments(&["lost", "--json"]).await.expect_code(4));
+
+    store.restart(true).await.unwrap();
+    wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
+    // A full SeaweedFS keeps a write waiting.
+    only_numbers_go_on(&world, &officer, 12, "no answer within").await;
+
+    store.restart(false).await.unwrap();
+    photos.push(named_photo(&officer, 3).await);
+    world.assert_served(&photos).await;
+    metric(&world, 0, "rakit_bucket_failing 0").await;
+    for node in world.cluster.nodes() {
+        let log = std::fs::read_to_string(&node.log).unwrap();
+        assert!(
+            (node.id != 1 || log.contains("the bucket fails"))
+                && !log.contains(SECRET)
+                && !log.contains(KEY_ID),
+            "{log}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn wrong_and_missing_objects_are_never_served_and_are_reported_until_uploaded_again() {
+    let store = object_store().await;
+    let world = World::in_bucket(3, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let officer = world.cluster.admin(0).await;
+    let photos =
+        [named_photo(&officer, 0).await, named_photo(&officer, 1).await, named_photo(&officer, 2).await];
+    assert!(store.put(&key("photos", name(&photos[0])), "image/jpeg", photo(7, (64, 48))).await);
+    store.delete(&key("photos", name(&photos[1]))).await.unwrap();
+    for (position, node) in world.cluster.nodes().iter().enumerate() {
+        for (uploaded, status) in photos.iter().zip([503, 404, 200]) {
+            assert_eq!(world.download(&node.public, uploaded).await, status);
+        }
+        metric(&world, position, "rakit_attachments_lost 2").await;
+    }
+    let lost = world.attachments(&["lost"]).await.expect_code(3).stdout;
+    assert_eq!(
+        photos.each_ref().map(|uploaded| lost.contains(name(uploaded))),
+        [true, true, false],
+        "{lost}"
+    );
+    for number in 0..2 {
+        upload_photo(&officer, number).await;
+    }
+    world.assert_served(&photos).await;
+    drop(world.attachments(&["lost"]).await.expect_code(0));
+    metric(&world, 0, "rakit_attachments_lost 0").await;
+    metric(&world, 0, "rakit_bucket_attachments 3").await;
+}
+
+#[tokio::test]
+async fn a_cluster_can_abandon_a_dead_bucket() {
+    let mut store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let officer = world.cluster.admin(0).await;
+    let gone = named_photo(&officer, 0).await;
+    store.kill();
+    drop(world.attachments(&["move", "--to", "nodes", "--abandon"]).await.expect_code(0));
+    world.assert_served(&[named_photo(&officer, 1).await]).await;
+    assert!(world.attachments(&["lost"]).await.expect_code(3).stdout.starts_with(name(&gone)));
+}

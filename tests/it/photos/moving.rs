@@ -1,0 +1,109 @@
+//! `rakit attachments move`, to the bucket and back.
+
+use std::fs;
+
+use kit::country::stations;
+use kit::node::Node;
+use tests::cluster::serve;
+use tests::pictures::sha256;
+use tests::program::{command, rakit, run};
+use tests::{client, releases, wait};
+
+use super::{World, files_below, key, named_photo, object_store, report, upload_photo};
+use crate::stored_data::{node_on, unpack};
+
+/// Begins a move, and kills the command and a follower while photos are on their way. Returns that follower.
+async fn interrupt_move(world: &World, to: &str) -> usize {
+    let victim = if world.cluster.leader().await == 2 { 1 } else { 2 };
+    let moved = async || world.storage(victim).await?["moved"].as_u64();
+    let before = moved().await.unwrap();
+    let mut moving = command();
+    moving.args(["attachments", "move", "--to", to, "--cluster"]).arg(world.cluster.file_path());
+    let running = moving.kill_on_drop(true).spawn().unwrap();
+    wait::until("the first moved photo", async || moved().await.filter(|moved| *moved > before)).await;
+    assert_eq!(world.storage(victim).await.unwrap()["done"], false);
+    drop(running);
+    if to == "bucket" {
+        let (file, id) = (world.cluster.file_path(), (victim + 1).to_string());
+        let words =
+            ["node", "remove", &id, "--force", "--name", "rakit", "--cluster", file.to_str().unwrap()];
+        let refused = rakit(words).await.expect_code(5);
+        assert!(refused.stderr.contains("photos that have not moved"), "{refused:?}");
+    }
+    world.cluster.kill(victim).await;
+    victim
+}
+
+#[tokio::test]
+async fn photos_move_to_the_bucket_and_back_although_command_and_node_are_killed() {
+    let mut store = object_store().await;
+    let mut settings = store.settings();
+    // Each node then moves about four photos a second.
+    settings.push(("RAKIT_ATTACHMENTS_PULL_BYTES_PER_SECOND".to_owned(), "20000".to_owned()));
+    let mut world = World::with(3, settings).await;
+    let (officer, mut photos) = (world.cluster.admin(0).await, Vec::new());
+    for number in 0..24 {
+        photos.push(named_photo(&officer, number).await);
+    }
+    for (number, to) in [(24, "bucket"), (27, "nodes")] {
+        // Both are acknowledged before the move. A form names one during the move, and the other after it.
+        let early = [upload_photo(&officer, number).await, upload_photo(&officer, number + 1).await];
+        let victim = interrupt_move(&world, to).await;
+        let station = |offset: usize| stations()[usize::try_from(number).unwrap() + offset].clone();
+        photos.push(named_photo(&officer, number + 2).await);
+        world.cluster.start(victim);
+        world.cluster.ready(victim).await;
+        report(&officer.at(&world.cluster.nodes()[victim].officer), &station(0), &early[0]).await;
+        world.assert_served(&photos).await;
+        drop(world.attachments(&["move", "--to", to]).await.expect_code(0));
+        if to == "nodes" {
+            store.kill();
+        }
+        report(&officer, &station(1), &early[1]).await;
+        photos.extend(early);
+        world.assert_served(&photos).await;
+        drop(world.attachments(&["lost"]).await.expect_code(0));
+        let files = (0..3).map(|node| world.stored(node).len());
+        assert!(files.eq([if to == "nodes" { photos.len() } else { 0 }; 3]), "{to}");
+    }
+    world.cluster.equal_state().await;
+    let audit = officer.get("/api/v1/audit?limit=1000").await.expect_status(200).text;
+    assert_eq!(audit.matches("storage_changed").count(), 4, "{audit}");
+}
+
+#[tokio::test]
+async fn a_move_back_reads_a_directory_that_is_longer_than_one_list() {
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let contents =
+        (0_u32..).map(|number| number.to_string()).filter(|text| sha256(text.as_bytes()).starts_with("ab"));
+    for content in contents.take(1_100) {
+        assert!(
+            store.put(&key("photos", &sha256(content.as_bytes())), "application/pdf", content.into()).await
+        );
+    }
+    drop(world.attachments(&["move", "--to", "nodes"]).await.expect_code(0));
+    assert_eq!(world.stored(0).len(), 1_100);
+}
+
+#[tokio::test]
+async fn photos_of_the_last_release_move_to_the_bucket() {
+    let (store, folder) = (object_store().await, tempfile::tempdir().unwrap());
+    let recorded = unpack(&releases::all().pop().unwrap(), folder.path()).await;
+    let node = Node { environment: store.settings(), ..node_on(folder.path(), &recorded).await };
+    let names = || {
+        let files = files_below(&node.dir.join("data/blobs")).into_iter();
+        let names = files.filter_map(|path| path.file_name()?.to_str().map(str::to_owned));
+        names.filter(|name| name.len() == 64).collect::<Vec<_>>()
+    };
+    let (before, _process) = (names(), serve(std::slice::from_ref(&node)).await);
+    for words in [&["level", "raise", "--all", "--yes"][..], &["attachments", "move", "--to", "bucket"]] {
+        drop(run(command().args(words).args(["--ops", &node.ops])).await.expect_code(0));
+    }
+    assert!(!before.is_empty() && names().is_empty(), "{before:?}");
+    let http = client::trusting(&fs::read(folder.path().join("authority/ca.pem")).unwrap());
+    for name in before {
+        let response = http.get(format!("{}/api/v1/attachments/{name}", node.public)).send().await.unwrap();
+        assert_eq!(sha256(&response.bytes().await.unwrap()), name);
+    }
+}
