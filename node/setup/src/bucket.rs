@@ -5,7 +5,7 @@
 use std::io::Read as _;
 use std::time::Duration;
 
-use bucket::{Bucket, BucketUrl, Connection, Credentials};
+use bucket::{Bucket, BucketError, BucketUrl, Connection, Credentials};
 use tokio::runtime::Handle;
 
 use crate::failure::Failure;
@@ -14,6 +14,36 @@ use crate::{settings, text, tls};
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 const IDLE_CONNECTIONS_MAX: usize = 64;
 const CREDENTIALS_BYTES_MAX: u64 = 64 * 1024;
+
+impl From<BucketError> for Failure {
+    fn from(error: BucketError) -> Self {
+        match error {
+            BucketError::Unavailable(_) => Self::unavailable(error.to_string()),
+            BucketError::Damaged(_) => Self::failed(error.to_string()),
+        }
+    }
+}
+
+/// The settings for an address on the command line. The variables `RAKIT_BUCKET_*` say how to reach its store.
+pub fn settings_for(url: &str) -> Result<settings::Bucket, Failure> {
+    if BucketUrl::parse(url).is_none() {
+        return Err(Failure::usage(text!(
+            "alamat bucket harus seperti s3://pemilu/cadangan",
+            "the address of a bucket must look like s3://pemilu/cadangan"
+        )));
+    }
+    let variable = |name: &str| match name {
+        "RAKIT_BUCKET_URL" => Some(url.to_owned()),
+        _ => std::env::var(name).ok().filter(|_| name.starts_with("RAKIT_BUCKET_")),
+    };
+    if variable("RAKIT_BUCKET_ENDPOINT").is_none() {
+        return Err(Failure::usage(text!(
+            "{url}: isi RAKIT_BUCKET_ENDPOINT dengan alamat penyimpanannya, seperti https://s3.example:8333",
+            "{url}: set RAKIT_BUCKET_ENDPOINT to the address of its store, such as https://s3.example:8333"
+        )));
+    }
+    settings::bucket_from(variable)
+}
 
 /// The client, whose requests run on `runtime`. It reads local files and sends nothing.
 pub fn connect(settings: &settings::Bucket, runtime: Handle) -> Result<Bucket, Failure> {

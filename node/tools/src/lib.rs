@@ -22,6 +22,7 @@ pub mod rollout;
 mod sms;
 pub mod table_file;
 mod target;
+mod transfer;
 mod translations;
 pub mod upgrade;
 mod witness;

@@ -30,7 +30,7 @@ const RETRIES_MAX: usize = 3;
 /// Largest object that is read, in bytes: the largest attachment.
 const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Keys in one list request. S3 returns no more, and Alibaba OSS only 100 unless it is asked for more.
-const LIST_KEYS_MAX: usize = 1_000;
+pub(crate) const LIST_KEYS_MAX: usize = 1_000;
 /// How long a failure raises the alarm unless a success ends it. Phones with a waiting photo try again sooner.
 const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
 
@@ -66,7 +66,7 @@ struct Shared {
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Access {
+pub(crate) enum Access {
     Write,
     Read,
     Content,
@@ -198,16 +198,30 @@ impl Bucket {
         task.await.map_err(|_| BucketError::Unavailable("the request was aborted".to_owned()))
     }
 
+    /// The library's client, and its name for a key.
+    pub(crate) fn target(&self, key: &str) -> (AmazonS3, Path) {
+        (self.0.s3.clone(), Path::from(self.key(key)))
+    }
+
     async fn request<T: Send + 'static>(
         &self,
         access: Access,
         request: impl Future<Output = object_store::Result<T>> + Send + 'static,
     ) -> Result<T, BucketError> {
+        self.request_within(REQUEST_MAX, access, request).await
+    }
+
+    pub(crate) async fn request_within<T: Send + 'static>(
+        &self,
+        deadline: Duration,
+        access: Access,
+        request: impl Future<Output = object_store::Result<T>> + Send + 'static,
+    ) -> Result<T, BucketError> {
         // The library would log every retry.
         let request = Box::pin(request.with_subscriber(tracing::Dispatch::none()));
-        let result = match self.spawn(async { timeout(REQUEST_MAX, request).await }).await? {
+        let result = match self.spawn(async move { timeout(deadline, request).await }).await? {
             Ok(result) => result.map_err(|error| cause(&error, &self.0.secrets)),
-            Err(_) => Err(format!("no answer within {} s", REQUEST_MAX.as_secs())),
+            Err(_) => Err(format!("no answer within {} s", deadline.as_secs())),
         };
         self.record(access, result.as_ref().err().cloned());
         result.map_err(BucketError::Unavailable)
@@ -220,7 +234,7 @@ impl Bucket {
         bytes: Bytes,
         attributes: Attributes,
     ) -> Result<(), BucketError> {
-        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+        let (s3, path) = self.target(key);
         let options = PutOptions { attributes, ..PutOptions::default() };
         self.request(Access::Write, async move { s3.put_opts(&path, bytes.into(), options).await.map(drop) })
             .await
@@ -228,7 +242,7 @@ impl Bucket {
 
     /// `None` if there is no such object. With `head`, the result has no bytes. An oversized object is cut short.
     pub(crate) async fn read(&self, key: &str, head: bool) -> Result<Option<Object>, BucketError> {
-        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+        let (s3, path) = self.target(key);
         self.request(Access::Read, async move {
             let found = match s3.get_opts(&path, GetOptions { head, ..GetOptions::default() }).await {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
@@ -248,8 +262,8 @@ impl Bucket {
     }
 
     /// Succeeds also if there is no such object. A full store may still delete, so this ends no failure of writes.
-    pub(crate) async fn remove(&self, key: &str) -> Result<(), BucketError> {
-        let (s3, path) = (self.0.s3.clone(), Path::from(self.key(key)));
+    pub async fn remove(&self, key: &str) -> Result<(), BucketError> {
+        let (s3, path) = self.target(key);
         self.request(Access::Read, async move {
             match s3.delete(&path).await {
                 Err(object_store::Error::NotFound { .. }) => Ok(()),

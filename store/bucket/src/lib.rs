@@ -1,12 +1,13 @@
-//! Attachments in a bucket of an S3-compatible object store. This is the only crate that speaks S3.
+//! Attachments and other files in a bucket of an S3-compatible object store. This is the only crate that speaks S3.
 //!
-//! Promise: a caller gets only bytes that match their SHA-256. Every call has a deadline and stays below the prefix. No
-//! error and no log line contains a credential.
+//! Promise: a caller gets only attachments that match their SHA-256. Every call has a deadline and stays below the
+//! prefix. No error and no log line contains a credential.
 #![forbid(unsafe_code)]
 
 mod client;
 mod credentials;
 mod error;
+mod files;
 mod notes;
 mod objects;
 mod url;
@@ -14,6 +15,7 @@ mod url;
 pub use client::{Bucket, Connection};
 pub use credentials::Credentials;
 pub use error::BucketError;
+pub use files::{Entries, Headers, ListedFile, PART_BYTES};
 pub use notes::{Note, Owner, ScrubCounts, ScrubProgress};
 pub use objects::{Attachment, Folder, Listed, Page};
 pub use url::BucketUrl;

@@ -3,7 +3,9 @@
 //! The scanner is a real one, with signatures of the test's own.
 
 mod bucket;
+mod bucket_backups;
 mod bucket_faults;
+mod bucket_site;
 mod hostile;
 mod intake;
 mod later;

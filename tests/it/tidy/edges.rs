@@ -47,6 +47,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
         &[
             "api-contract",
             "api-http",
+            "bucket",
             "cluster",
             "node-setup",
             "sms",

@@ -101,6 +101,19 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
     Ok(settings)
 }
 
+/// The section `bucket` from variables alone, for commands that have no settings file.
+pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Result<super::Bucket, Failure> {
+    const NAME: &str = "RAKIT_BUCKET_*";
+    let mut table = Table::new();
+    for change in Override::from_environment(variable_of) {
+        apply(&mut table, &change)?;
+    }
+    let section = table.remove("bucket").unwrap_or(Value::Table(table));
+    let bucket: super::Bucket =
+        section.try_into().map_err(|fault| Failure::usage(format!("{NAME}: {fault}")))?;
+    bucket.check(NAME).map(|()| bucket)
+}
+
 impl Settings {
     fn deserialize_table(table: Table) -> Result<Self, toml::de::Error> {
         Value::Table(table).try_into()

@@ -14,6 +14,7 @@ mod write;
 
 pub use bucket::Bucket;
 pub use keys::{KEYS, misspelt_variables};
+pub(crate) use load::bucket_from;
 pub use load::{Override, load, parse};
 pub use sections::{
     Attachments, Limits, Listener, Listeners, Log, Node, Peer, ProxiedListener, Scanner, Scrub, Settings,

@@ -14,10 +14,12 @@ use crate::operator::block_on;
 use crate::output::Output;
 use crate::publish::SiteFiles;
 use crate::publish::depth::Depth;
+use crate::publish::mirror::Mirror;
 use crate::publish::round::{Publication, Report};
 use crate::publish::source::Source;
 use crate::publish::walk::Plan;
 use crate::target::{Listener, Target};
+use crate::transfer::bucket_address;
 
 /// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
 const FILES_MAX: Duration = Duration::from_mins(1);
@@ -30,6 +32,9 @@ pub struct Arguments {
     /// Directory of the site; a web server's root is DIR/current
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
+    /// Also upload each version to this S3 address
+    #[arg(long, value_name = "URL")]
+    upload: Option<String>,
     #[command(flatten)]
     target: Target,
     /// Deepest level to publish; a district's page lists its villages, and the next level has ten times as many files
@@ -104,12 +109,39 @@ impl Arguments {
     }
 }
 
+/// Publishes into a directory, and from there into a bucket if the operator named one.
+struct Publisher {
+    publication: Publication,
+    mirror: Option<Mirror>,
+}
+
+impl Publisher {
+    async fn round(&mut self) -> Result<Report, Failure> {
+        let report = self.publication.round().await?;
+        let (Some(mirror), Some(version)) = (&mut self.mirror, self.publication.current()) else {
+            return Ok(report);
+        };
+        let uploaded = mirror.update(version).await?;
+        Ok(Report { uploaded, ..report })
+    }
+}
+
 /// Runs the command.
 pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<(), Failure> {
-    let mut publication = Publication::open(&arguments.dir, arguments.source()?, arguments.plan()?, site)?;
+    if let Some(url) = bucket_address(&arguments.dir) {
+        return Err(Failure::usage(text!(
+            "versi-versinya perlu direktori; tulis --dir DIR --upload {url}",
+            "the versions need a directory; write --dir DIR --upload {url}"
+        )));
+    }
+    let bucket = arguments.upload.as_deref().map(node_setup::bucket::settings_for).transpose()?;
+    let publication = Publication::open(&arguments.dir, arguments.source()?, arguments.plan()?, site)?;
     block_on(async {
+        let connect = |settings| node_setup::bucket::connect(&settings, tokio::runtime::Handle::current());
+        let mirror = bucket.map(connect).transpose()?.map(Mirror::new);
+        let mut publisher = Publisher { publication, mirror };
         let Some(seconds) = arguments.interval else {
-            let report = publication.round().await?;
+            let report = publisher.round().await?;
             complain_of_missing(&report, 0);
             print_report(output, &report);
             return Ok(());
@@ -120,23 +152,23 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
             signal = shutdown::asked() => {
                 signal.map(drop)
             }
-            failure = Box::pin(go_on(&mut publication, interval, output)) => Err(failure),
+            failure = Box::pin(go_on(&mut publisher, interval, output)) => Err(failure),
         }
     })
 }
 
 /// Publishes in a loop. Reports transient failures and retries; returns the first permanent one.
-async fn go_on(publication: &mut Publication, interval: Duration, output: &Output) -> Failure {
+async fn go_on(publisher: &mut Publisher, interval: Duration, output: &Output) -> Failure {
     let mut rounds = tokio::time::interval(interval);
     rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut reported = 0;
     loop {
         rounds.tick().await;
-        match publication.round().await {
+        match publisher.round().await {
             Ok(report) => {
                 complain_of_missing(&report, reported);
                 reported = report.missing;
-                if report.published {
+                if report.published || report.uploaded.is_some() {
                     print_report(output, &report);
                 }
             }
@@ -167,6 +199,9 @@ fn complain_of_missing(report: &Report, reported: usize) {
 
 fn print_report(output: &Output, report: &Report) {
     let Report { version, index, files, written, .. } = report;
+    if let Some(count) = report.uploaded {
+        output.note(&text!("berkas yang diunggah: {count}", "files uploaded: {count}"));
+    }
     output.answer(report, || {
         let mixed = if report.whole {
             String::new()

@@ -15,7 +15,7 @@ use store::{Identity, RocksDisk};
 use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{NodeId, hex};
 
-use super::backup::{BackupCheck, check, photos};
+use super::backup::{BackupCheck, Place, check, photos};
 use super::init::finding_hint;
 use crate::blueprint::{Blueprint, PlannedNode};
 use crate::context::ContextAccount;
@@ -24,7 +24,7 @@ use crate::output::Output;
 /// Arguments of `rakit restore`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// Directory of backups
+    /// Directory of backups, or an S3 address
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Name of the backup; default: the newest
@@ -61,9 +61,13 @@ pub struct Arguments {
 
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    Place::with(&arguments.dir, |place| restore(place, arguments, output))
+}
+
+fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
     let model = arguments.settings.as_deref().map(old_settings).transpose()?;
-    let checked = check(&arguments.dir, arguments.id.as_deref())?;
+    let checked = check(place, arguments.id.as_deref())?;
     let manifest = checked.verified.manifest.clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
     let blueprint = Blueprint {
@@ -82,7 +86,14 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
     let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
-    let photos = planned.first().map(|node| photos::copy(&arguments.dir, &node.data, output)).transpose()?;
+    let copy_to = |node: &PlannedNode| photos::for_all(place, |dir| photos::copy(dir, &node.data, output));
+    let photos = planned.first().map(copy_to).transpose().map_err(|Failure { exit, text }| {
+        let dir = arguments.cluster_dir.display();
+        Failure {
+            exit,
+            text: text!("{text}; hapus {dir} sebelum mengulang", "{text}; remove {dir} before you try again"),
+        }
+    })?;
     let photos_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_photos(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };

@@ -29,6 +29,7 @@ mod files;
 mod log;
 pub mod manifest;
 pub mod media;
+pub mod mirror;
 pub mod packed;
 pub mod round;
 pub mod source;

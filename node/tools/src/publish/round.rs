@@ -68,6 +68,9 @@ pub struct Report {
     pub why_missing: String,
     /// Versions that were removed.
     pub removed: Vec<String>,
+    /// Files that this round uploaded, if it changed a bucket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uploaded: Option<usize>,
 }
 
 /// State carried from one round to the next.
@@ -115,6 +118,11 @@ impl Publication {
             backlog: Backlog::default(),
             contests: None,
         })
+    }
+
+    /// The current version.
+    pub const fn current(&self) -> Option<&Base> {
+        self.base.as_ref()
     }
 
     /// Runs one round.
@@ -331,6 +339,7 @@ fn finish(
         missing: 0,
         why_missing: String::new(),
         removed: Vec::new(),
+        uploaded: None,
     };
     Ok((base, report))
 }

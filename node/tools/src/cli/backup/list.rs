@@ -2,19 +2,22 @@
 //!
 //! Invariant: nothing is pruned unless every file of the newest readable backup is intact.
 
-use std::path::Path;
-
 use node_setup::failure::Failure;
 use node_setup::{data, text};
 use serde_json::{Value, json};
 use store::RocksDisk;
-use store::backup::BackupDirectory;
+use store::backup::{BackupDirectory, BackupManifest};
 
+use super::lock::Lock;
+use super::place::{self, Place};
 use super::{damaged, intact, manifest};
+use crate::operator::block_on;
 use crate::output::Output;
 
-pub(super) fn list(dir: &Path, output: &Output) -> Result<(), Failure> {
-    let directory = BackupDirectory::open(RocksDisk::new(dir)).map_err(|error| data::refused(&error))?;
+pub(super) fn list(place: &Place, output: &Output) -> Result<(), Failure> {
+    block_on(place.fetch_manifests())?;
+    let directory =
+        BackupDirectory::open(RocksDisk::new(place.dir())).map_err(|error| data::refused(&error))?;
     let describe = |id: String| -> (Value, String) {
         match directory.manifest(&id) {
             Err(error) => (json!({"backup": id, "error": error.to_string()}), format!("{id}  {error}")),
@@ -41,25 +44,72 @@ pub(super) fn list(dir: &Path, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-pub(super) fn prune(dir: &Path, keep: u32, dry_run: bool, output: &Output) -> Result<(), Failure> {
-    // Opening it for writing would make a directory that is missing.
-    let opened = BackupDirectory::open(RocksDisk::new(dir))
-        .and_then(|_| BackupDirectory::open_or_create(RocksDisk::new(dir)));
-    let mut directory = opened.map_err(|error| data::refused(&error))?;
-    // A damaged backup does not count as a kept one. It goes when a newer one is the oldest to keep.
-    let intact = intact(&directory)?;
-    let oldest = intact.iter().rev().take(usize::try_from(keep).unwrap_or(usize::MAX)).next_back();
-    let all = directory.list().map_err(|error| data::refused(&error))?;
-    let (removed, kept): (Vec<_>, Vec<_>) = all.into_iter().partition(|id| Some(id) < oldest);
-    if !removed.is_empty() {
-        let newest = manifest(&directory, dir, intact.last().map(String::as_str))?;
-        let faults = directory.faults(&newest).map_err(|error| data::refused(&error))?;
-        if !faults.is_empty() {
-            return Err(damaged(&faults));
+/// What `prune` is about to do.
+struct Pruning {
+    directory: BackupDirectory<RocksDisk>,
+    removed: Vec<String>,
+    kept: Vec<String>,
+}
+
+impl Pruning {
+    async fn plan(place: &mut Place, keep: u32, lock: Option<&mut Lock<'_>>) -> Result<Self, Failure> {
+        place.fetch_manifests().await?;
+        // Opening it for writing would make a directory that is missing.
+        let opened = BackupDirectory::open(RocksDisk::new(place.dir()))
+            .and_then(|_| BackupDirectory::open_or_create(RocksDisk::new(place.dir())));
+        let directory = opened.map_err(|error| data::refused(&error))?;
+        // A damaged backup does not count as a kept one. It goes when a newer one is the oldest to keep.
+        let intact = intact(&directory)?;
+        let oldest = intact.iter().rev().take(usize::try_from(keep).unwrap_or(usize::MAX)).next_back();
+        let all = directory.list().map_err(|error| data::refused(&error))?;
+        let (removed, kept): (Vec<_>, Vec<_>) = all.into_iter().partition(|id| Some(id) < oldest);
+        if !removed.is_empty() {
+            let newest = manifest(&directory, place.dir(), intact.last().map(String::as_str))?;
+            place.fetch_objects(&newest, lock).await?;
+            let faults = directory.faults(&newest).map_err(|error| data::refused(&error))?;
+            if !faults.is_empty() {
+                return Err(damaged(&faults));
+            }
         }
+        Ok(Self { directory, removed, kept })
     }
-    let freed =
-        if dry_run { 0 } else { directory.remove(&removed).map_err(|error| data::refused(&error))? };
+
+    /// Fails at a manifest of a newer release, whose objects are unknown.
+    fn kept_manifests(&self, place: &Place) -> Result<Vec<BackupManifest>, Failure> {
+        let read = |id: &String| {
+            if self.directory.is_intact(id) {
+                return Some(self.directory.manifest(id).map_err(|error| data::refused(&error)));
+            }
+            // The damage may be in the checksum file only.
+            BackupManifest::decode(&std::fs::read(place.dir().join(format!("backups/{id}.manifest"))).ok()?)
+                .ok()
+                .map(Ok)
+        };
+        self.kept.iter().filter_map(read).collect()
+    }
+}
+
+pub(super) fn prune(place: &mut Place, keep: u32, dry_run: bool, output: &Output) -> Result<(), Failure> {
+    let (Pruning { removed, kept, .. }, freed) = block_on(async {
+        let Some(bucket) = &place.bucket()?.filter(|_| !dry_run) else {
+            let mut plan = Pruning::plan(place, keep, None).await?;
+            let freed = if dry_run { Ok(0) } else { plan.directory.remove(&plan.removed) };
+            return Ok((plan, freed.map_err(|error| data::refused(&error))?));
+        };
+        if bucket.size(place::FORMAT).await?.is_none() {
+            let url = bucket.url();
+            return Err(Failure::precondition(text!(
+                "{url} tidak memuat cadangan",
+                "{url} holds no backups"
+            )));
+        }
+        Lock::hold(bucket, async |lock| {
+            let plan = Pruning::plan(place, keep, Some(lock)).await?;
+            let freed = place::remove(bucket, lock, &plan.removed, &plan.kept_manifests(place)?).await?;
+            Ok((plan, freed))
+        })
+        .await
+    })?;
     output.answer(
         &json!({"removed": removed, "kept": kept, "freed_bytes": freed, "dry_run": dry_run}),
         || {

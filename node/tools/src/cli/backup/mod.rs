@@ -3,7 +3,10 @@
 //! Invariant: a backup is reported as complete only after every byte was read back from disk.
 
 mod list;
+mod lock;
 pub(crate) mod photos;
+mod place;
+mod scratch;
 mod source;
 mod take;
 mod verify;
@@ -17,7 +20,9 @@ use node_setup::{data, text};
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
-use crate::operator::Operator;
+pub use self::place::Place;
+use self::scratch::Scratch;
+use crate::operator::{Operator, block_on};
 use crate::output::Output;
 
 /// Arguments of `rakit backup`.
@@ -26,7 +31,7 @@ use crate::output::Output;
 pub struct Arguments {
     #[command(subcommand)]
     verb: Option<Verb>,
-    /// Directory of backups; created if missing
+    /// Directory of backups, created if missing; or an S3 address
     #[arg(value_name = "DIR", required = true)]
     dir: Option<PathBuf>,
     /// Data directory of the node on this machine; its photos are copied too
@@ -43,13 +48,13 @@ pub struct Arguments {
 enum Verb {
     /// List the backups of a directory, oldest first
     List {
-        /// Directory of backups
+        /// Directory of backups, or an S3 address
         #[arg(value_name = "DIR")]
         dir: PathBuf,
     },
     /// Remove all backups but the newest ones; photos stay
     Prune {
-        /// Directory of backups
+        /// Directory of backups, or an S3 address
         #[arg(value_name = "DIR")]
         dir: PathBuf,
         /// Number of backups to keep
@@ -61,7 +66,7 @@ enum Verb {
     },
     /// Check every byte and row of a backup
     Verify {
-        /// Directory of backups
+        /// Directory of backups, or an S3 address
         #[arg(value_name = "DIR")]
         dir: PathBuf,
         /// Name of the backup; default: the newest
@@ -73,13 +78,19 @@ enum Verb {
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
-        Some(Verb::List { dir }) => list::list(dir, output),
-        Some(Verb::Prune { dir, keep, dry_run }) => list::prune(dir, *keep, *dry_run, output),
-        Some(Verb::Verify { dir, id }) => verify::run(dir, id.as_deref(), output),
-        None => {
-            let dir = arguments.dir.clone().unwrap_or_default();
-            take::run(&dir, arguments.photos.as_deref(), (&arguments.operator, arguments.allow_stale), output)
+        Some(Verb::List { dir }) => Place::with(dir, |place| list::list(place, output)),
+        Some(Verb::Prune { dir, keep, dry_run }) => {
+            Place::with(dir, |place| list::prune(place, *keep, *dry_run, output))
         }
+        Some(Verb::Verify { dir, id }) => Place::with(dir, |place| verify::run(place, id.as_deref(), output)),
+        None => Place::with(&arguments.dir.clone().unwrap_or_default(), |place| {
+            take::run(
+                place,
+                arguments.photos.as_deref(),
+                (&arguments.operator, arguments.allow_stale),
+                output,
+            )
+        }),
     }
 }
 
@@ -135,34 +146,13 @@ fn manifest(
     })
 }
 
-/// Temporary directory for a database that is opened only for checking. Removed on drop.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn make() -> Result<Self, Failure> {
-        let mut random = [0; 8];
-        getrandom::fill(&mut random).map_err(|error| Failure::failed(error.to_string()))?;
-        let name = tally::ids::hex(&random);
-        let path = std::env::temp_dir().join(format!("rakit-verify-{name}"));
-        node_setup::durable::create_directory(&path).map_err(|error| {
-            let shown = path.display();
-            Failure::failed(format!("{shown}: {error}"))
-        })?;
-        Ok(Self(path))
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // Best effort: it holds only references to the backup's files and the database's own log.
-        drop(std::fs::remove_dir_all(&self.0));
-    }
-}
-
 /// Checks every byte and row of a backup, without changing it.
-pub fn check(dir: &Path, id: Option<&str>) -> Result<BackupCheck, Failure> {
-    let directory = BackupDirectory::open(RocksDisk::new(dir)).map_err(|error| data::refused(&error))?;
-    let manifest = manifest(&directory, dir, id)?;
+pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure> {
+    block_on(place.fetch_manifests())?;
+    let directory =
+        BackupDirectory::open(RocksDisk::new(place.dir())).map_err(|error| data::refused(&error))?;
+    let manifest = manifest(&directory, place.dir(), id)?;
+    block_on(place.fetch_objects(&manifest, None))?;
     let faults = directory.faults(&manifest).map_err(|error| Failure::failed(error.to_string()))?;
     if !faults.is_empty() {
         return Err(damaged(&faults));

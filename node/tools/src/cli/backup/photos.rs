@@ -3,35 +3,108 @@
 //!
 //! Invariant: a copy gets its name only after its bytes were checked against that name and flushed.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use node_setup::failure::Failure;
 use node_setup::{durable, text};
 use sha2::{Digest as _, Sha256};
 use store::blobs::TRAILER_BYTES;
 use tally::ids::hex;
 
-use crate::cli::recover::photos::{PHOTOS, names, shards};
+use super::place::Place;
+use crate::cli::recover::photos::{PHOTOS, is_hexadecimal, names, shards};
+use crate::operator::block_on;
 use crate::output::Output;
+use crate::transfer::{download, on_disk, upload};
 
 /// Subdirectory for copies that are not flushed yet. A node empties it at startup.
 const STAGING: &str = "staging";
 /// Copies for each flush of the file system.
 const BATCH_FILES: usize = 1_000;
+/// Concurrent transfers to or from a bucket.
+const TRANSFERS_MAX: usize = 8;
+const FILE_BYTES_MAX: u64 = cluster::settings::ATTACHMENT_BYTES_MAX + TRAILER_BYTES;
 
 /// The bytes of a photo, if their hash matches the file name.
 fn read_checked(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
-    File::open(path)?
-        .take(cluster::settings::ATTACHMENT_BYTES_MAX.saturating_add(TRAILER_BYTES))
-        .read_to_end(&mut bytes)?;
+    File::open(path)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
     let photo = usize::try_from(TRAILER_BYTES)
         .ok()
         .and_then(|trailer| bytes.get(..bytes.len().checked_sub(trailer)?));
     let whole = photo.is_some_and(|photo| path.ends_with(hex(&Sha256::digest(photo))));
     Ok(whole.then_some(bytes))
+}
+
+/// `None` if it is gone, or damaged. That gets a note.
+fn read_to_copy(source: &Path, output: &Output) -> io::Result<Option<Vec<u8>>> {
+    match read_checked(source) {
+        Ok(None) => {
+            let shown = source.display();
+            output.note(&text!("{shown}: rusak, tidak disalin", "{shown}: is damaged and is not copied"));
+            Ok(None)
+        }
+        // The node removes photos that no form references.
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read,
+    }
+}
+
+/// Copies the photos of a node that the backups lack, and returns how many.
+pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64, Failure> {
+    let failed = |error: io::Error| Failure::failed(format!("{}: {error}", data.display()));
+    block_on(async {
+        let Some(bucket) = &place.bucket()? else { return copy(data, place.dir(), output) };
+        let mut copied = 0;
+        for shard in shards(&data.join(PHOTOS)).map_err(failed)? {
+            let folder = format!("{PHOTOS}/{shard}/");
+            let stored: BTreeSet<String> =
+                bucket.entries(&folder).await?.files.into_iter().map(|file| file.name).collect();
+            let names = names(&data.join(&folder)).map_err(failed)?;
+            let keys =
+                names.iter().filter(|name| !stored.contains(*name)).map(|name| format!("{folder}{name}"));
+            let uploads = stream::iter(keys).map(|key| async move {
+                let Some(bytes) = read_to_copy(&data.join(&key), output).map_err(failed)? else {
+                    return Ok(0);
+                };
+                upload(bucket, &key, bytes.as_slice()).await.map(|()| 1)
+            });
+            copied +=
+                uploads.buffer_unordered(TRANSFERS_MAX).try_collect::<Vec<u64>>().await?.iter().sum::<u64>();
+        }
+        Ok(copied)
+    })
+}
+
+/// Runs `work` on a directory with the photos of the backups, and sums its results. Those of a bucket come in batches.
+pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure>) -> Result<u64, Failure> {
+    let dir = place.dir();
+    block_on(async {
+        let Some(bucket) = &place.bucket()? else { return work(dir) };
+        let (mut count, mut waiting) = (0, 0);
+        let shards = bucket.entries(&format!("{PHOTOS}/")).await?.folders;
+        for shard in shards.into_iter().filter(|name| is_hexadecimal(name, 3)) {
+            let folder = &format!("{PHOTOS}/{shard}/");
+            let mut files = bucket.entries(folder).await?.files;
+            files.retain(|file| is_hexadecimal(&file.name, 64));
+            waiting += files.len();
+            let copies = stream::iter(files).map(|file| async move {
+                download(bucket, &format!("{folder}{}", file.name), file.size.min(FILE_BYTES_MAX), dir)
+                    .await
+                    .map(drop)
+            });
+            copies.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
+            if waiting >= BATCH_FILES {
+                (count, waiting) = (count + work(dir)?, 0);
+                fs::remove_dir_all(dir.join(PHOTOS)).map_err(|error| on_disk(&error))?;
+            }
+        }
+        Ok(count + work(dir)?)
+    })
 }
 
 /// Copies the photos below `from` that `to` lacks, and returns how many. A damaged one is left out with a note.
@@ -53,20 +126,7 @@ fn copy_missing(from: &Path, to: &Path, output: &Output) -> io::Result<u64> {
             if target.exists() {
                 continue;
             }
-            let bytes = match read_checked(&source) {
-                Ok(Some(bytes)) => bytes,
-                Ok(None) => {
-                    let shown = source.display();
-                    output.note(&text!(
-                        "{shown}: rusak, tidak disalin",
-                        "{shown}: is damaged and is not copied"
-                    ));
-                    continue;
-                }
-                // The node removes photos that no form references.
-                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                Err(error) => return Err(error),
-            };
+            let Some(bytes) = read_to_copy(&source, output)? else { continue };
             if staged.is_empty() {
                 durable::create_directory(&staging)?;
             }

@@ -17,6 +17,7 @@ use store::backup::{BackupDirectory, BackupManifest, BackupObject, ObjectProgres
 use tally::ids::hex;
 use tally::units;
 
+use super::place::Place;
 use crate::client_transport::HttpTransport;
 use crate::{output, translations};
 
@@ -153,16 +154,19 @@ impl Source {
     /// Fetches what is missing, and completes the backup. Returns it with the number of fetched bytes.
     pub(super) async fn bring(
         &self,
+        place: &mut Place,
         directory: &mut BackupDirectory<RocksDisk>,
         mut backup: Backup,
     ) -> Result<(Backup, u64), Failure> {
         let mut fetched = 0;
         // A restarted node offers a new backup. Files already fetched are kept.
         for _ in 0..ATTEMPTS_MAX {
+            place.fetch_objects(&backup.manifest, None).await?;
             directory.begin(&backup.manifest).map_err(|error| kept(&error))?;
             match self.bring_all(directory, &backup.manifest, &mut fetched).await {
                 Ok(()) => {
                     let manifest = directory.finish(&backup.manifest).map_err(|error| kept(&error))?;
+                    place.store(&manifest).await?;
                     let url = format!("{}/api/v1/backup/{}/stored", self.base, backup.manifest.id);
                     // Only the alert `BackupOld` needs this, and older releases answer 404.
                     drop(self.send(Request::put(url)).await);

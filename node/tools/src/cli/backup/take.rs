@@ -13,6 +13,7 @@ use store::RocksDisk;
 use store::backup::BackupDirectory;
 use tally::ids::{NodeId, hex};
 
+use super::place::Place;
 use super::source::{Backup, Currency, Source};
 use crate::operator::{Operator, block_on};
 use crate::output::Output;
@@ -20,7 +21,7 @@ use crate::rollout::NodePoller;
 
 /// Runs the command.
 pub(super) fn run(
-    dir: &Path,
+    place: &mut Place,
     photos: Option<&Path>,
     (operator, may_be_stale): (&Operator, bool),
     output: &Output,
@@ -32,6 +33,8 @@ pub(super) fn run(
             "--photos {shown}: not a readable data directory of a node; name node.data of the node on this machine"
         )));
     }
+    block_on(place.fetch_manifests())?;
+    let dir = place.dir();
     // Owner only: backups contain password hashes.
     node_setup::durable::create_directory(dir).map_err(|error| {
         let shown = dir.display();
@@ -44,14 +47,14 @@ pub(super) fn run(
     let (Backup { manifest, currency }, fetched) = block_on(async {
         let (source, backup) = choose(&directory, operator, may_be_stale, output).await?;
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
-        source.bring(&mut directory, backup).await
+        source.bring(place, &mut directory, backup).await
     })?;
     // Copy photos after the state, so that every photo it references is on disk.
-    let photos = photos.map(|data| super::photos::copy(data, dir, output)).transpose()?;
+    let photos = photos.map(|data| super::photos::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));
     let index = manifest.meta.applied.unwrap_or_default().index;
     let value = json!({
-        "backup": id, "dir": dir, "cluster": hex(&manifest.meta.cluster),
+        "backup": id, "dir": place.name, "cluster": hex(&manifest.meta.cluster),
         "epoch": manifest.meta.epoch, "index": index, "bytes": size, "fetched_bytes": fetched,
         "sha256": hex(&manifest.sha256()), "photos": photos, "log_time": time, "current": currency == Currency::Current,
     });
@@ -69,7 +72,7 @@ pub(super) fn run(
             "warning: no leader confirmed this backup; it may lack the forms after {time}"
         )),
     }
-    let shown = dir.display();
+    let shown = place.name.display();
     output.answer(&value, || {
         text!(
             "cadangan {id} sampai indeks {index}: {size} bita, {fetched} di antaranya baru; periksa dengan: rakit backup verify {shown}",

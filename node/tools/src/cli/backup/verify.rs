@@ -1,20 +1,18 @@
 //! `rakit backup verify`: checks a whole backup and describes it.
 
-use std::path::Path;
-
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
 use store::backup::VerifiedBackup;
 use tally::ids::hex;
 
-use super::check;
+use super::{Place, check};
 use crate::output::Output;
 
 /// Runs the command. Exits 1 and names the file or row if one is damaged.
-pub(super) fn run(dir: &Path, id: Option<&str>, output: &Output) -> Result<(), Failure> {
-    let checked = check(dir, id)?;
-    let photos = super::photos::verify(dir)?;
+pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
+    let checked = check(place, id)?;
+    let photos = super::photos::for_all(place, super::photos::verify)?;
     let value = describe(&checked.verified, photos);
     output.answer(&value, || shown(&checked.verified) + &text!(", {photos} foto", ", {photos} photos"));
     Ok(())

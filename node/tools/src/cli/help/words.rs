@@ -38,8 +38,11 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
     ),
     ("Membuat data klaster baru dari cadangan", "Create the data of a new cluster from a backup"),
     ("Memulihkan klaster setelah mayoritas hilang", "Recover after the loss of a majority"),
-    ("Direktori cadangan; dibuat bila belum ada", "Directory of backups; created if missing"),
-    ("Direktori cadangan", "Directory of backups"),
+    (
+        "Direktori cadangan, dibuat bila belum ada; atau alamat S3",
+        "Directory of backups, created if missing; or an S3 address",
+    ),
+    ("Direktori cadangan, atau alamat S3", "Directory of backups, or an S3 address"),
     ("Memeriksa setiap bita dan baris sebuah cadangan", "Check every byte and row of a backup"),
     ("Nama cadangan; tanpa ini yang terbaru", "Name of the backup; default: the newest"),
     ("Nama klaster baru; tanpa ini nama klaster lama", "Name of the new cluster; default: the old name"),
@@ -285,6 +288,7 @@ pub(super) const PAIRS: &[(&str, &str)] = &[
         "Direktori situs; akar server web adalah DIR/current",
         "Directory of the site; a web server's root is DIR/current",
     ),
+    ("Unggah juga setiap versi ke alamat S3 ini", "Also upload each version to this S3 address"),
     ("URL publik sebuah simpul; boleh berulang", "URL of a node's public listener; may be repeated"),
     (
         "Halaman terbawah; halaman kecamatan memuat semua kelurahannya, di bawahnya berkas sepuluh kali lebih banyak",

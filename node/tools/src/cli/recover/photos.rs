@@ -54,7 +54,7 @@ fn entries(directory: &Path) -> io::Result<Vec<String>> {
     names.filter_map(|entry| entry.map(|entry| entry.file_name().into_string().ok()).transpose()).collect()
 }
 
-fn is_hexadecimal(name: &str, length: usize) -> bool {
+pub(crate) fn is_hexadecimal(name: &str, length: usize) -> bool {
     name.len() == length && name.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 

@@ -1,0 +1,85 @@
+//! The lock of the backups in a bucket. Without it, `prune` could remove a file that a new backup reuses.
+//!
+//! Invariant: a command writes its own key before it lists the others, so of two commands at least one sees the other. That
+//! needs no conditional writes, which not every store has.
+
+use bucket::Bucket;
+use cluster::{Clock as _, SystemClock};
+use node_setup::failure::Failure;
+use node_setup::text;
+
+use crate::cli::recover::photos::is_hexadecimal;
+use crate::transfer::upload;
+
+/// The folder of the locks.
+pub(super) const LOCKS: &str = "locks";
+/// A lock of this age, on the store's clock, is left from a command that was killed.
+const STALE_S: i64 = 30 * 60;
+/// Its holder gives up earlier.
+const HELD_MS_MAX: u64 = 20 * 60_000;
+const RENEWAL_MS: u64 = 60_000;
+
+pub(super) struct Lock<'a> {
+    bucket: &'a Bucket,
+    key: String,
+    /// Unlike an `Instant`, it advances while the machine sleeps.
+    renewed_ms: u64,
+}
+
+impl<'a> Lock<'a> {
+    /// Runs `work` while no other command changes these backups.
+    pub(super) async fn hold<T>(
+        bucket: &'a Bucket,
+        work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let key = format!("{LOCKS}/{}", uuid::Uuid::new_v4().simple());
+        let mut lock = Self { bucket, key, renewed_ms: SystemClock.now().0 };
+        let done = match lock.acquire().await {
+            Ok(()) => work(&mut lock).await,
+            Err(failure) => Err(failure),
+        };
+        // A lock that stays becomes stale.
+        drop(bucket.remove(&lock.key).await);
+        done
+    }
+
+    async fn acquire(&self) -> Result<(), Failure> {
+        upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
+        let locks = self.bucket.entries(&format!("{LOCKS}/")).await?.files.into_iter();
+        // Other programs have such a folder too.
+        let locks = locks.filter(|file| is_hexadecimal(&file.name, 32));
+        let (own, others): (Vec<_>, Vec<_>) = locks
+            .map(|file| (format!("{LOCKS}/{}", file.name), file.written_s))
+            .partition(|(key, _)| *key == self.key);
+        let unlisted =
+            || text!("penyimpanan tidak mendaftar objek baru", "the store does not list a new object");
+        let (_, now_s) = own.first().ok_or_else(|| Failure::unavailable(unlisted()))?;
+        for (key, written_s) in others {
+            if now_s - written_s < STALE_S {
+                return Err(Failure::precondition(text!(
+                    "`rakit backup` lain sedang berjalan; bila sudah mati, tunggu 30 menit atau hapus {key}",
+                    "another `rakit backup` is running; if it was killed, wait 30 minutes or delete {key}"
+                )));
+            }
+            self.bucket.remove(&key).await?;
+        }
+        Ok(())
+    }
+
+    /// Call it before each change.
+    pub(super) async fn renew(&mut self) -> Result<(), Failure> {
+        let now_ms = SystemClock.now().0;
+        let age_ms = now_ms.abs_diff(self.renewed_ms);
+        if age_ms > HELD_MS_MAX {
+            return Err(Failure::unavailable(text!(
+                "satu langkah makan waktu lebih dari 20 menit, jadi kuncinya habis; jalankan lagi",
+                "one step took over 20 minutes, so the lock has expired; run it again"
+            )));
+        }
+        if age_ms > RENEWAL_MS {
+            upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
+            self.renewed_ms = now_ms;
+        }
+        Ok(())
+    }
+}

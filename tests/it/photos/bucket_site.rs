@@ -1,0 +1,72 @@
+//! The static site in a bucket.
+
+use kit::command::CommandOutput;
+use kit::seaweed::Seaweed;
+use serde_json::Value;
+use tests::client::send;
+use tests::pictures::sha256;
+use tests::program::{command, run};
+
+use super::{World, name, named_photo, object_store};
+
+async fn publish(world: &World, store: &Seaweed, url: &str, flags: &[&str]) -> CommandOutput {
+    let mut publish = command();
+    publish.args([
+        "publish",
+        "--json",
+        "--upload",
+        url,
+        "--depth",
+        "station",
+        "--public",
+        &world.cluster.nodes()[0].public,
+    ]);
+    publish.arg("--dir").arg(world.cluster.folder().join("situs"));
+    run(publish.args(flags).envs(store.settings())).await
+}
+
+/// Returns the manifest. Every file must be in the bucket as it says.
+async fn assert_whole(world: &World, store: &Seaweed) -> Value {
+    let get = |file: &str| world.cluster.http().get(store.address_of(&format!("situs/{file}")));
+    let manifest = send(get("manifest.json")).await.unwrap().expect_status(200).json();
+    for line in manifest["files"].as_array().unwrap() {
+        let response =
+            get(line["file"].as_str().unwrap().trim_end_matches("/index.jpg")).send().await.unwrap();
+        assert_eq!(response.headers()["content-type"], line["media_type"].as_str().unwrap(), "{line}");
+        assert_eq!(sha256(&response.bytes().await.unwrap()), line["sha256"], "{line}");
+    }
+    assert!(!store.has("situs/.pending").await);
+    manifest
+}
+
+#[tokio::test]
+async fn a_site_in_a_bucket_gets_only_changes_and_loses_only_its_own_files() {
+    const SITE: &str = "s3://foto/situs";
+    let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    let officer = world.cluster.admin(0).await;
+    let photo = format!("situs/api/v1/attachments/{}", name(&named_photo(&officer, 0).await));
+    assert!(publish(&world, &store, "s3://foto", &[]).await.expect_code(5).stderr.contains("is not empty"));
+    let first = publish(&world, &store, SITE, &["--photos"]).await.expect_code(0).json();
+    assert!(first["uploaded"] == first["files"], "{first}");
+    let manifest = assert_whole(&world, &store).await;
+    assert!(store.has(&photo).await && store.put("situs/catatan.html", "text/html", b"asing".to_vec()).await);
+
+    // As a round leaves it that was killed after it had changed one page.
+    let mut pending = manifest.clone();
+    pending["files"].as_array_mut().unwrap().retain(|line| line["path"] == "/tentang");
+    assert!(store.put("situs/.pending", "application/json", pending.to_string().into_bytes()).await);
+    assert!(store.put("situs/tentang/index.html", "text/html", b"lain".to_vec()).await);
+    named_photo(&officer, 1).await;
+    let second = publish(&world, &store, SITE, &[]).await.expect_code(0).json();
+    assert!(
+        second["published"] == true && second["uploaded"].as_u64() < second["files"].as_u64(),
+        "{second}"
+    );
+    assert!(assert_whole(&world, &store).await["index"].as_u64() > manifest["index"].as_u64());
+    assert!(!store.has(&photo).await && store.has("situs/catatan.html").await);
+
+    let other = World::with(1, Vec::new()).await;
+    assert!(publish(&other, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
+    store.kill();
+    drop(publish(&world, &store, SITE, &[]).await.expect_code(4));
+}
