@@ -59,7 +59,7 @@ demo: command ## three nodes on this machine and the count of 2024 arriving; ARG
 	exec $(bin)/rakit demo $(ARGS)
 
 pictures: build servers ## renew the README's pictures from a demo
-	node tests/browser/pictures.mjs $(bin)/rakit docs
+	node tests/browser/pictures.mjs $(bin)/rakit docs/pictures
 
 # A filter chooses the crate: `--package` would select other features and compile the libraries again.
 unit: runner ## unit tests; CRATE=api runs those of one crate
@@ -148,7 +148,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 soak: optimised releases servers ## all faults again and again until stopped; ARGS="--minutes 600 --report DIR"
 	$(bin)/rakit-chaos soak --other $(other) $(ARGS)
 
-# Reads bytes as everything that is stored, sent or handed in; docs/testing.md says what is covered.
+# Reads bytes as everything that is stored, sent or handed in; docs/developing/testing.md says what is covered.
 fuzz: compilers ## each fuzz target for so long, two at a time; SECONDS=300 ARGS="api_photos store_rows"
 	@.ci/setup fuzz
 	.ci/fuzz $(or $(SECONDS),300) $(ARGS)

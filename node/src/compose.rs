@@ -1,7 +1,7 @@
 //! Wires the parts of a serving node together.
 //!
 //! Invariant: four groups share no thread: Raft and peers, officers, operators, and the public on any listener. Public
-//! threads are niced, so that heavy read traffic does not slow down writes (P8 in `docs/promises.md`).
+//! threads are niced, so that heavy read traffic does not slow down writes (P8 in `docs/start/promises.md`).
 
 use std::io;
 use std::net::TcpListener;

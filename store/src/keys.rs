@@ -105,7 +105,7 @@ const fn length(family: u8) -> Option<usize> {
     }
 }
 
-// The table of docs/data-format.md; a change here is a new data format.
+// The table of docs/developing/data-format.md; a change here is a new data format.
 const _: () = {
     assert!(matches!(length(REGION), Some(10)));
     assert!(matches!(length(STATION), Some(9)));

@@ -2,7 +2,7 @@
 //!
 //! Promises: a write that a [`Log`] callback reports as flushed survives any crash. [`Machine::apply`] returns what
 //! [`tally`] decides on the current rows. Two machines that applied the same entries have the same hash. `keys` and
-//! `docs/data-format.md` define the keys on disk, and [`codec`] the values.
+//! `docs/developing/data-format.md` define the keys on disk, and [`codec`] the values.
 #![forbid(unsafe_code)]
 
 pub mod backup;

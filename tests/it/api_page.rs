@@ -1,4 +1,4 @@
-//! Runs the examples of `docs/api.md` against a real cluster and compares the answers with those on the page.
+//! Runs the examples of `docs/using/api.md` against a real cluster and compares the answers with those on the page.
 //!
 //! Every `sh` block runs in one Bash, in order. A block of another kind after it is its shortened answer. An `sse`
 //! answer never ends, so its example must be the last.
@@ -96,14 +96,14 @@ async fn read(
 async fn the_examples_get_the_answers_on_the_page() {
     let cluster = Cluster::empty().await;
     let root = releases::folder().join("..");
-    let mut page = std::fs::read_to_string(root.join("docs/api.md")).unwrap();
+    let mut page = std::fs::read_to_string(root.join("docs/using/api.md")).unwrap();
     let demo = cluster.file_path().parent().unwrap().display().to_string();
     for (documented, own) in [
         ("/tmp/rakit-api", &demo),
         ("https://127.0.0.1:8081", &cluster.nodes()[0].officer),
         ("http://127.0.0.1:8090", &cluster.nodes()[1].public),
     ] {
-        assert!(page.contains(documented), "docs/api.md does not mention {documented}");
+        assert!(page.contains(documented), "docs/using/api.md does not mention {documented}");
         page = page.replace(documented, own);
     }
     let examples = examples(&page);

@@ -1,4 +1,4 @@
-//! A state corrupted on disk is detected, reported by every tool and never served (P6 in `docs/promises.md`).
+//! A state corrupted on disk is detected, reported by every tool and never served (P6 in `docs/start/promises.md`).
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -15,7 +15,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::task::JoinHandle;
 
-/// The node allows 10 s for headers and 30 s for a body (`docs/limits.md`). These add slack for a busy machine.
+/// The node allows 10 s for headers and 30 s for a body (`docs/start/limits.md`). These add slack for a busy machine.
 const HEAD_PATIENCE: Duration = Duration::from_secs(25);
 const BODY_PATIENCE: Duration = Duration::from_secs(50);
 /// Deadline for a normal request while slow clients are connected.

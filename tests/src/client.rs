@@ -1,4 +1,4 @@
-//! An HTTP client for one account at one node. It depends only on the contract in `docs/api.md`.
+//! An HTTP client for one account at one node. It depends only on the contract in `docs/using/api.md`.
 
 use std::net::IpAddr;
 use std::time::Duration;

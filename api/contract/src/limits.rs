@@ -1,4 +1,4 @@
-//! The limits of the HTTP API, each with its unit. docs/limits.md lists those that clients meet.
+//! The limits of the HTTP API, each with its unit. docs/start/limits.md lists those that clients meet.
 
 use tally::account::Role;
 

@@ -5,7 +5,7 @@
 //!
 //! Why it exists: public pages take most of the load on election night, and a node should serve them as fast as nginx
 //! serves files, without needing a cache in front. Through hyper alone it does not; with this path it does (see
-//! `docs/performance.md`). It is only an optimisation: if that target is dropped, delete it first.
+//! `docs/start/performance.md`). It is only an optimisation: if that target is dropped, delete it first.
 
 use std::io;
 use std::mem::MaybeUninit;

@@ -1,4 +1,4 @@
-//! Keeps requests without an account from delaying forms on the `officer` listener (P8 in `docs/promises.md`).
+//! Keeps requests without an account from delaying forms on the `officer` listener (P8 in `docs/start/promises.md`).
 //!
 //! Invariant: a path runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
 //! response to a request without an account is paced.

@@ -1,6 +1,6 @@
 //! Sends fuzzer requests to the routers of a small country. `tests/fuzz` generates them; a test replays the saved ones.
 //!
-//! Invariant: every request, in any order, gets a response that is not an internal error and follows `docs/api.md`:
+//! Invariant: every request, in any order, gets a response that is not an internal error and follows `docs/using/api.md`:
 //! common headers, and a problem body on refusal. The model checks its own invariants.
 
 use std::sync::{Arc, OnceLock};

@@ -1,5 +1,5 @@
 //! Contract tests through the routers. The node runs the real rules on the model, so the tests reach every status in
-//! `docs/api.md` the way a cluster does.
+//! `docs/using/api.md` the way a cluster does.
 #![allow(
     clippy::indexing_slicing,
     clippy::expect_used,

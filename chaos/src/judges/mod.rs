@@ -1,4 +1,4 @@
-//! The judges: one module checks one promise of `docs/promises.md` or one feature. A judge takes observations and
+//! The judges: one module checks one promise of `docs/start/promises.md` or one feature. A judge takes observations and
 //! returns a complaint or nothing.
 //!
 //! Invariant: a judge has no access to nodes or clocks, so simulated and live runs share the same rules. An undecided

@@ -1,4 +1,4 @@
-//! Continuously checks that this node's state equals that of the other nodes (see `docs/promises.md`).
+//! Continuously checks that this node's state equals that of the other nodes (see `docs/start/promises.md`).
 //!
 //! Invariant: each node checks itself against hashes that it gets directly from the voters, so a diverged leader
 //! detects its own divergence. A node never leads with, serves or sends a quarantined state until that state is

@@ -5,7 +5,7 @@
 /// The scheme and authority of every peer request.
 const ORIGIN: &str = "https://rakit";
 
-/// A type of peer request. `docs/peer-protocol.md` describes each.
+/// A type of peer request. `docs/developing/peer-protocol.md` describes each.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Route {
     Append,

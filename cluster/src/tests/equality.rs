@@ -12,7 +12,7 @@ use tally::row::{Row, RowKey};
 use super::harness::{PATIENCE, World, settings, until, write};
 use crate::{Cluster, ReadError, ReadMode, Scrub, Settings};
 
-/// Key of the ledger row, `docs/data-format.md`.
+/// Key of the ledger row, `docs/developing/data-format.md`.
 const LEDGER: [u8; 1] = [0x10];
 
 /// Changes one letter of the ledger row on a stopped node's disk. The checksum stays valid, as it would after a

@@ -24,7 +24,7 @@ RUN useradd --system --uid 10001 --user-group --home-dir /var/lib/rakit --shell 
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /rakit /usr/local/bin/rakit
 COPY --chmod=0755 docs/deploy/container/probe /usr/local/bin/rakit-probe
-COPY LICENSE docs/attribution.md /usr/share/doc/rakit/
+COPY LICENSE docs/using/attribution.md /usr/share/doc/rakit/
 USER 10001:10001
 WORKDIR /var/lib/rakit
 VOLUME /var/lib/rakit

@@ -1,4 +1,4 @@
-//! Golden bytes of the metadata records. A separate program computed them from `docs/data-format.md`, so they test this
+//! Golden bytes of the metadata records. A separate program computed them from `docs/developing/data-format.md`, so they test this
 //! code against the format. If they differ, add a new format byte; never change the bytes here.
 
 use bytes::Bytes;

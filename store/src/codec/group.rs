@@ -1,4 +1,4 @@
-//! A group: what one flush adds to a log segment. `docs/data-format.md` has the layout.
+//! A group: what one flush adds to a log segment. `docs/developing/data-format.md` has the layout.
 //!
 //! Invariant: both checksums start from a salt of the node and the segment. So neither the old content of a recycled
 //! segment nor text inside an entry can pass for a group.

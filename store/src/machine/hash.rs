@@ -50,7 +50,7 @@ impl SumsPoint {
     }
 }
 
-/// The bucket that counts a row: `docs/data-format.md` has the table.
+/// The bucket that counts a row: `docs/developing/data-format.md` has the table.
 pub(crate) fn bucket_of(key: &RowKey) -> usize {
     let bucket = match key {
         RowKey::Ledger

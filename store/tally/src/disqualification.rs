@@ -1,4 +1,4 @@
-//! What becomes of the votes of a disqualified option. `docs/amendments.md` names the law.
+//! What becomes of the votes of a disqualified option. `docs/running/amendments.md` names the law.
 //!
 //! Invariant: forms and stored sums stay as on paper. The votes that count are derived from them when they are read.
 

@@ -186,7 +186,7 @@ pub enum DefinitionProblem {
 }
 
 impl Refusal {
-    /// The stable error code of the HTTP API (`docs/api.md`).
+    /// The stable error code of the HTTP API (`docs/using/api.md`).
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {

@@ -1,5 +1,5 @@
 //! Documents and code tell the same story: links lead somewhere, every byte on disk has an address in
-//! `docs/data-format.md`, every file with unsafe code is named in `ARCHITECTURE.md`.
+//! `docs/developing/data-format.md`, every file with unsafe code is named in `ARCHITECTURE.md`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -75,11 +75,11 @@ fn every_prefix_on_disk_is_documented() {
     let files = project_files();
     let prefixes = prefixes(text_of(&files, "store/src/keys.rs"));
     assert!(prefixes.len() >= 15, "only {prefixes:?} found in store/src/keys.rs: has its form changed?");
-    let document = text_of(&files, "docs/data-format.md");
+    let document = text_of(&files, "docs/developing/data-format.md");
     let mut complaints: Vec<String> = prefixes
         .iter()
         .filter(|prefix| !document.contains(&format!("| `{prefix}` |")))
-        .map(|prefix| format!("{prefix}: not in docs/data-format.md"))
+        .map(|prefix| format!("{prefix}: not in docs/developing/data-format.md"))
         .collect();
     complaints.extend(
         prefixes

@@ -1,4 +1,4 @@
-//! Comments use plain words (docs/STYLE.md).
+//! Comments use plain words (docs/developing/style.md).
 
 use super::{no_complaints, project_files};
 

@@ -1,4 +1,4 @@
-//! Wire types of the HTTP contract (`docs/api.md`), their parsers, and the functions that fill them from a state view.
+//! Wire types of the HTTP contract (`docs/using/api.md`), their parsers, and the functions that fill them from a state view.
 //!
 //! Invariant: request bodies are parsed only here. Code behind this module sees typed values, never raw JSON or text.
 //! `description.rs` explains how a body and its parser are written.

@@ -4,7 +4,7 @@
 
 use http::StatusCode;
 
-/// The stable error codes of `docs/api.md`.
+/// The stable error codes of `docs/using/api.md`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Code {
     BadRequest,

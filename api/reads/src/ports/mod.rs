@@ -47,7 +47,7 @@ pub enum Consistency {
     Linearizable,
 }
 
-/// The read options of `docs/api.md`.
+/// The read options of `docs/using/api.md`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ReadOptions {
     /// How fresh.
@@ -171,7 +171,7 @@ pub trait DerivedFiles: Send + Sync + 'static {
 
 /// Reading the state.
 pub trait Queries: Send + Sync + 'static {
-    /// Returns a view as fresh as requested, or fails within the deadlines of `docs/api.md`.
+    /// Returns a view as fresh as requested, or fails within the deadlines of `docs/using/api.md`.
     fn view(&self, options: ReadOptions) -> BoxFuture<'_, Result<Arc<dyn StateView>, ReadError>>;
     /// A view of this node's applied state. Does not wait.
     fn local(&self) -> Result<Arc<dyn StateView>, ReadError>;

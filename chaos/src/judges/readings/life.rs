@@ -1,6 +1,6 @@
 //! A model of a form's life cycle: which role may take which step, and the resulting state.
 //!
-//! Invariant: written from `docs/forms.md`, independently of the product's code. It identifies forms by number and
+//! Invariant: written from `docs/running/forms.md`, independently of the product's code. It identifies forms by number and
 //! knows no fields, so the caller decides whether a change is large.
 
 /// Identifies an account.

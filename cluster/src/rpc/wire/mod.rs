@@ -1,4 +1,4 @@
-//! Hand-written encoding of peer frames, described in `docs/peer-protocol.md`.
+//! Hand-written encoding of peer frames, described in `docs/developing/peer-protocol.md`.
 //!
 //! Invariant: a frame is `{format, kind, body length, CRC-32C of the body, body}`. Decoding never panics, allocates
 //! only in proportion to its input, and refuses trailing bytes.

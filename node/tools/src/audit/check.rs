@@ -26,7 +26,7 @@ use indicatif::ProgressBar;
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub(crate) const RECHECK_PAUSE: Duration = Duration::from_secs(3);
-/// What no check compares. Scripts read these words, and `docs/verify.md` explains them.
+/// What no check compares. Scripts read these words, and `docs/using/verify.md` explains them.
 pub(crate) const NOT_COMPARED: [&str; 10] = [
     "names",
     "parties",

@@ -1,4 +1,4 @@
-//! `rakit state-hash`: checks that all nodes have the same state at one index (P6 in `docs/promises.md`).
+//! `rakit state-hash`: checks that all nodes have the same state at one index (P6 in `docs/start/promises.md`).
 //!
 //! Invariant: hashes are compared only at an index that every responding node has a hash for. Without such an index the
 //! nodes are not reported as equal.

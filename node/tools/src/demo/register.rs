@@ -2,7 +2,7 @@
 //!
 //! Invariant: 820,161 stations at home and 3,205 abroad (`99`). The regions come from `idn-area-data`, the
 //! stations per regency and per city abroad are facts; which village has how many follows one rule: a regency's
-//! stations are spread evenly over its villages in the order of their codes (`docs/demo.md`).
+//! stations are spread evenly over its villages in the order of their codes (`docs/start/demo.md`).
 
 use std::io::Read as _;
 

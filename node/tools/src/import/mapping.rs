@@ -33,7 +33,7 @@ impl Names {
     }
 }
 
-/// A column mapping. `docs/master-data.md` describes the format.
+/// A column mapping. `docs/running/master-data.md` describes the format.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {

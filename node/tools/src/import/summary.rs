@@ -58,7 +58,7 @@ pub struct Summary {
     pub unchanged: u64,
     /// Rows not stored.
     pub refused: u64,
-    /// Rows not stored, by error code (`docs/api.md`). Adds up to `refused`.
+    /// Rows not stored, by error code (`docs/using/api.md`). Adds up to `refused`.
     pub by_code: BTreeMap<String, u64>,
     /// Rows that broke a rule, by rule. A row can break several.
     pub by_rule: BTreeMap<String, RuleCounts>,

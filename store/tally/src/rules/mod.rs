@@ -1,4 +1,4 @@
-//! The rules of the form (`docs/rules.md`), as data: a number, a name, a severity, a function.
+//! The rules of the form (`docs/running/rules.md`), as data: a number, a name, a severity, a function.
 //!
 //! Invariant: a rule reads one form, its contest, its station and earlier log state. It computes in integers and gives
 //! the same result on every node. A rule that needs an unknown part of the form is skipped.

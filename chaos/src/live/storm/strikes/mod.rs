@@ -120,7 +120,7 @@ pub(super) enum Needs {
 struct Traits {
     name: &'static str,
     needs: Needs,
-    /// Limit for the write gap, for faults that leave a connected majority (P10 in `docs/promises.md`).
+    /// Limit for the write gap, for faults that leave a connected majority (P10 in `docs/start/promises.md`).
     gap_max_ms: Option<u64>,
     whom: StrikeScope,
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use node_setup::durable::{create_directory, link};
 use rustix::fs::syncfs;
 
-/// Photo directory inside a data directory; see `docs/data-format.md`.
+/// Photo directory inside a data directory; see `docs/developing/data-format.md`.
 pub(crate) const PHOTOS: &str = "blobs";
 
 /// Links or copies the photos of an old data directory into a new one. Returns how many were added.
