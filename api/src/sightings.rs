@@ -34,7 +34,6 @@ struct Table {
 pub(crate) struct Sightings(Arc<Mutex<Table>>);
 
 /// Converts an address to the audit log's format.
-#[must_use]
 pub(crate) fn address(address: IpAddr) -> Address {
     match address {
         IpAddr::V4(address) => address.to_ipv6_mapped().octets(),

@@ -106,13 +106,11 @@ struct Failures {
 
 impl FailureTable {
     /// Creates an empty table whose hash is keyed with `secret`.
-    #[must_use]
     pub(crate) fn new(secret: [u8; 16], limits: AddressLimits) -> Self {
         Self(Mutex::new(Failures { accounts: Windows::new(secret), addresses: Windows::new(secret) }), limits)
     }
 
     /// Seconds until this address may try this account again; `None` if it may now.
-    #[must_use]
     pub(crate) fn wait_s(&self, username: &str, address: IpAddr, now: LogTime) -> Option<u32> {
         let address = subscriber(address).to_string();
         let failures = self.failures();

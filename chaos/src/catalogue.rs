@@ -57,7 +57,6 @@ fn values<V: ValueEnum>() -> Vec<Entry> {
 
 impl Catalogue {
     /// Collects the lists.
-    #[must_use]
     pub fn new() -> Self {
         let scenario = |scenario: Scenario| Entry {
             name: scenario.name().to_owned(),
@@ -79,7 +78,6 @@ impl Catalogue {
     }
 
     /// Formats the lists for a terminal.
-    #[must_use]
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         let mut part = |title: &str, entries: &[Entry]| {

@@ -123,13 +123,11 @@ impl CountHistory {
     }
 
     /// A region's totals at `index`.
-    #[must_use]
     pub fn sums(&self, region: &str, index: u64) -> Sums {
         at(self.regions.get(region), index).cloned().unwrap_or_default()
     }
 
     /// A region's final totals.
-    #[must_use]
     pub fn last(&self, region: &str) -> Sums {
         self.sums(region, u64::MAX)
     }
@@ -143,13 +141,11 @@ impl CountHistory {
     }
 
     /// The form of a station at an index.
-    #[must_use]
     pub fn row(&self, station: &str, index: u64) -> Row {
         at(self.stations.get(station), index).cloned().unwrap_or_default()
     }
 
     /// Whether a station's form ever had these votes.
-    #[must_use]
     pub fn had(&self, station: &str, votes: &[u64]) -> bool {
         self.stations.get(station).into_iter().flatten().any(|(_, row)| row.votes == votes)
     }

@@ -89,7 +89,6 @@ impl Total {
     }
 
     /// Share of the time outside gaps of more than 100 ms, in percent with three decimals.
-    #[must_use]
     pub fn availability_percent(&self) -> String {
         let there = u128::from(self.took_us.saturating_sub(self.missing_us));
         let share = there.saturating_mul(100_000).checked_div(u128::from(self.took_us)).unwrap_or(100_000);
@@ -97,7 +96,6 @@ impl Total {
     }
 
     /// Formats the totals for a terminal.
-    #[must_use]
     pub fn to_text(&self) -> String {
         let codes: Vec<String> =
             self.by_code.iter().map(|(code, runs)| format!("{runs} with code {code}")).collect();

@@ -39,7 +39,6 @@ pub enum ProposeError {
 
 impl ProposeError {
     /// Whether sending the same item with the same key again can help.
-    #[must_use]
     pub const fn retryable(self) -> bool {
         match self {
             Self::NoLeader | Self::Overloaded | Self::DiskFull | Self::Unknown | Self::AttachmentNotHeld => {

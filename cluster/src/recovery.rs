@@ -56,7 +56,6 @@ impl KnownMembers {
     }
 
     /// All voters.
-    #[must_use]
     pub fn voters(&self) -> BTreeSet<u64> {
         self.configurations.iter().flatten().copied().collect()
     }

@@ -101,7 +101,6 @@ pub struct Settings {
 
 impl Settings {
     /// Settings with every default; epoch 1.
-    #[must_use]
     pub fn new(node: NodeId, cluster: [u8; 16], incarnation: [u8; 16]) -> Self {
         Self {
             node,

@@ -33,14 +33,12 @@ struct Inner {
 
 impl Process {
     /// Creates a running process whose random numbers derive from `seed`.
-    #[must_use]
     pub fn new(seed: u64) -> Self {
         Self::with(seed, false)
     }
 
     /// Like [`Process::new`], with an injected fault that tests the checkers: a restarted leader resumes without an
     /// election, and so loses acknowledged entries that it had not flushed.
-    #[must_use]
     pub fn restoring_leaders(seed: u64) -> Self {
         Self::with(seed, true)
     }
@@ -73,20 +71,17 @@ impl Process {
 
     /// Resumes the process, and returns the wakers of the tasks that became ready during the pause. The caller wakes
     /// them in any order and at any time, like real threads.
-    #[must_use]
     pub fn resume_parked(&self) -> Vec<Waker> {
         self.change(PAUSED, RUNNING);
         self.take_parked()
     }
 
     /// Whether the process has neither been killed nor exited.
-    #[must_use]
     pub fn is_alive(&self) -> bool {
         self.0.state.load(Ordering::Relaxed) != KILLED
     }
 
     /// Whether the process is paused.
-    #[must_use]
     pub fn is_paused(&self) -> bool {
         self.0.state.load(Ordering::Relaxed) == PAUSED
     }

@@ -51,7 +51,6 @@ impl DiskLevel {
     }
 
     /// The level as a number, from 0 for plenty to 3 for critical.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Plenty => 0,
@@ -66,7 +65,6 @@ impl DiskLevel {
     }
 
     /// The name used in API responses and metrics.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Plenty => "plenty",

@@ -27,7 +27,6 @@ impl Timers {
     const PROFILES: [Self; 3] = [Self::FAST, Self::LAN, Self::WAN];
 
     /// The profile of that name: `fast`, `lan` or `wan`.
-    #[must_use]
     pub fn profile(name: &str) -> Option<Self> {
         match name {
             "fast" => Some(Self::FAST),
@@ -38,7 +37,6 @@ impl Timers {
     }
 
     /// Returns the problem if the values are inconsistent.
-    #[must_use]
     pub const fn check(&self) -> Option<&'static str> {
         if self.heartbeat_ms == 0 {
             return Some("the heartbeat must be at least 1 ms");
@@ -54,7 +52,6 @@ impl Timers {
 
     /// The slowest response that these timers tolerate: the smaller of a tenth of the election minimum and a third of
     /// the heartbeat.
-    #[must_use]
     pub fn answer_max(&self) -> Duration {
         let tenth = Duration::from_micros(self.election_min_ms.saturating_mul(100));
         let third = Duration::from_micros(self.heartbeat_ms.saturating_mul(1_000) / 3);
@@ -62,7 +59,6 @@ impl Timers {
     }
 
     /// Whether these timers tolerate a response time of `slowest`.
-    #[must_use]
     pub fn leave_room_for(&self, slowest: Duration) -> bool {
         slowest <= self.answer_max()
     }

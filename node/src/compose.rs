@@ -110,7 +110,6 @@ impl Runtimes {
     }
 
     /// The runtime that drives the node's main task.
-    #[must_use]
     pub const fn main(&self) -> &Runtime {
         &self.raft
     }

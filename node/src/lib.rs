@@ -25,7 +25,6 @@ use node_tools::cli::{self, Program};
 use node_tools::publish::SiteFiles;
 
 /// Runs the command with the arguments of this process.
-#[must_use]
 pub fn run() -> std::process::ExitCode {
     let site = SiteFiles {
         asset_paths,

@@ -77,7 +77,6 @@ impl NodeSockets {
 
     /// Whether the ops listener is on loopback and so may use plain HTTP. Checks the socket instead of the settings,
     /// because an inherited socket may be bound elsewhere.
-    #[must_use]
     pub fn ops_is_local(&self) -> bool {
         is_local(self.ops.local_addr())
     }

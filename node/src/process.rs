@@ -21,7 +21,6 @@ pub struct Process {
 
 impl Process {
     /// This process; `now` is the current wall-clock time.
-    #[must_use]
     pub fn of(now: LogTime) -> Self {
         let since_boot_ms = micros(clock_gettime(ClockId::Boottime)).div_euclid(1_000);
         let age_ms = started_after_boot_ms().map_or(0, |started_ms| since_boot_ms.saturating_sub(started_ms));
@@ -49,7 +48,6 @@ impl Process {
 }
 
 /// Bytes that this process has read and written so far; 0 if unavailable.
-#[must_use]
 pub fn io_bytes() -> u64 {
     let counters = std::fs::read_to_string("/proc/self/io").unwrap_or_default();
     let moved =

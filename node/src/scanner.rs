@@ -59,7 +59,6 @@ struct Daemon {
 
 impl Clamd {
     /// The scanners that the settings name. They need not run yet.
-    #[must_use]
     pub fn new(settings: &settings::Scanner) -> Self {
         let addresses = ScannerAddress::parse_list(&settings.address).unwrap_or_default();
         let daemon = |address| Daemon {
@@ -76,7 +75,6 @@ impl Clamd {
     }
 
     /// The error of a scanner whose last scan failed recently.
-    #[must_use]
     pub fn failure(&self) -> Option<String> {
         if self.missed.load().as_ref().is_some_and(|at| at.elapsed() < FAILURE_REMEMBERED) {
             return Some(NO_SCANNER.to_owned());

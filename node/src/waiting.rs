@@ -47,7 +47,6 @@ pub struct Waiter<'r> {
 
 impl<'r> Waiter<'r> {
     /// `limit` replaces both default limits.
-    #[must_use]
     pub const fn new(runtime: &'r Runtime, limit: Option<Duration>) -> Self {
         Self { runtime, limit, signals: None, logging: false }
     }

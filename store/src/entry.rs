@@ -37,7 +37,6 @@ pub enum Payload {
 
 impl Payload {
     /// Bytes of the frame.
-    #[must_use]
     pub fn size(&self) -> usize {
         match self {
             Self::Blank => 0,

@@ -249,7 +249,6 @@ pub enum StoreError {
 
 impl StoreError {
     /// How the caller handles this error.
-    #[must_use]
     pub const fn next_step(&self) -> NextStep {
         match self {
             Self::Newer { .. }

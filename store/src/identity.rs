@@ -28,7 +28,6 @@ pub struct ExpectedIdentity {
 
 impl Identity {
     /// The cluster as 32 hexadecimal digits.
-    #[must_use]
     pub fn cluster_text(&self) -> String {
         hex(&self.cluster)
     }

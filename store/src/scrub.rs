@@ -48,7 +48,6 @@ impl<'a> RowCounter<'a> {
 }
 
 /// Lowers the priority of the calling thread. Returns whether that worked.
-#[must_use]
 pub fn in_background() -> bool {
     // On Linux a process id of none means this thread alone.
     rustix::process::setpriority_process(None, BACKGROUND_NICENESS).is_ok()

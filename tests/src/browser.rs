@@ -17,7 +17,6 @@ use crate::cluster::Cluster;
 const FILE_PATIENCE: Duration = Duration::from_secs(570);
 
 /// The folder of the scripts.
-#[must_use]
 pub fn scripts() -> PathBuf {
     crate::releases::folder().join("browser")
 }

@@ -24,19 +24,16 @@ pub struct Answer {
 
 impl Answer {
     /// The body as JSON, or null if it is not JSON.
-    #[must_use]
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or(Value::Null)
     }
 
     /// A header as text; empty when it is missing.
-    #[must_use]
     pub fn header(&self, name: &str) -> &str {
         self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
     }
 
     /// The stable code of a problem; empty for anything else.
-    #[must_use]
     pub fn code(&self) -> String {
         self.json()["code"].as_str().unwrap_or_default().to_owned()
     }
@@ -60,13 +57,11 @@ impl Answer {
 }
 
 /// Builds an HTTP client that trusts one CA.
-#[must_use]
 pub fn trusting(authority_pem: &[u8]) -> Client {
     client(authority_pem, None)
 }
 
 /// Like [`trusting`], with a given local source address.
-#[must_use]
 pub fn trusting_from(authority_pem: &[u8], address: IpAddr) -> Client {
     client(authority_pem, Some(address))
 }

@@ -117,37 +117,31 @@ impl Cluster {
     }
 
     /// A temporary folder that is removed with the cluster.
-    #[must_use]
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
     /// Where `cluster.json` is.
-    #[must_use]
     pub fn file_path(&self) -> PathBuf {
         self.folder.path().join("cluster/cluster.json")
     }
 
     /// The certificate of the authority.
-    #[must_use]
     pub fn authority_path(&self) -> &Path {
         &self.authority
     }
 
     /// The initial nodes.
-    #[must_use]
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }
 
     /// Address of a node's peer listener.
-    #[must_use]
     pub fn peer_address(&self, node: usize) -> String {
         format!("127.0.0.1:{}", ports::of(self.base_port, node)[2])
     }
 
     /// An HTTP client that trusts this cluster.
-    #[must_use]
     pub fn http(&self) -> &Client {
         &self.http
     }
@@ -170,7 +164,6 @@ impl Cluster {
     }
 
     /// PID of a node's current or last process.
-    #[must_use]
     pub fn pid(&self, node: usize) -> Option<i32> {
         i32::try_from(self.processes.get(node)?.id()).ok()
     }
@@ -215,7 +208,6 @@ impl Cluster {
     }
 
     /// Creates the directory and settings of a node that has not joined yet.
-    #[must_use]
     pub fn guest(&self, name: &str, edge: bool) -> Node {
         let (ports, guest) = (ports::of(ports::free(1).unwrap(), 0), Guest { edge, advertised: None });
         Node::empty(&path_of("rakit"), &self.folder().join(name), ports, &guest).unwrap().without_waiting()

@@ -23,7 +23,6 @@ fn note() -> Vec<u8> {
 }
 
 /// A picture that is unique for each `number`: red on the left, blue on the right.
-#[must_use]
 pub fn picture(number: u32, (width, height): (u32, u32)) -> RgbImage {
     RgbImage::from_fn(width, height, |x, y| {
         let shade =
@@ -33,7 +32,6 @@ pub fn picture(number: u32, (width, height): (u32, u32)) -> RgbImage {
 }
 
 /// A phone photo with Exif data.
-#[must_use]
 pub fn photo(number: u32, sides: (u32, u32)) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut encoder = JpegEncoder::new_with_quality(&mut bytes, 90);
@@ -43,7 +41,6 @@ pub fn photo(number: u32, sides: (u32, u32)) -> Vec<u8> {
 }
 
 /// The same picture in another format.
-#[must_use]
 pub fn as_format(number: u32, sides: (u32, u32), format: ImageFormat) -> Vec<u8> {
     let mut bytes = Cursor::new(Vec::new());
     DynamicImage::from(picture(number, sides)).write_to(&mut bytes, format).expect("a picture");
@@ -51,25 +48,21 @@ pub fn as_format(number: u32, sides: (u32, u32), format: ImageFormat) -> Vec<u8>
 }
 
 /// Decodes a picture.
-#[must_use]
 pub fn shown(bytes: &[u8]) -> RgbImage {
     image::load_from_memory(bytes).expect("a picture").into_rgb8()
 }
 
 /// Whether `bytes` contains `wanted`.
-#[must_use]
 pub fn contains(bytes: &[u8], wanted: &[u8]) -> bool {
     bytes.windows(wanted.len()).any(|window| window == wanted)
 }
 
 /// SHA-256, hexadecimal.
-#[must_use]
 pub fn sha256(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }
 
 /// Bytes as hexadecimal digits.
-#[must_use]
 pub fn hex(bytes: &[u8]) -> String {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.filter_map(|digit| char::from_digit(u32::from(digit), 16)).collect()
@@ -99,7 +92,6 @@ fn packed(zeros: usize) -> Vec<u8> {
 }
 
 /// A grey PNG whose text chunk inflates to `note_bytes` and whose pixel data inflates to `data_bytes`.
-#[must_use]
 pub fn png((width, height): (u32, u32), note_bytes: usize, data_bytes: usize) -> Vec<u8> {
     let mut bytes = b"\x89PNG\r\n\x1a\n".to_vec();
     let mut header = [width.to_be_bytes(), height.to_be_bytes()].concat();
@@ -116,7 +108,6 @@ pub fn png((width, height): (u32, u32), note_bytes: usize, data_bytes: usize) ->
 }
 
 /// A ZIP with one compressed file.
-#[must_use]
 pub fn zip(content: &[u8]) -> Vec<u8> {
     let mut encoder = DeflateEncoder::new(Vec::new(), Compression::best());
     encoder.write_all(content).expect("memory");
@@ -139,7 +130,6 @@ pub fn zip(content: &[u8]) -> Vec<u8> {
 }
 
 /// A one-page PDF with extra catalogue entries and extra objects.
-#[must_use]
 pub fn pdf(catalogue: &str, more: &[Vec<u8>]) -> Vec<u8> {
     let mut objects = vec![
         format!("<</Type /Catalog /Pages 2 0 R {catalogue}>>").into_bytes(),
@@ -162,7 +152,6 @@ pub fn pdf(catalogue: &str, more: &[Vec<u8>]) -> Vec<u8> {
 }
 
 /// A compressed PDF object stream.
-#[must_use]
 pub fn packed_objects(content: &[u8]) -> Vec<u8> {
     let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
     encoder.write_all(content).expect("memory");

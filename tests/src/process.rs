@@ -15,7 +15,6 @@ pub fn signal(pid: i32, signal: Signal) {
 
 /// Whether a process runs. A zombie counts as running until its last thread is gone, because it holds its ports and
 /// locks until then. Low-priority threads exit slowly on a busy machine.
-#[must_use]
 pub fn runs(pid: i32) -> bool {
     let Some(known) = Pid::from_raw(pid) else { return false };
     let zombie = fs::read_to_string(format!("/proc/{pid}/stat"))
@@ -30,13 +29,11 @@ pub async fn gone(pid: i32) {
 }
 
 /// Processor time a process has used so far, user and system, in milliseconds.
-#[must_use]
 pub fn cpu_ms(pid: i32) -> Option<u64> {
     cpu_ms_of(&format!("/proc/{pid}/stat"))
 }
 
 /// Like [`cpu_ms`], for the threads whose names start with `prefix`.
-#[must_use]
 pub fn threads_cpu_ms(pid: i32, prefix: &str) -> Option<u64> {
     let mut sum = 0;
     for thread in fs::read_dir(format!("/proc/{pid}/task")).ok()?.flatten() {
@@ -49,7 +46,6 @@ pub fn threads_cpu_ms(pid: i32, prefix: &str) -> Option<u64> {
 }
 
 /// The name of each running thread and its processor time, in microseconds.
-#[must_use]
 pub fn threads_cpu_us(pid: i32) -> Vec<(String, u64)> {
     let used = |thread: fs::DirEntry| {
         let read = |file: &str| fs::read_to_string(thread.path().join(file)).ok();
@@ -68,13 +64,11 @@ fn cpu_ms_of(path: &str) -> Option<u64> {
 }
 
 /// Resident memory of a process, in KiB.
-#[must_use]
 pub fn resident_kib(pid: i32) -> Option<u64> {
     status_kib(pid, "VmRSS:")
 }
 
 /// Peak resident memory of a process, in KiB.
-#[must_use]
 pub fn resident_kib_max(pid: i32) -> Option<u64> {
     status_kib(pid, "VmHWM:")
 }

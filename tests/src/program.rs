@@ -10,7 +10,6 @@ use tokio::process::Command;
 const COMMAND_PATIENCE: Duration = Duration::from_mins(3);
 
 /// Path of a built program: in `RAKIT_BIN_DIR` if set, otherwise in the target directory.
-#[must_use]
 pub fn path_of(name: &str) -> PathBuf {
     let folder = std::env::var_os("RAKIT_BIN_DIR").map_or_else(beside_this_program, PathBuf::from);
     let program = folder.join(name);
@@ -35,7 +34,6 @@ pub async fn rakit<S: AsRef<std::ffi::OsStr>>(arguments: impl IntoIterator<Item 
 }
 
 /// [`kit::command::rakit`] for the built program, without arguments.
-#[must_use]
 pub fn command() -> Command {
     kit::command::rakit::<&str>(&path_of("rakit"), [])
 }

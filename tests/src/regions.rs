@@ -23,7 +23,6 @@ fn asset(name: &str) -> Vec<u8> {
 }
 
 /// All shipped regions: provinces, regencies, districts and villages.
-#[must_use]
 pub fn shipped() -> Vec<ShippedRegion> {
     let mut regions = Vec::new();
     for file in ["regions-west.txt.gz", "regions-east.txt.gz"] {
@@ -58,7 +57,6 @@ fn read(text: &str, regions: &mut Vec<ShippedRegion>) {
 
 /// A miniature nation: every province and regency, each regency with its first district and that district's first
 /// village.
-#[must_use]
 pub fn in_little() -> Vec<ShippedRegion> {
     let mut last = String::new();
     let mut kept = Vec::new();
@@ -78,7 +76,6 @@ pub fn in_little() -> Vec<ShippedRegion> {
 }
 
 /// A table for `rakit import regions`. `stations` gives each village's station count.
-#[must_use]
 pub fn table(regions: &[ShippedRegion], stations: impl Fn(&str) -> u32) -> String {
     let line = |ShippedRegion { code, name }: &ShippedRegion| {
         let stations = if code.len() == 10 { stations(code).to_string() } else { String::new() };
@@ -89,7 +86,6 @@ pub fn table(regions: &[ShippedRegion], stations: impl Fn(&str) -> u32) -> Strin
 }
 
 /// The shipped contest of 2024, with the names that were on the ballot.
-#[must_use]
 pub fn contest() -> Value {
     serde_json::from_slice(&asset("contest-ppwp-2024.json")).expect("a contest")
 }

@@ -19,7 +19,6 @@ struct Releases {
 }
 
 /// The folder of this package.
-#[must_use]
 pub fn folder() -> PathBuf {
     // Read at run time, not at build time, because checkouts may share a target directory.
     let package = std::env::var_os("CARGO_MANIFEST_DIR");
@@ -27,7 +26,6 @@ pub fn folder() -> PathBuf {
 }
 
 /// All of them, oldest first.
-#[must_use]
 pub fn all() -> Vec<Release> {
     let path = folder().join("releases.toml");
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
@@ -50,7 +48,6 @@ pub fn with_programs() -> Vec<Release> {
 ///
 /// # Panics
 /// When nothing was released.
-#[must_use]
 pub fn newest() -> Release {
     all().pop().expect("something was released")
 }
@@ -60,7 +57,6 @@ impl Release {
     ///
     /// # Panics
     /// If it is not built, since upgrades cannot be tested without it.
-    #[must_use]
     pub fn program(&self) -> PathBuf {
         let beside = crate::program::path_of("rakit");
         let target = beside.ancestors().nth(2).expect("programs lie two folders below the target directory");
@@ -74,7 +70,6 @@ impl Release {
     }
 
     /// Paths of its packed data and of its recorded answers.
-    #[must_use]
     pub fn fixture(&self) -> (PathBuf, PathBuf) {
         let fixtures = folder().join("fixtures");
         (fixtures.join(format!("{}.tar.gz", self.version)), fixtures.join(format!("{}.json", self.version)))

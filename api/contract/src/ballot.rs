@@ -59,7 +59,6 @@ pub struct Choice<'a, O> {
 
 impl<O: BallotOption> Choice<'_, O> {
     /// The number: `2`, or `2.1` for the first candidate of party 2.
-    #[must_use]
     pub fn number(&self) -> String {
         match self.number {
             (number, None) => number.to_string(),
@@ -68,13 +67,11 @@ impl<O: BallotOption> Choice<'_, O> {
     }
 
     /// Number and name.
-    #[must_use]
     pub fn line(&self) -> String {
         format!("{}. {}", self.number(), self.option.name())
     }
 
     /// Like [`Self::line`] with the party added, for lists that lack the party's own line.
-    #[must_use]
     pub fn line_with_party(&self) -> String {
         let party = self.option.party().filter(|party| *party != self.option.name());
         party.map_or_else(|| self.line(), |party| format!("{} ({party})", self.line()))

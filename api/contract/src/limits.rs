@@ -119,7 +119,6 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// A role's session lifetime and idle timeout, in milliseconds. An officer's phone may be offline for days, and the
 /// recapitulation takes 35 days. Roles that can change accounts must sign in daily.
-#[must_use]
 pub const fn session_ms(role: Role) -> (u64, u64) {
     match role {
         Role::Officer => (35 * DAY_MS, 5 * DAY_MS),

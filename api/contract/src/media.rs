@@ -27,19 +27,16 @@ impl MediaType {
     }
 
     /// The media type string.
-    #[must_use]
     pub fn name(self) -> &'static str {
         self.row().0
     }
 
     /// The file extension.
-    #[must_use]
     pub fn extension(self) -> &'static str {
         self.row().1
     }
 
     /// Parses a media type, ignoring case.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|(_, known, _)| known.eq_ignore_ascii_case(name)).map(|(kind, ..)| kind)
     }

@@ -4,7 +4,6 @@ use tally::account::Role;
 use tally::station::CountKind;
 
 /// The label of a role. Pages name the role, never the person.
-#[must_use]
 pub const fn role(role: Role) -> &'static str {
     match role {
         Role::SuperAdmin => "super admin",
@@ -23,7 +22,6 @@ pub fn role_words(name: &str) -> &'static str {
 }
 
 /// KPU's term for a kind of count.
-#[must_use]
 pub const fn count_kind(kind: CountKind) -> &'static str {
     match kind {
         CountKind::Regular | CountKind::Unmarked => "Reguler",

@@ -22,7 +22,6 @@ pub fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
 }
 
 /// Derives a form's CSRF token from the secret in the cookie.
-#[must_use]
 pub fn proof_of(token: &str) -> String {
     let mut hash = Sha256::new();
     hash.update(b"rakit desk form\0");
@@ -31,7 +30,6 @@ pub fn proof_of(token: &str) -> String {
 }
 
 /// Compares two strings in constant time.
-#[must_use]
 pub fn same(one: &str, other: &str) -> bool {
     bool::from(one.as_bytes().ct_eq(other.as_bytes()))
 }

@@ -21,7 +21,6 @@ impl<S: Sync> FromRequestParts<S> for ClientAddress {
 }
 
 /// The request's [`ClientAddress`], or else the socket's peer address.
-#[must_use]
 pub fn client_address(extensions: &http::Extensions) -> IpAddr {
     let client = extensions.get::<ClientAddress>().map(|address| address.0);
     let socket = extensions.get::<RemoteAddress>().map(|address| address.0.ip());
@@ -30,7 +29,6 @@ pub fn client_address(extensions: &http::Extensions) -> IpAddr {
 
 /// The key of all per-address limits: an IPv4 address, or the /64 prefix of an IPv6 address, since one subscriber
 /// controls a whole /64 (RFC 6177).
-#[must_use]
 pub fn subscriber(address: IpAddr) -> IpAddr {
     const HOST_BITS: u32 = 64;
     match address.to_canonical() {

@@ -46,7 +46,6 @@ pub struct Counts {
 
 impl Counters {
     /// Reads all counters.
-    #[must_use]
     pub fn counts(&self) -> Counts {
         Counts {
             open: self.open.load(Ordering::Relaxed),

@@ -77,7 +77,6 @@ impl Limits {
     }
 
     /// Defaults for the public listener.
-    #[must_use]
     pub const fn public() -> Self {
         Self {
             connections_max: 8_192,
@@ -97,7 +96,6 @@ impl Limits {
     }
 
     /// Defaults for officers: fewer connections and more time for bodies (a 4 MiB batch on a slow link).
-    #[must_use]
     pub const fn officer() -> Self {
         Self {
             connections_max: 4_096,
@@ -111,7 +109,6 @@ impl Limits {
     }
 
     /// Defaults for operators: a few clients that may upload master data.
-    #[must_use]
     pub const fn ops() -> Self {
         Self {
             connections_max: 64,

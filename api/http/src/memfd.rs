@@ -106,7 +106,6 @@ impl From<Bytes> for ReadyBody {
 
 impl ReadyBody {
     /// A body for many readers. If it is large enough, it is also stored in the memfd for `sendfile`.
-    #[must_use]
     pub fn for_many(bytes: Bytes) -> Self {
         let arena = ARENA.as_ref().filter(|_| bytes.len() >= LENGTH_MIN);
         let place = arena.and_then(|arena| arena.put(&bytes).ok()).map(Arc::new);
@@ -114,13 +113,11 @@ impl ReadyBody {
     }
 
     /// The body's bytes.
-    #[must_use]
     pub const fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
     /// Memory used, in bytes, including the copy in the memfd.
-    #[must_use]
     pub fn size(&self) -> usize {
         let allocated =
             self.place.as_ref().map_or(0, |place| usize::try_from(place.allocated).unwrap_or(usize::MAX));

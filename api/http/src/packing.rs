@@ -12,7 +12,6 @@ pub const QUICK_EFFORT: u32 = 2;
 const BROTLI_BUFFER_BYTES: usize = 4_096;
 
 /// Compresses with gzip. `effort` is the level, 1 to 9.
-#[must_use]
 pub fn gzip(plain: &[u8], effort: u32) -> Option<Vec<u8>> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::new(effort));
     encoder.write_all(plain).ok()?;
@@ -20,7 +19,6 @@ pub fn gzip(plain: &[u8], effort: u32) -> Option<Vec<u8>> {
 }
 
 /// Compresses with Brotli. `effort` is the quality, 0 to 11; `window` is the base 2 logarithm of the window size.
-#[must_use]
 pub fn brotli(plain: &[u8], effort: u32, window: u32) -> Option<Vec<u8>> {
     let mut encoder = brotli::CompressorWriter::new(Vec::new(), BROTLI_BUFFER_BYTES, effort, window);
     encoder.write_all(plain).ok()?;

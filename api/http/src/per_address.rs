@@ -29,7 +29,6 @@ impl Default for AddressCounters {
 
 impl AddressCounters {
     /// Takes one unit for `address`. Returns `None` if it already holds `most`.
-    #[must_use]
     pub fn enter(&self, address: IpAddr, most: u32) -> Option<Share> {
         let cell = self.cell(address);
         let more = |taken: u32| (taken < most).then(|| taken.saturating_add(1));

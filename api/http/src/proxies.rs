@@ -44,7 +44,6 @@ impl Proxies {
     }
 
     /// Whether `address` is a trusted proxy.
-    #[must_use]
     pub fn contains(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         self.networks.iter().any(|network| network.contains(&address))
@@ -73,7 +72,6 @@ impl Proxies {
 
     /// Returns the client address of a request: the connection's, or the one that trusted proxies put in
     /// `X-Forwarded-For`.
-    #[must_use]
     pub(super) fn client(&self, connection: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = connection.to_canonical();
         let forwarded_for = headers.get_all("x-forwarded-for").iter().rev();

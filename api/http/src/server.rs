@@ -36,7 +36,6 @@ pub struct Server {
 
 impl Server {
     /// Creates a server. The caller binds the listener, and so handles a port that is in use.
-    #[must_use]
     pub fn new(listener: TcpListener, accept: Arc<dyn Accept>, limits: Limits) -> Self {
         Self { listener, accept, limits, ready: None, proxies: Proxies::default(), counters: Arc::default() }
     }
@@ -60,7 +59,6 @@ impl Server {
     }
 
     /// The counters of this listener, which outlive it.
-    #[must_use]
     pub fn counters(&self) -> Arc<Counters> {
         Arc::clone(&self.counters)
     }

@@ -20,7 +20,6 @@ pub struct BlockingPool {
 
 impl BlockingPool {
     /// `slots` bounds the queued and running jobs together; `at_once` bounds the running ones.
-    #[must_use]
     pub fn new(slots: SlotPool, at_once: usize) -> Self {
         Self { slots, turns: Arc::new(Semaphore::new(at_once)) }
     }

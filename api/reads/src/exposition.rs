@@ -71,7 +71,6 @@ impl Exposition {
     }
 
     /// Returns the finished page.
-    #[must_use]
     pub fn into_text(self) -> String {
         self.text
     }

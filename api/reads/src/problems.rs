@@ -77,7 +77,6 @@ impl From<AttachmentError> for Problem {
 }
 
 /// The refusal of an attachment above the size limit.
-#[must_use]
 pub fn too_large() -> Problem {
     Problem::with_detail(Code::TooLarge, texts::attachment_too_large())
 }

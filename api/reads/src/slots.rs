@@ -26,7 +26,6 @@ pub struct SlotPermit {
 
 impl SlotPool {
     /// Creates `all` slots, of which one address may hold `each`.
-    #[must_use]
     pub fn new(all: usize, each: u32) -> Self {
         Self { all: Arc::new(Semaphore::new(all)), by_address: AddressCounters::default(), each }
     }
@@ -49,7 +48,6 @@ impl SlotPool {
 }
 
 /// The 429 for an address that uses its whole share. Slots are freed as requests finish, so retry after a second.
-#[must_use]
 pub fn crowded() -> Problem {
     let detail = texts::address_busy();
     Problem { retry_after_s: Some(1), ..Problem::with_detail(Code::TooManyRequests, detail) }

@@ -71,7 +71,6 @@ pub fn read_tally(
 }
 
 /// The kind of a form's last irregular count.
-#[must_use]
 pub fn count_kind(events: &[Event]) -> Option<CountKind> {
     events.iter().fold(None, |mark, event| event.count_kind.mark_after(mark))
 }
@@ -121,7 +120,6 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
 }
 
 /// The most recently attached photos of a form. A correction keeps the earlier photos; an irregular count needs new ones.
-#[must_use]
 pub fn photos(events: &[Event]) -> &[AttachmentId] {
     for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
         if !event.attachments.is_empty() || event.count_kind.is_irregular() {

@@ -36,7 +36,6 @@ pub fn walk(
 }
 
 /// Whether a cursor lies beyond all stations of a region.
-#[must_use]
 pub fn passed(after: Option<StationCode>, region: RegionCode) -> bool {
     let Some(after) = after else { return false };
     let above = after.village().ancestry().find(|above| above.level() == region.level());

@@ -109,7 +109,6 @@ fn replacing(revision: u32) -> String {
 }
 
 /// Whether a text is one SMS, in characters that the GSM default alphabet and ASCII share.
-#[must_use]
 pub fn is_one_message(text: &str) -> bool {
     let is_shared = |byte: u8| byte.is_ascii_alphanumeric() || b" !\"#%&'()*+,-./:;<=>?".contains(&byte);
     text.len() <= MESSAGE_CHARACTERS_MAX && text.bytes().all(is_shared)
@@ -122,7 +121,6 @@ fn fitting(texts: impl IntoIterator<Item = String>) -> String {
 
 impl Rejection {
     /// The stable word of the API.
-    #[must_use]
     pub const fn cause(&self) -> &'static str {
         match self {
             Self::Unknown => "unknown",
@@ -147,7 +145,6 @@ impl Rejection {
     }
 
     /// Whether the sender has proved to be an officer.
-    #[must_use]
     pub const fn is_authenticated(&self) -> bool {
         !matches!(
             self,
@@ -156,7 +153,6 @@ impl Rejection {
     }
 
     /// The answer.
-    #[must_use]
     pub fn text(&self) -> String {
         let opening = if *self == Self::Unknown { "" } else { "DITOLAK. " };
         let without_votes = if let Self::Replaceable { revision, .. } = self {
@@ -204,7 +200,6 @@ impl Rejection {
 }
 
 /// The answer while a form of the app lacks the parts with these numbers.
-#[must_use]
 pub fn parts_missing(numbers: &[usize], count: usize) -> String {
     let numbers = numbers.iter().map(usize::to_string).collect::<Vec<_>>().join(" dan ");
     format!(
@@ -213,7 +208,6 @@ pub fn parts_missing(numbers: &[usize], count: usize) -> String {
 }
 
 /// The code of a receipt, which `/b/CODE` verifies.
-#[must_use]
 pub fn receipt_code(receipt: &Receipt) -> String {
     let digest: String = hex(&receipt.digest.0).chars().take(RECEIPT_DIGEST_DIGITS).collect();
     format!("{}-{}-{}", receipt.station, receipt.revision, digest.to_uppercase())
@@ -240,7 +234,6 @@ pub struct Acceptance<'a> {
 
 impl Acceptance<'_> {
     /// The answer. If not all fits, it drops the address, and then the single votes.
-    #[must_use]
     pub fn text(&self) -> String {
         let Self { receipt, ballot, votes, invalid, held, replaced_by, site_url } = self;
         let opening = match replaced_by {

@@ -21,7 +21,6 @@ pub const MESSAGE_CHARACTERS_MAX: usize = 160;
 pub const TEXT_BYTES_MAX: usize = 1_600;
 
 /// A text for operators and logs: at most one SMS long, and without the secret of a printed code.
-#[must_use]
 pub fn masked(text: &str) -> String {
     let shown = match part::Part::parse(text) {
         Err(part::PartError::OtherText) => typed::masked(text),

@@ -179,7 +179,6 @@ impl PackedWrite {
 
     /// Its messages, given the contest's option identifiers. `None` if it needs more than four, or has a value that the
     /// format cannot hold.
-    #[must_use]
     pub fn messages(&self, secret: &[u8; 32], options: &[&str]) -> Option<Vec<String>> {
         let fields = self.fields().filter(|fields| Self::read(fields).as_ref() == Some(self))?;
         part::split(&fields, &mac(secret, &fields, options)?)
@@ -188,14 +187,12 @@ impl PackedWrite {
 
 impl SealedWrite {
     /// Decodes the content of [`part::join`].
-    #[must_use]
     pub fn decode(content: &str) -> Option<Self> {
         let (fields, mac) = content.split_at_checked(content.len().checked_sub(MAC_CHARACTERS)?)?;
         Some(Self { write: PackedWrite::read(fields)?, fields: fields.to_owned(), mac: mac.to_owned() })
     }
 
     /// The write with its votes in the order of `options`, if the MAC is right for these option identifiers.
-    #[must_use]
     pub fn open(mut self, secret: &[u8; 32], options: &[&str]) -> Option<PackedWrite> {
         let is_right: bool = mac(secret, &self.fields, options)?.as_bytes().ct_eq(self.mac.as_bytes()).into();
         let mut sorted = options.to_vec();

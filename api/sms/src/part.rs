@@ -74,7 +74,6 @@ impl Part {
 }
 
 /// The content of one whole group, from its parts in any order.
-#[must_use]
 pub fn join(mut parts: Vec<Part>) -> Option<String> {
     parts.sort_by_key(|part| part.number);
     parts.dedup();

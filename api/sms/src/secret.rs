@@ -55,7 +55,6 @@ fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
 }
 
 /// The entry app's secret until a day. `None` unless the account is an active officer's and has a key.
-#[must_use]
 pub fn of_app(account: &Account, expires: Day, level: u32) -> Option<[u8; 32]> {
     let key = key_of(account, level)?;
     let numbers = [account.id.0, account.sessions_after.0, expires.0.into()].map(u64::to_be_bytes);
@@ -70,14 +69,12 @@ fn code_digits(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
 
 /// The code as printed, in four groups, from the digest of the account's one-time code. `None` from account
 /// 10,000,000 on.
-#[must_use]
 pub fn printed_code(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
     let digits: Vec<char> = code_digits(account, code_digest)?.chars().collect();
     Some(digits.chunks(4).map(String::from_iter).collect::<Vec<_>>().join(" "))
 }
 
 /// Whether these digits are the account's code. A code would bypass a second factor, so such an account has none.
-#[must_use]
 pub fn is_code_of(account: &Account, digits: &str) -> bool {
     let own = account.code.as_ref().and_then(|code| code_digits(account.id, &code.digest));
     may_send(account)

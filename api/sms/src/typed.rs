@@ -20,7 +20,6 @@ pub const BALLOTS: [(&str, &[&str]); 4] = [
 const DIGITS_MIN: usize = 12;
 
 /// The word for a kind of contest, if it can be typed.
-#[must_use]
 pub fn ballot_word(kind: &str) -> Option<&'static str> {
     BALLOTS.iter().find(|(known, _)| *known == kind)?.1.first().copied()
 }
@@ -154,7 +153,6 @@ impl TypedMessage {
 }
 
 /// The positions of a contest's options, by ballot number.
-#[must_use]
 pub fn paper_order(contest: &Contest) -> Vec<usize> {
     let mut positions: Vec<usize> = (0..contest.options.len()).collect();
     positions.sort_by_key(|position| contest.options.get(*position).map(|option| option.order));

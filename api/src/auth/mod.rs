@@ -31,7 +31,6 @@ pub struct Caller {
 
 impl Caller {
     /// The principal of the caller's commands.
-    #[must_use]
     pub const fn principal(&self) -> Principal {
         Principal::Session { account: self.account.id, session: self.session }
     }

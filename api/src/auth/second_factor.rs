@@ -29,7 +29,6 @@ pub fn new() -> Result<Vec<u8>, Problem> {
 }
 
 /// The time step that matches this code, among the steps accepted now.
-#[must_use]
 pub fn step_of(secret: &[u8], text: &str, now: LogTime) -> Option<u64> {
     let current = now.0 / 1_000 / STEP_S;
     let first = current.saturating_sub(STEPS_AROUND);
@@ -56,7 +55,6 @@ fn code_at(secret: &[u8], step: u64) -> Option<String> {
 }
 
 /// A secret as authenticator apps read it.
-#[must_use]
 pub fn base32(secret: &[u8]) -> String {
     let mut text = String::with_capacity(32);
     let (mut pending, mut bits) = (0_u32, 0_u32);
@@ -80,7 +78,6 @@ fn push(text: &mut String, digit: u32) {
 }
 
 /// Decodes the output of [`base32`].
-#[must_use]
 pub fn from_base32(text: &str) -> Option<Vec<u8>> {
     let mut secret = Vec::with_capacity(SECRET_BYTES);
     let (mut pending, mut bits) = (0_u32, 0_u32);
@@ -97,7 +94,6 @@ pub fn from_base32(text: &str) -> Option<Vec<u8>> {
 }
 
 /// The `otpauth` URI that an authenticator app scans.
-#[must_use]
 pub fn address(secret: &[u8], cluster: &str, username: &str) -> String {
     let label = |text: &str| {
         percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()

@@ -26,7 +26,6 @@ pub fn new() -> Result<(String, SessionId), Problem> {
 }
 
 /// The session id of a token; `None` if the token is malformed.
-#[must_use]
 pub fn session_of(token: &str) -> Option<SessionId> {
     let bytes = URL_SAFE_NO_PAD.decode(token).ok().filter(|bytes| bytes.len() == TOKEN_BYTES)?;
     let digest = Sha256::digest(&bytes);
@@ -34,7 +33,6 @@ pub fn session_of(token: &str) -> Option<SessionId> {
 }
 
 /// Stands for a session where its id must not appear, as in a log line.
-#[must_use]
 pub fn public_name(session: SessionId) -> [u8; 16] {
     Sha256::digest(session.0).first_chunk().copied().unwrap_or_default()
 }

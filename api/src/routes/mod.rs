@@ -179,13 +179,11 @@ impl Api {
     }
 
     /// The counters that this node's listeners update. They are exported with the other metrics.
-    #[must_use]
     pub fn counters(&self) -> ListenerCounters {
         self.0.meters.listeners.clone()
     }
 
     /// Builds a node's HTTP layer from its ports and its page publisher.
-    #[must_use]
     pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
         let ApiSettings { address_limits, common_url, sms_numbers, readers, uploads_max } = settings;
         Self(Arc::new(ApiState {

@@ -67,7 +67,6 @@ impl Call {
 
 impl OfficerService {
     /// The service of a node's HTTP layer.
-    #[must_use]
     pub fn new(api: &Api) -> Self {
         Self { state: HandlerState::new(api, Listener::Officer), router: officer::router(api) }
     }

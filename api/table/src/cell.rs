@@ -35,14 +35,12 @@ const FORMULA_STARTS: [char; 4] = ['=', '+', '-', '@'];
 const CELL_BREAKS: [char; 4] = [';', '\t', '\r', '\n'];
 
 /// Without spaces and invisible marks around it.
-#[must_use]
 pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|letter: char| letter.is_whitespace() || ['\u{feff}', '\u{200b}'].contains(&letter))
 }
 
 /// A name as it is stored: in normal form C, with single spaces and without invisible marks. `None` if it has a broken
 /// character, or a word that mixes Latin letters with Greek or Cyrillic ones, which look the same.
-#[must_use]
 pub fn name(text: &str) -> Option<String> {
     let is_visible = |letter: &char| !matches!(letter, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
     let text: String = text.chars().filter(is_visible).nfc().collect();
@@ -91,7 +89,6 @@ fn scientific(text: &str) -> Option<Result<String, Cause>> {
 }
 
 /// Whether a cell is a placeholder for an unknown number.
-#[must_use]
 pub fn is_unknown(text: &str) -> bool {
     UNKNOWN.iter().any(|mark| text.trim_start_matches('\'').eq_ignore_ascii_case(mark))
 }
@@ -157,7 +154,6 @@ pub fn code(text: &str) -> Result<String, Cause> {
 }
 
 /// A code of 13 digits as `31.01.01.1001.001`, which no spreadsheet rounds. Other text stays as it is.
-#[must_use]
 pub fn dotted(code: &str) -> Cow<'_, str> {
     if code.len() != 13 || !is_digits(code) {
         return Cow::Borrowed(code);
@@ -179,7 +175,6 @@ fn map_parts(text: &str, map: impl Fn(&str) -> Cow<'_, str>) -> Cow<'_, str> {
 }
 
 /// A text for a CSV file, with an apostrophe wherever a spreadsheet could start a formula.
-#[must_use]
 pub fn escaped(text: &str) -> Cow<'_, str> {
     map_parts(
         text,
@@ -188,7 +183,6 @@ pub fn escaped(text: &str) -> Cow<'_, str> {
 }
 
 /// Reverses [`escaped`].
-#[must_use]
 pub fn unescaped(text: &str) -> Cow<'_, str> {
     map_parts(text, |part| {
         Cow::Borrowed(part.strip_prefix('\'').filter(|rest| needs_apostrophe(rest)).unwrap_or(part))

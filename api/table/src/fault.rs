@@ -33,13 +33,11 @@ pub struct Fault {
 
 impl Fault {
     /// A fault of the whole file.
-    #[must_use]
     pub const fn of_file(cause: Cause) -> Self {
         Self { line: None, cell: None, cause }
     }
 
     /// A fault of a line.
-    #[must_use]
     pub const fn of_line(line: u64, cause: Cause) -> Self {
         Self { line: Some(line), cell: None, cause }
     }
@@ -54,7 +52,6 @@ impl Fault {
     }
 
     /// Line, column, value and cause as one sentence.
-    #[must_use]
     pub fn message(&self) -> Cause {
         let Cause { indonesian, english } = &self.cause;
         match (self.line, self.cell.as_deref()) {

@@ -18,7 +18,6 @@ const SEPARATORS: [u8; 4] = *b",;\t|";
 const LISTED_MAX: usize = 30;
 
 /// Lower case, with one `_` between words.
-#[must_use]
 pub fn normalised(text: &str) -> String {
     let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join("_").to_lowercase()
@@ -38,13 +37,11 @@ pub struct Column {
 
 impl Column {
     /// A column that every table has.
-    #[must_use]
     pub fn required(names: &[&str]) -> Self {
         Self { names: names.iter().map(|name| (*name).to_owned()).collect(), required: true, mapped: None }
     }
 
     /// A column that a table may lack.
-    #[must_use]
     pub fn optional(names: &[&str]) -> Self {
         Self { required: false, ..Self::required(names) }
     }
@@ -171,7 +168,6 @@ impl Header {
     }
 
     /// The name in the file of a column of the shape; `None` if the file lacks it.
-    #[must_use]
     pub fn spelling(&self, column: impl ColumnKey) -> Option<&str> {
         self.names.get(column.position(self)?).map(String::as_str)
     }
@@ -185,7 +181,6 @@ impl Header {
     }
 
     /// A fault of the header at one of its names.
-    #[must_use]
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
         Fault::of_line(self.line, cause!("kolom {name:?} {indonesian}", "column {name:?} {english}"))
@@ -274,13 +269,11 @@ impl ColumnKey for &str {
 
 impl Shape {
     /// The line and the names of the header that fits best, even if it is not valid.
-    #[must_use]
     pub fn header(&self, input: &Input) -> Option<(u64, Vec<String>)> {
         Header::find(input, self).ok().map(|header| (header.line, header.names))
     }
 
     /// How well a file fits.
-    #[must_use]
     pub fn fit(&self, input: &Input) -> Fit {
         Header::find(input, self).map(|header| header.fit()).unwrap_or_default()
     }

@@ -121,7 +121,6 @@ impl Input {
     }
 
     /// The content as UTF-8, without a byte order mark.
-    #[must_use]
     pub fn text(&self) -> BufReader<Box<dyn Read + Send>> {
         let mut decoder = DecodeReaderBytesBuilder::new();
         BufReader::new(Box::new(decoder.encoding(Some(self.encoding)).build(self.bytes())))
@@ -165,7 +164,6 @@ impl Input {
     }
 
     /// What a JSON export says about itself: `contest`, or a key below `as_of` such as `as_of.rehearsal`.
-    #[must_use]
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.facts.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }

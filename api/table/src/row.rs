@@ -67,7 +67,6 @@ impl Table {
     }
 
     /// The header.
-    #[must_use]
     pub fn header(&self) -> &Header {
         &self.header
     }
@@ -131,13 +130,11 @@ pub struct Row {
 
 impl Row {
     /// Its first line in the file, from 1.
-    #[must_use]
     pub const fn line(&self) -> u64 {
         self.record.line
     }
 
     /// The header above it.
-    #[must_use]
     pub fn header(&self) -> &Header {
         &self.header
     }
@@ -187,20 +184,17 @@ impl Row {
     }
 
     /// A cell without the space around it; empty if the file lacks the column.
-    #[must_use]
     pub fn cell(&self, column: impl ColumnKey) -> &str {
         cell::trimmed(self.raw(column))
     }
 
     /// A cell with its spaces, as for a password.
-    #[must_use]
     pub fn verbatim(&self, column: impl ColumnKey) -> Cow<'_, str> {
         let text = self.raw(column);
         if self.header.reject_cells > 0 { cell::unescaped(text) } else { Cow::Borrowed(text) }
     }
 
     /// A fault in a cell.
-    #[must_use]
     pub fn fault(&self, column: impl ColumnKey, cause: Cause) -> Fault {
         match self.header.spelling(column) {
             Some(name) => Fault::of_cell(self.line(), name, self.cell(column), cause),
@@ -239,7 +233,6 @@ impl Row {
     }
 
     /// The header for a file of rejects.
-    #[must_use]
     pub fn reject_header(&self) -> Vec<String> {
         let names = self
             .header
@@ -251,7 +244,6 @@ impl Row {
     }
 
     /// This row for a file of rejects. Its cells read back the same after a round trip through a spreadsheet.
-    #[must_use]
     pub fn reject(&self, cause: &str) -> Vec<String> {
         let key = 0.position(&self.header).filter(|_| self.header.shape.skips_sums);
         let cells =

@@ -24,7 +24,6 @@ pub struct Report {
 
 impl Report {
     /// One JSON object, with a newline at its end.
-    #[must_use]
     pub fn to_json(&self) -> String {
         let mut text = serde_json::to_string_pretty(self).unwrap_or_default();
         text.push('\n');
@@ -32,7 +31,6 @@ impl Report {
     }
 
     /// A table of plain text and a closing count.
-    #[must_use]
     pub fn to_table(&self) -> String {
         let width = self.findings.iter().map(|finding| finding.fault.len()).max().unwrap_or_default();
         let mut lines: Vec<String> = self

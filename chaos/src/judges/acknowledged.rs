@@ -17,7 +17,6 @@ pub struct WriteRecord {
 }
 
 /// Compares the acknowledged writes with those that a node holds.
-#[must_use]
 pub fn judge(
     node: u64,
     acknowledged: &BTreeMap<WriteId, WriteRecord>,
@@ -28,7 +27,6 @@ pub fn judge(
 }
 
 /// Like [`judge`], and the node must hold no other write. For runs in which every outcome is known.
-#[must_use]
 pub fn judge_exactly(
     node: u64,
     acknowledged: &BTreeMap<WriteId, WriteRecord>,

@@ -3,7 +3,6 @@
 use super::Complaint;
 
 /// Checks a reported age of `said_ms` (-1 for never) against `silent_ms`, the time for which nothing reached the node.
-#[must_use]
 pub fn judge(node: u64, said_ms: i64, silent_ms: u64) -> Option<Complaint> {
     let silent_ms = i64::try_from(silent_ms).unwrap_or(i64::MAX);
     let too_young = said_ms >= 0 && said_ms < silent_ms;
@@ -34,7 +33,6 @@ impl AckTimeline {
     }
 
     /// Checks an answer requested at `asked_us` that reports `index` and an age of `said_ms` (-1 for never).
-    #[must_use]
     pub fn judge(&self, node: u64, (index, said_ms): (u64, i64), asked_us: u64) -> Option<Complaint> {
         let before = u64::try_from(said_ms).ok()?.saturating_mul(1_000);
         let must = self.until(asked_us.checked_sub(before)?);

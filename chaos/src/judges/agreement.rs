@@ -45,7 +45,6 @@ impl Agreement {
     }
 
     /// The last entry known to be committed.
-    #[must_use]
     pub fn last_committed(&self) -> Option<(u64, EntryDigest)> {
         self.committed.last_key_value().map(|(index, seen)| (*index, *seen))
     }
@@ -67,7 +66,6 @@ impl Agreement {
     }
 
     /// Counts of observed terms with a leader and of committed entries.
-    #[must_use]
     pub fn seen(&self) -> (usize, usize) {
         (self.leaders.len(), self.committed.len())
     }

@@ -44,7 +44,6 @@ pub struct Act {
 }
 
 /// Checks all lines about some accounts against all actions on them.
-#[must_use]
 pub fn judge(acts: &[Act], lines: &[Line]) -> Option<Complaint> {
     let mut books: BTreeMap<&LineContent, (Vec<&Act>, Vec<&Line>)> = BTreeMap::new();
     for act in acts {
@@ -89,7 +88,6 @@ fn out_of_order(mut placed: Vec<(u64, &Act)>) -> Option<Complaint> {
 }
 
 /// Checks that the lines one reader received are in log order.
-#[must_use]
 pub fn goes_back(lines: &[Line]) -> Option<Complaint> {
     let (before, after) =
         lines.iter().zip(lines.iter().skip(1)).find(|(one, next)| next.index < one.index)?;
@@ -97,7 +95,6 @@ pub fn goes_back(lines: &[Line]) -> Option<Complaint> {
 }
 
 /// Checks that the lines read earlier are a prefix of the whole log.
-#[must_use]
 pub fn begins_with(whole: &[Line], read: &[Line]) -> Option<Complaint> {
     if whole.len() < read.len() {
         return Some(format!("{} lines were read, {} are there", read.len(), whole.len()));
@@ -107,7 +104,6 @@ pub fn begins_with(whole: &[Line], read: &[Line]) -> Option<Complaint> {
 }
 
 /// Checks that the sightings of `name` add up to between `least` and `most`. They are equal if no node failed.
-#[must_use]
 pub fn sightings(name: &str, (least, most): (u64, u64), lines: &[Line]) -> Option<Complaint> {
     let about = lines.iter().filter(|line| line.said.subject == name);
     let told = about.fold(0, |sum: u64, line| sum.saturating_add(line.count));

@@ -19,13 +19,11 @@ impl States {
     }
 
     /// Number of indexes observed.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
     /// Whether no state was observed.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -43,13 +43,11 @@ pub struct Stream {
 
 impl Stream {
     /// The last event ID, for reconnecting.
-    #[must_use]
     pub fn last(&self) -> Option<u64> {
         self.seen.last().map(|(id, _)| *id)
     }
 
     /// All received events, in order.
-    #[must_use]
     pub fn seen(&self) -> &[(u64, EventNumbers)] {
         &self.seen
     }
@@ -88,7 +86,6 @@ impl Stream {
     }
 
     /// Checks all events against the final count. Also returns how many of them `/results` showed too.
-    #[must_use]
     pub fn end(&self, region: &str, course: &CountHistory, pages: &Pages) -> (Option<Complaint>, usize) {
         let mut met: usize = 0;
         for (id, said) in &self.seen {

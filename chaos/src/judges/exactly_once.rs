@@ -17,7 +17,6 @@ pub struct WriteOutcomes {
 }
 
 /// Checks all writes that a node holds, each given with its value.
-#[must_use]
 pub fn judge(sent: &WriteOutcomes, effects: &[(WriteId, u64)]) -> Option<Complaint> {
     let mut seen: BTreeMap<u64, WriteId> = BTreeMap::new();
     for (place, value) in effects {

@@ -21,19 +21,16 @@ pub struct Feed {
 
 impl Feed {
     /// The cursor for the next request.
-    #[must_use]
     pub const fn after(&self) -> u64 {
         self.after
     }
 
     /// Changes seen.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.seen.len()
     }
 
     /// Whether nothing was seen.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.seen.is_empty()
     }
@@ -89,7 +86,6 @@ impl Feed {
     }
 
     /// Complains about an acknowledged step that the reader has passed without receiving it.
-    #[must_use]
     pub fn lacks(&self, steps: &[(u64, u64)]) -> Option<Complaint> {
         let lost = steps
             .iter()
@@ -98,7 +94,6 @@ impl Feed {
     }
 
     /// The final check, once the reader has passed all acknowledged writes.
-    #[must_use]
     pub fn end(
         &self,
         reader: u64,
@@ -114,7 +109,6 @@ impl Feed {
     }
 
     /// Checks that two readers saw the same changes, as far as both have read.
-    #[must_use]
     pub fn agrees(&self, other: &Self) -> Option<Complaint> {
         let both = self.after.min(other.after);
         let unknown = |one: &Self, two: &Self| {

@@ -24,7 +24,6 @@ pub struct File {
 
 impl File {
     /// Checks that it lists every station of its region once, in order.
-    #[must_use]
     pub fn whole(&self, stations: &BTreeSet<String>) -> Option<Complaint> {
         let should = stations.iter().filter(|code| self.region == "0" || code.starts_with(&self.region));
         let has = self.rows.iter().map(|(code, _)| code);
@@ -37,7 +36,6 @@ impl File {
     }
 
     /// Checks that all rows come from one index.
-    #[must_use]
     pub fn judge(&self, course: &CountHistory) -> Option<Complaint> {
         let sums = Sums::of(self.rows.iter().map(|(_, row)| row));
         let wrong =

@@ -170,7 +170,6 @@ fn token(operation: usize) -> u128 {
 }
 
 /// Searches for a valid order, for at most `steps_max` steps.
-#[must_use]
 pub fn check(operations: &[Operation], steps_max: u64) -> Linearizability {
     let mut events = Events::new(operations);
     let known = |operation: usize| operations.get(operation).is_some_and(|found| found.returned.is_some());

@@ -8,7 +8,6 @@ pub const WRITE_MS_MAX: u64 = 3_000;
 pub const CATCH_UP_MS_MAX: u64 = 20_000;
 
 /// Checks both times, counted from the end of all faults. `None` means that it did not happen while watched.
-#[must_use]
 pub fn judge(written_ms: Option<u64>, caught_up_ms: Option<u64>) -> Option<Complaint> {
     if written_ms.is_none_or(|took_ms| took_ms > WRITE_MS_MAX) {
         return Some(format!(

@@ -21,7 +21,6 @@ pub enum RequestFailure {
 }
 
 /// Counts the failures by kind.
-#[must_use]
 pub fn tally(missed: &[RequestFailure]) -> BTreeMap<&RequestFailure, usize> {
     let mut tally = BTreeMap::new();
     for missed in missed {
@@ -32,7 +31,6 @@ pub fn tally(missed: &[RequestFailure]) -> BTreeMap<&RequestFailure, usize> {
 }
 
 /// Checks the failures during one planned rollout. `unknown` counts operations that never completed.
-#[must_use]
 pub fn judge(missed: &[RequestFailure], unknown: usize) -> Option<Complaint> {
     let mut turned_away = tally(missed);
     turned_away.remove(&RequestFailure::Closed);

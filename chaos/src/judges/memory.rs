@@ -7,7 +7,6 @@ use super::Complaint;
 pub const RESIDENT_KIB_MAX: u64 = 768 * 1024;
 
 /// Checks one sample of a node's resident memory.
-#[must_use]
 pub fn judge(node: u64, resident_kib: u64) -> Option<Complaint> {
     let mib = |kib: u64| kib.div_euclid(1024);
     (resident_kib > RESIDENT_KIB_MAX).then(|| {

@@ -42,7 +42,6 @@ pub struct Pages(BTreeMap<(String, u64), (PageNumbers, String)>);
 
 impl Pages {
     /// The numbers observed for a region at a version, if any.
-    #[must_use]
     pub fn shown(&self, region: &str, version: u64) -> Option<&PageNumbers> {
         self.0.get(&(region.to_owned(), version)).map(|(shown, _)| shown)
     }

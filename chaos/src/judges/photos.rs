@@ -40,7 +40,6 @@ impl Photos {
     }
 
     /// Checks an accepted upload: complains if the file had to be refused.
-    #[must_use]
     pub fn taken_in(&self, name: &str) -> Option<Complaint> {
         self.refused.contains(name).then(|| format!("an infected file was accepted as {name}"))
     }
@@ -56,7 +55,6 @@ impl Photos {
     }
 
     /// Checks an answer under load, requested at an index that includes the form. The node may fail to answer.
-    #[must_use]
     pub fn looked(&self, node: u64, name: &str, shown: &PhotoAnswer) -> Option<Complaint> {
         match shown {
             PhotoAnswer::NoAnswer(_) => None,
@@ -65,7 +63,6 @@ impl Photos {
     }
 
     /// Checks an answer after the cluster has settled. The node must answer.
-    #[must_use]
     pub fn at_rest(&self, node: u64, name: &str, shown: &PhotoAnswer) -> Option<Complaint> {
         if self.refused.contains(name) {
             let served = matches!(shown, PhotoAnswer::Bytes(_));

@@ -48,7 +48,6 @@ impl Tokens {
     }
 
     /// Whether the session may have ended without an acknowledgement.
-    #[must_use]
     pub fn is_closing(&self, token: u64) -> bool {
         self.0.get(&token) == Some(&State::Closing)
     }
@@ -59,7 +58,6 @@ impl Tokens {
     }
 
     /// Checks a read that a healthy node accepted `after_us` after the end of the session was acknowledged.
-    #[must_use]
     pub fn outlives(&self, token: u64, node: u64, after_us: u64) -> Option<Complaint> {
         let late = after_us > DEATH_US_MAX && self.0.get(&token) == Some(&State::Closed);
         late.then(|| {
@@ -72,7 +70,6 @@ impl Tokens {
 
     /// Checks a node's answer to a request with the token. For a closed token, pass a read only after the node has
     /// answered a linearizable read with it; until then the node may lag.
-    #[must_use]
     pub fn used(&self, token: u64, node: u64, answer: &Answer) -> Option<Complaint> {
         match (self.0.get(&token).copied().unwrap_or(State::Closed), answer) {
             (State::Open, Answer::Unauthenticated) => {

@@ -25,7 +25,6 @@ impl Round {
     }
 
     /// Checks the nodes that a rollback restarted.
-    #[must_use]
     pub fn went_back(&self, started: &[u64]) -> Option<Complaint> {
         let untouched = started.iter().find(|node| !self.turns.contains(node));
         untouched.map(|node| format!("the rollback restarts node {node}, whose turn had not come"))
@@ -33,7 +32,6 @@ impl Round {
 }
 
 /// Compares each node's release after a rollout with the expected one.
-#[must_use]
 pub fn arrived(wanted: &BTreeMap<u64, String>, found: &BTreeMap<u64, String>) -> Option<Complaint> {
     let other = wanted.iter().find(|(node, release)| found.get(node) != Some(release));
     other.map(|(node, release)| {

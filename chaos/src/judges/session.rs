@@ -13,7 +13,6 @@ pub struct Session {
 
 impl Session {
     /// The `min_index` for the next request.
-    #[must_use]
     pub const fn min_index(&self) -> u64 {
         self.index
     }

@@ -36,7 +36,6 @@ pub struct File {
 
 impl File {
     /// Checks that the file is consistent in itself.
-    #[must_use]
     pub fn judge(&self) -> Option<Complaint> {
         let SirekapContent::Region { sums, below, reported } = &self.sheet else { return None };
         let mut parts = Sums { reported: sums.reported, votes: Vec::new() };
@@ -50,7 +49,6 @@ impl File {
     }
 
     /// Checks that the count had these numbers at some index, or at the end if `at_rest`.
-    #[must_use]
     pub fn end(&self, course: &CountHistory, at_rest: bool) -> Option<Complaint> {
         let (whence, code) = (&self.whence, &self.code);
         match &self.sheet {

@@ -35,7 +35,6 @@ impl Count {
 }
 
 /// Compares the stored totals of regions with the sums of their stations.
-#[must_use]
 pub fn judge(
     node: u64,
     index: u64,

@@ -16,13 +16,11 @@ pub struct Walk {
 
 impl Walk {
     /// Number of items received.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.met.len()
     }
 
     /// Whether no item was received.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.met.is_empty()
     }

@@ -42,7 +42,6 @@ const CAUSES: [Cause; 15] = [
 ];
 
 /// Complains about a node's log lines that no fault of the run explains.
-#[must_use]
 pub fn judge(node: u64, lines: &str, faults: &[&str]) -> Option<Complaint> {
     let mut wrong = lines.lines().filter(|line| is_wrong(line, faults));
     let first = wrong.next()?;

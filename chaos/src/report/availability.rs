@@ -20,7 +20,6 @@ pub struct Gap {
 
 impl Gap {
     /// Its length in microseconds.
-    #[must_use]
     pub const fn length_us(&self) -> u64 {
         self.to_us.saturating_sub(self.from_us)
     }
@@ -97,26 +96,22 @@ impl Availability {
     }
 
     /// The longest gap, however short.
-    #[must_use]
     pub fn longest_us(&self) -> u64 {
         self.longest_within(0, u64::MAX).map_or(0, |gap| gap.length_us())
     }
 
     /// The longest gap, however short, that ends after `from_us` and before `to_us`.
-    #[must_use]
     pub fn longest_within(&self, from_us: u64, to_us: u64) -> Option<Gap> {
         let within = self.all.iter().filter(|gap| gap.to_us > from_us && gap.to_us <= to_us);
         within.max_by_key(|gap| gap.length_us()).copied()
     }
 
     /// Time in gaps of more than 100 ms.
-    #[must_use]
     pub fn missing_us(&self) -> u64 {
         self.gaps.iter().map(Gap::length_us).fold(0, u64::saturating_add)
     }
 
     /// Share of the run outside these gaps, in percent with three decimals.
-    #[must_use]
     pub fn percent(&self) -> String {
         let there = u128::from(self.took_us.saturating_sub(self.missing_us()));
         let share = there.saturating_mul(100_000).checked_div(u128::from(self.took_us)).unwrap_or(100_000);

@@ -91,7 +91,6 @@ pub const WRITE_ONCE: &str = "write-once";
 
 impl Operation {
     /// Whether it submits a form, alone or in a batch.
-    #[must_use]
     pub fn is_write(&self) -> bool {
         matches!(self.kind, "write" | "batch" | WRITE_ONCE)
     }
@@ -164,7 +163,6 @@ pub struct RunReport {
 
 impl RunReport {
     /// Whether all promises were kept; `None` when one stayed open and none was broken.
-    #[must_use]
     pub fn kept(&self) -> Option<bool> {
         if self.verdicts.iter().any(|verdict| verdict.kept == Some(false)) {
             return Some(false);
@@ -173,13 +171,11 @@ impl RunReport {
     }
 
     /// The periods in which writers got no answer.
-    #[must_use]
     pub fn availability(&self) -> Availability {
         Availability::of(&self.operations, self.took_us)
     }
 
     /// A few lines for a terminal.
-    #[must_use]
     pub fn to_text(&self) -> String {
         let availability = self.availability();
         let mut lines = vec![format!(

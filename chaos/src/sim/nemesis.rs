@@ -74,7 +74,6 @@ pub enum Fault {
 
 impl Fault {
     /// Its kind, for counting.
-    #[must_use]
     pub const fn kind(self) -> &'static str {
         match self {
             Self::Kill(..) => "kill",
@@ -149,7 +148,6 @@ const LAST_MS: u64 = 6_000;
 
 impl Plan {
     /// The plan of `seed` for a run of `seconds`.
-    #[must_use]
     pub fn of(seed: u64, seconds: u64) -> Self {
         let mut chance = Chance::of(seed, 77);
         let nodes = if chance.percent(70) { 3 } else { 5 };
@@ -207,7 +205,6 @@ fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeS
 }
 
 /// Every kind of fault that plans draw.
-#[must_use]
 pub fn kinds() -> BTreeSet<&'static str> {
     (0..PLANS_WITH_EVERY_KIND)
         .flat_map(|seed| Plan::of(seed, 60).steps)

@@ -114,7 +114,6 @@ impl Plant {
     }
 
     /// Its name on the command line.
-    #[must_use]
     pub fn name(self) -> String {
         clap::ValueEnum::to_possible_value(&self)
             .map_or_else(String::new, |value| value.get_name().to_owned())

@@ -22,7 +22,6 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Returns the attachment statistics of this node.
-    #[must_use]
     pub fn blob_status(&self) -> BlobStatus {
         self.features().attachments.status()
     }

@@ -51,67 +51,56 @@ impl<E: Engine> std::fmt::Debug for Cluster<E> {
 
 impl<E: Engine> Cluster<E> {
     /// The settings that this node runs with.
-    #[must_use]
     pub fn settings(&self) -> &Settings {
         self.features().node.settings()
     }
 
     /// This node's clock.
-    #[must_use]
     pub fn now(&self) -> LogTime {
         self.features().node.now()
     }
 
     /// Returns the newest view of the local state, without waiting.
-    #[must_use]
     pub fn view(&self) -> View<E> {
         self.features().node.view()
     }
 
     /// The state machine, for hashes, dirty regions and snapshots.
-    #[must_use]
     pub fn machine(&self) -> &Machine<E> {
         self.features().node.machine()
     }
 
     /// The Raft log, for metrics.
-    #[must_use]
     pub fn log(&self) -> &Log<E> {
         self.features().node.log()
     }
 
     /// Watches the applied index.
-    #[must_use]
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.features().node.applied()
     }
 
     /// The current applied index.
-    #[must_use]
     pub fn applied_index(&self) -> u64 {
         self.features().node.applied_index()
     }
 
     /// The last known leader. It may have been deposed since.
-    #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         self.features().node.leader()
     }
 
     /// Whether this node considers itself the leader.
-    #[must_use]
     pub fn is_leader(&self) -> bool {
         self.features().node.is_leader()
     }
 
     /// Whether this node has applied everything that it may have acknowledged before its last stop.
-    #[must_use]
     pub fn is_recovered(&self) -> bool {
         self.features().node.is_recovered()
     }
 
     /// Returns the reason if this node has failed permanently. The process must then exit.
-    #[must_use]
     pub fn failure(&self) -> Option<String> {
         self.features().node.failure()
     }

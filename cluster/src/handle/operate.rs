@@ -23,7 +23,6 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Whether this node is drained: see [`Cluster::drain`].
-    #[must_use]
     pub fn is_draining(&self) -> bool {
         self.features().fitness.has(Obstacle::Draining)
     }

@@ -22,37 +22,31 @@ use crate::types::{matched, members, voters};
 
 impl<E: Engine> Cluster<E> {
     /// This node's clock minus the median of the voters' clocks, in milliseconds, reduced by the measurement error.
-    #[must_use]
     pub fn clock_deviation_ms(&self) -> Option<i64> {
         self.features().skew.clock_deviation_ms()
     }
 
     /// This node's disk space level.
-    #[must_use]
     pub fn room(&self) -> DiskLevel {
         self.features().disk.room()
     }
 
     /// Free bytes on this node's disk at the last check.
-    #[must_use]
     pub fn free_bytes(&self) -> u64 {
         self.features().disk.free_bytes()
     }
 
     /// Returns this node's view of whether all states are equal.
-    #[must_use]
     pub fn equality(&self) -> EqualityStatus {
         self.features().equality.status()
     }
 
     /// Why this node's state is quarantined and must not be served, or `None`.
-    #[must_use]
     pub fn quarantine(&self) -> Option<Arc<String>> {
         self.features().node.machine().quarantine()
     }
 
     /// False for a node whose log has not reached its own joining, and for a removed one. A partition changes nothing.
-    #[must_use]
     pub fn is_member(&self) -> bool {
         // A removed node seldom gets the entry that removes it. A deposed leader may refuse a new member, so a later
         // confirmation outweighs a refusal.
@@ -65,44 +59,37 @@ impl<E: Engine> Cluster<E> {
 
     /// An upper bound on the staleness of the local state: every write acknowledged at least this many milliseconds ago
     /// is applied here. Returns -1 if no leader has confirmed the state yet.
-    #[must_use]
     pub fn leader_age_ms(&self) -> i64 {
         self.leader_age().0
     }
 
     /// Returns [`Cluster::leader_age_ms`] and this node's uptime from a single clock reading.
-    #[must_use]
     pub fn leader_age(&self) -> (i64, Duration) {
         self.features().replication.freshness.age()
     }
 
     /// Heartbeats that this node sent as leader, and how many were still unanswered when the next was due.
-    #[must_use]
     pub fn heartbeats(&self) -> (u64, u64) {
         self.features().replication.heartbeats.counts()
     }
 
     /// Proposals that the queue in front of Raft has shed since the start.
-    #[must_use]
     pub fn proposals_refused(&self) -> u64 {
         self.features().admission.queue().refused()
     }
 
     /// Number of leader changes since this node first saw a leader.
-    #[must_use]
     pub fn leader_changes(&self) -> u64 {
         self.features().tracker.changes()
     }
 
     /// The latest leaderships that this node saw, oldest first. The first one after a start may have begun much
     /// earlier.
-    #[must_use]
     pub fn leaderships(&self) -> Vec<Leadership> {
         self.features().tracker.history()
     }
 
     /// Snapshot bytes sent and received since the start.
-    #[must_use]
     pub fn snapshot_bytes(&self) -> SnapshotBytes {
         self.features().replication.transfers.bytes()
     }
@@ -115,7 +102,6 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// The cluster as this node sees it now.
-    #[must_use]
     pub fn status(&self) -> Status {
         let metrics = self.features().node.metrics();
         let alive = self.features().node.alive();

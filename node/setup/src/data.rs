@@ -70,7 +70,6 @@ fn exit_after_disk_failure(what: &str) {
 }
 
 /// Turns a store error into a message for the operator.
-#[must_use]
 pub fn refused(error: &StoreError) -> Failure {
     Failure::precondition(error.to_string())
 }

@@ -21,7 +21,6 @@ pub enum Exit {
 
 impl Exit {
     /// The number the process exits with.
-    #[must_use]
     pub const fn code(self) -> u8 {
         match self {
             Self::Failed => 1,

@@ -102,7 +102,6 @@ impl Founding {
     }
 
     /// The members as `cluster` types.
-    #[must_use]
     pub fn cluster_members(&self) -> Vec<cluster::Member> {
         let members = self.members.iter().map(|member| cluster::Member {
             id: tally::ids::NodeId(member.id),
@@ -119,7 +118,6 @@ impl Founding {
 
 impl FoundingMember {
     /// A member from a node's settings.
-    #[must_use]
     pub fn of(id: u64, incarnation: &[u8; 16], listeners: &crate::settings::Listeners) -> Self {
         Self {
             id,

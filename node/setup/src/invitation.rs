@@ -73,7 +73,6 @@ impl InvitationFile {
     }
 
     /// Identifier of the cluster.
-    #[must_use]
     pub fn cluster(&self) -> Option<[u8; 16]> {
         cluster_from_hex(&self.cluster)
     }

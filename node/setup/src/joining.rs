@@ -104,7 +104,6 @@ impl Progress {
 
 impl Receipt {
     /// Reads the receipt; `None` if it is missing or damaged.
-    #[must_use]
     pub fn load(settings: &Settings) -> Option<Self> {
         read(&settings.node.data.join(RECEIPT)).ok()?
     }

@@ -9,7 +9,6 @@ pub use texts::Language;
 
 /// The language of the first nonempty variable among `LC_ALL`, `LC_MESSAGES` and `LANG`. A value that starts with `id`
 /// (or the old code `in`) selects Indonesian.
-#[must_use]
 pub fn language() -> Language {
     static CHOSEN: OnceLock<Language> = OnceLock::new();
     *CHOSEN.get_or_init(|| choose(|name| std::env::var(name).ok()))

@@ -45,7 +45,6 @@ fn host_of(address: &str) -> Option<String> {
 }
 
 /// Finds certificates that are not valid now or expire soon.
-#[must_use]
 pub fn times(settings: &Settings, node: NodeName) -> Findings {
     let (files, mut findings) = (&settings.tls, Findings::default());
     let own =
@@ -65,7 +64,6 @@ pub fn times(settings: &Settings, node: NodeName) -> Findings {
 }
 
 /// Finds certificates that clients will refuse: names that differ from the listeners', or a missing chain.
-#[must_use]
 pub fn names(settings: &Settings, node: NodeName) -> Findings {
     let (files, listeners, mut findings) = (&settings.tls, &settings.listeners, Findings::default());
     let (path, id) = (&files.server_certificate, node.node.0);
@@ -141,7 +139,6 @@ fn is_this_machine(address: &str) -> bool {
 }
 
 /// Finds members that other machines cannot reach. `members` has the known peer addresses by node id.
-#[must_use]
 pub fn addresses(node: u64, advertised: &str, members: &BTreeMap<u64, String>) -> Findings {
     let mut findings = Findings::default();
     let all_here = members.values().all(|address| is_this_machine(address));

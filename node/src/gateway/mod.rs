@@ -66,7 +66,6 @@ pub struct Gateway {
 
 impl Gateway {
     /// A gateway to the running cluster.
-    #[must_use]
     pub fn new(
         cluster: Cluster<RocksEngine>,
         attachments: Arc<AttachmentStore>,
@@ -94,7 +93,6 @@ impl Gateway {
     }
 
     /// The virus scanner, whose failures this gateway reports.
-    #[must_use]
     pub fn scanner(&self) -> Arc<Clamd> {
         Arc::clone(&self.scanner)
     }
@@ -110,7 +108,6 @@ impl Gateway {
     }
 
     /// Creates the publisher. It reads through this gateway, and public readiness depends on it.
-    #[must_use]
     pub fn publish(&self) -> Arc<Publisher> {
         Arc::clone(self.publisher.get_or_init(|| Publisher::new(Arc::new(self.clone()))))
     }

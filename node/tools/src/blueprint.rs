@@ -140,7 +140,6 @@ impl Blueprint {
 
     /// The context of these nodes, and the commands that open the tunnels it needs: on several machines, each ops
     /// listener is on its own loopback.
-    #[must_use]
     pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
         let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
         let port = self.base_port.saturating_add(3);
@@ -250,7 +249,6 @@ impl Blueprint {
 
 impl PlannedNode {
     /// The node's id, settings file and URLs, for the command's output.
-    #[must_use]
     pub fn made(&self) -> NodeEndpoints {
         let listeners = &self.settings.listeners;
         NodeEndpoints {

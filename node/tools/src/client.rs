@@ -56,7 +56,6 @@ pub struct Client {
 
 impl Client {
     /// The first address it was given.
-    #[must_use]
     pub fn address(&self) -> String {
         self.endpoints.first().cloned().unwrap_or_default()
     }

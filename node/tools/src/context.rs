@@ -150,7 +150,6 @@ impl Context {
     }
 
     /// One node, from its own settings.
-    #[must_use]
     pub fn of_node(Settings { listeners, tls, .. }: &Settings) -> Self {
         let (public, officer, ops) =
             (listeners.public.url.clone(), listeners.officer_url(), listeners.ops.url.clone());
@@ -173,7 +172,6 @@ impl Context {
 }
 
 /// Makes a context the user's default unless there is one. Returns whether it is the default.
-#[must_use]
 pub fn make_default(context: &Path) -> bool {
     let Some((link, target)) = default_path().zip(context.canonicalize().ok()) else { return false };
     if let Ok(present) = link.canonicalize() {

@@ -68,14 +68,12 @@ impl Operator {
 }
 
 /// Client settings with a timeout of `attempt` per attempt and twice that in total.
-#[must_use]
 pub fn settings(endpoints: Vec<String>, attempt: Duration) -> ClientSettings {
     let attempt_ms = units::millis(attempt);
     ClientSettings { attempt_ms, deadline_ms: attempt_ms.saturating_mul(2), ..ClientSettings::new(endpoints) }
 }
 
 /// Client settings for a single attempt at one node, with a timeout of `within`.
-#[must_use]
 pub fn once(endpoint: String, within: Duration) -> ClientSettings {
     let within_ms = units::millis(within);
     let pause_ms = within_ms.saturating_mul(2);

@@ -25,13 +25,11 @@ pub struct Output {
 
 impl Output {
     /// As JSON, or as text for people.
-    #[must_use]
     pub fn new(json: bool) -> Self {
         Self { json, notes: Arc::default() }
     }
 
     /// Whether JSON was asked for.
-    #[must_use]
     pub const fn json(&self) -> bool {
         self.json
     }
@@ -103,7 +101,6 @@ impl Output {
 
 /// A progress bar on standard error. Without a terminal it writes a line at intervals, so a short job writes none.
 /// `total` of `None` shows a counter.
-#[must_use]
 pub fn progress(total: Option<u64>) -> ProgressBar {
     let bar = progress_with_figures(total, "{human_pos}/{human_len} {per_sec:0} {eta} {msg}");
     if bar.is_hidden() {
@@ -139,7 +136,6 @@ fn progress_line(what: &str, (done, total): (u64, Option<u64>), elapsed: Duratio
 }
 
 /// A progress bar with custom figures next to it, if its total is known.
-#[must_use]
 pub fn progress_with_figures(total: Option<u64>, figures: &str) -> ProgressBar {
     let terminal = std::io::stderr().is_terminal();
     let target = if terminal { ProgressDrawTarget::stderr_with_hz(4) } else { ProgressDrawTarget::hidden() };

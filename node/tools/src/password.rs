@@ -40,7 +40,6 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
 }
 
 /// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored that as part of the password.
-#[must_use]
 pub fn is_marked(path: &Path) -> bool {
     let mut start = [0; 3];
     // A pipe can be read only once.

@@ -18,7 +18,6 @@ pub struct TableFile {
 }
 
 /// A cause in the language of the environment.
-#[must_use]
 pub fn localised(cause: &Cause) -> &str {
     match language() {
         Language::Indonesian => &cause.indonesian,
@@ -27,7 +26,6 @@ pub fn localised(cause: &Cause) -> &str {
 }
 
 /// A fault with the name of its file.
-#[must_use]
 pub fn failure(name: impl std::fmt::Display, fault: &Fault) -> Failure {
     Failure::usage(format!("{name}: {}", localised(&fault.message())))
 }
@@ -56,7 +54,6 @@ impl TableFile {
     }
 
     /// A fault of this file.
-    #[must_use]
     pub fn failure(&self, fault: &Fault) -> Failure {
         failure(&self.name, fault)
     }
@@ -67,19 +64,16 @@ impl TableFile {
     }
 
     /// What a JSON export says about itself.
-    #[must_use]
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.input.fact(name)
     }
 
     /// The line and the names of its header, even if that is not valid.
-    #[must_use]
     pub fn header(&self, shape: &Shape) -> Option<(u64, Vec<String>)> {
         shape.header(&self.input)
     }
 
     /// Notes on the sheets and columns that this shape ignores.
-    #[must_use]
     pub fn notes(&self, shape: &Shape) -> Vec<String> {
         let mut notes: Vec<String> = self.input.notes.iter().map(|note| localised(note).to_owned()).collect();
         if let Ok(table) = Table::open(&self.input, shape) {

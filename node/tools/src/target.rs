@@ -117,7 +117,6 @@ impl Target {
     }
 
     /// The authority of `--ca`.
-    #[must_use]
     pub(crate) fn named_authority(&self) -> Option<&Path> {
         self.ca.as_deref()
     }

@@ -12,7 +12,6 @@ const OBJECTS_MAX: usize = 1_100_000;
 
 impl BackupManifest {
     /// The frame for the wire and the disk.
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         codec::encode_backup(self).into()
     }
@@ -28,19 +27,16 @@ impl BackupManifest {
     }
 
     /// SHA-256 of the frame. It covers the whole backup, because the frame lists each object's hash.
-    #[must_use]
     pub fn sha256(&self) -> [u8; 32] {
         Sha256::digest(self.encode()).into()
     }
 
     /// Bytes of all objects.
-    #[must_use]
     pub fn size(&self) -> u64 {
         self.objects.iter().fold(0, |sum, object| sum.saturating_add(object.size))
     }
 
     /// The object with that hash.
-    #[must_use]
     pub fn object(&self, sha256: &[u8; 32]) -> Option<&BackupObject> {
         self.objects.iter().find(|object| object.sha256 == *sha256)
     }

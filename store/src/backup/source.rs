@@ -42,7 +42,6 @@ impl<E: Engine> Machine<E> {
 
 impl<E: Engine> BackupSource<E> {
     /// Its manifest.
-    #[must_use]
     pub fn manifest(&self) -> &BackupManifest {
         &self.manifest
     }

@@ -287,13 +287,11 @@ impl<F: BlobFiles> Blobs<F> {
     }
 
     /// The number and total size of attachments.
-    #[must_use]
     pub fn totals(&self) -> Totals {
         self.shared.book.shown()
     }
 
     /// The number of quarantined attachments that have no intact copy yet.
-    #[must_use]
     pub fn set_aside_count(&self) -> u64 {
         self.shared.damaged.load(Ordering::Relaxed)
     }

@@ -54,7 +54,6 @@ impl<F: BlobFiles> BlobReader<F> {
     }
 
     /// Its record.
-    #[must_use]
     pub const fn record(&self) -> &BlobRecord {
         &self.record
     }

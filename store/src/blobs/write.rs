@@ -54,7 +54,6 @@ impl<F: BlobFiles> BlobWriter<F> {
     }
 
     /// Bytes written so far.
-    #[must_use]
     pub const fn size(&self) -> u64 {
         self.size
     }

@@ -40,7 +40,6 @@ use extended::{
 use frame::{Format, Stored, seal, unseal};
 
 /// Encodes a proposal as the payload of a log entry.
-#[must_use]
 pub fn encode_proposal(proposal: &Proposal) -> Bytes {
     seal(Format::ProposalV1, &v1::ProposalV1::of(proposal)).into()
 }
@@ -51,7 +50,6 @@ pub fn decode_proposal(bytes: &[u8]) -> Result<Proposal, CodecError> {
 }
 
 /// The frame of answers, as one node sends them to another.
-#[must_use]
 pub fn encode_answers(answers: &[Answer]) -> Bytes {
     let stored = v1::AnswersV1 { answers: answers.iter().map(Stored::of).collect() };
     seal(Format::AnswersV1, &stored).into()
@@ -63,7 +61,6 @@ pub fn decode_answers(bytes: &[u8]) -> Result<Vec<Answer>, CodecError> {
 }
 
 /// Encodes a row as the value under its key.
-#[must_use]
 pub fn encode_row(row: &Row) -> Vec<u8> {
     match row {
         Row::Ledger(row) => seal_ledger(row),

@@ -229,7 +229,6 @@ impl MemoryEngine {
     }
 
     /// The number of syncs and flushes so far.
-    #[must_use]
     pub fn syncs(&self) -> u64 {
         locked(&self.database).syncs
     }

@@ -86,7 +86,6 @@ impl MemoryDisk {
     }
 
     /// An empty disk.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -157,7 +156,6 @@ impl MemoryDisk {
     }
 
     /// A database on this disk, for tests that let it fail.
-    #[must_use]
     pub fn database(&self, path: &str) -> Option<MemoryEngine> {
         locked(&self.contents).databases.get(path).cloned()
     }

@@ -74,7 +74,6 @@ pub struct Batch {
 
 impl Batch {
     /// An empty batch.
-    #[must_use]
     pub const fn new() -> Self {
         Self { changes: Vec::new() }
     }
@@ -95,7 +94,6 @@ impl Batch {
     }
 
     /// The changes, in order.
-    #[must_use]
     pub fn changes(&self) -> &[Change] {
         &self.changes
     }
@@ -106,7 +104,6 @@ impl Batch {
     }
 
     /// Whether there are none.
-    #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }

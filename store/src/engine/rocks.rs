@@ -169,7 +169,6 @@ pub struct RocksDisk {
 
 impl RocksDisk {
     /// The disk under a directory; nothing is touched yet.
-    #[must_use]
     pub fn new(root: &Path) -> Self {
         Self { files: Files::new(root), shared: Arc::new(Shared::new()), damage: Damage::default() }
     }

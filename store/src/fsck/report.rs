@@ -35,7 +35,6 @@ pub struct Report {
 
 impl Report {
     /// Whether nothing is wrong.
-    #[must_use]
     pub fn sound(&self) -> bool {
         self.checks.iter().all(|check| check.wrong == 0)
     }

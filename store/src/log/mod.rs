@@ -109,13 +109,11 @@ impl<E: Engine> Clone for Log<E> {
 
 impl<E: Engine> Log<E> {
     /// The identity of its data directory.
-    #[must_use]
     pub fn identity(&self) -> Identity {
         self.shared.identity
     }
 
     /// Where it begins and ends.
-    #[must_use]
     pub fn state(&self) -> LogState {
         locked(&self.shared.ends).state
     }
@@ -131,7 +129,6 @@ impl<E: Engine> Log<E> {
     }
 
     /// Whether [`Self::use_segments`] would change anything.
-    #[must_use]
     pub fn can_begin_segments(&self) -> bool {
         self.shared.segment_bytes.is_some() && locked(&self.shared.ends).segments.is_none()
     }
@@ -235,13 +232,11 @@ impl<E: Engine> Log<E> {
     }
 
     /// Numbers for metrics and the watchdog. Never blocks on the disk.
-    #[must_use]
     pub fn statistics(&self) -> LogStatistics {
         self.shared.worker.statistics()
     }
 
     /// Age of the oldest write that no flush has covered, in milliseconds; 0 for none.
-    #[must_use]
     pub fn oldest_unsynced_ms(&self) -> u64 {
         self.statistics().oldest_unsynced_ms
     }

@@ -44,7 +44,6 @@ pub struct SumsPoint {
 
 impl SumsPoint {
     /// Index and hash alone.
-    #[must_use]
     pub const fn hash_point(&self) -> HashPoint {
         HashPoint { index: self.index, hash: self.sums.hash }
     }
@@ -89,7 +88,6 @@ fn bucket_of_region(region: RegionCode) -> u64 {
 }
 
 /// A description of a bucket's rows, for messages.
-#[must_use]
 pub fn bucket_name(bucket: usize) -> String {
     match bucket {
         0 => "ledger, contests, accounts, sessions and epochs".to_owned(),

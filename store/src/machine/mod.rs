@@ -123,37 +123,31 @@ impl<E: Engine> Clone for Machine<E> {
 
 impl<E: Engine> Machine<E> {
     /// The identity of its data directory.
-    #[must_use]
     pub fn identity(&self) -> Identity {
         self.shared.identity
     }
 
     /// The feature levels that this build knows: it never has a state above or below them.
-    #[must_use]
     pub fn levels(&self) -> Levels {
         self.shared.levels
     }
 
     /// The applied position and membership.
-    #[must_use]
     pub fn applied(&self) -> AppliedPosition {
         self.shared.moment.load().applied.clone()
     }
 
     /// The newest view.
-    #[must_use]
     pub fn view(&self) -> View<E> {
         View::of(self.shared.moment.load_full())
     }
 
     /// Hash of all rows now.
-    #[must_use]
     pub fn state_hash(&self) -> HashPoint {
         self.shared.moment.load_full().hash()
     }
 
     /// The sums at the last 64 hash points, oldest first: after each entry in which the leader marked time.
-    #[must_use]
     pub fn hash_points(&self) -> Arc<Vec<SumsPoint>> {
         Arc::clone(&self.shared.moment.load().points)
     }
@@ -166,7 +160,6 @@ impl<E: Engine> Machine<E> {
     }
 
     /// Takes the regions invalidated since the last call.
-    #[must_use]
     pub fn take_dirty(&self) -> Dirty {
         let log = std::mem::replace(&mut *locked(&self.shared.dirty), DirtyRegions::EMPTY);
         log.finish()
@@ -178,13 +171,11 @@ impl<E: Engine> Machine<E> {
     }
 
     /// Takes the attachments that forms referenced since the last call.
-    #[must_use]
     pub fn take_named(&self) -> NewAttachments {
         std::mem::take(&mut *locked(&self.shared.named))
     }
 
     /// The attachment store. It is in the same directory but not part of the state.
-    #[must_use]
     pub fn blobs(&self) -> &Blobs<E::Disk> {
         &self.shared.blobs
     }

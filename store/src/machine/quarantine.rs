@@ -26,13 +26,11 @@ pub(crate) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
 
 impl<E: Engine> Machine<E> {
     /// The reason for the quarantine, if any. A quarantined node must not serve reads, send snapshots or lead.
-    #[must_use]
     pub fn quarantine(&self) -> Option<Arc<String>> {
         self.shared.quarantine.load_full()
     }
 
     /// Whether the state is quarantined.
-    #[must_use]
     pub fn is_quarantined(&self) -> bool {
         self.shared.quarantine.load().is_some()
     }

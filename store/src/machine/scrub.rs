@@ -11,7 +11,6 @@ use crate::keys;
 use crate::scrub::{Rest, RowCounter, ScrubResult};
 
 /// The names of the buckets in which two states differ, in one line.
-#[must_use]
 pub fn differing_parts(one: &StateSums, other: &StateSums) -> String {
     let names: Vec<String> = one.differing(other).into_iter().map(bucket_name).collect();
     if names.is_empty() { "no single part".to_owned() } else { names.join("; ") }

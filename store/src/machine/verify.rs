@@ -19,13 +19,11 @@ const STRIDE_PAUSE: Duration = Duration::from_millis(10);
 impl<E: Engine> Machine<E> {
     /// The first read error in this node's data, from any reader. No damaged data was returned. The caller must stop
     /// the node.
-    #[must_use]
     pub fn damage(&self) -> Option<String> {
         self.disk().damage()
     }
 
     /// The first failed flush of a photo, a snapshot's file or a directory. The caller must stop the node.
-    #[must_use]
     pub fn failed_flush(&self) -> Option<String> {
         self.disk().failed_flush()
     }

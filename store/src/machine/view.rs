@@ -70,19 +70,16 @@ impl<E: Engine> View<E> {
     }
 
     /// Log index of the view.
-    #[must_use]
     pub fn index(&self) -> u64 {
         self.moment.index()
     }
 
     /// The applied position and membership of this view.
-    #[must_use]
     pub fn applied(&self) -> &AppliedPosition {
         &self.moment.applied
     }
 
     /// Hash of the state at [`Self::index`].
-    #[must_use]
     pub fn state_hash(&self) -> HashPoint {
         self.moment.hash()
     }

@@ -27,7 +27,6 @@ impl MediaType {
     ];
 
     /// Its number on disk and on the wire. Frozen.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Jpeg => 1,
@@ -38,13 +37,11 @@ impl MediaType {
     }
 
     /// The type of that number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|(_, known, _)| *known == number).map(|(kind, ..)| kind)
     }
 
     /// Its MIME name.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Jpeg => "image/jpeg",
@@ -55,7 +52,6 @@ impl MediaType {
     }
 
     /// The type of that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|(.., known)| *known == name).map(|(kind, ..)| kind)
     }
@@ -72,7 +68,6 @@ pub enum ScanResult {
 
 impl ScanResult {
     /// Its number on disk and on the wire. Frozen.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Clean => 1,
@@ -81,7 +76,6 @@ impl ScanResult {
     }
 
     /// The verdict of that number.
-    #[must_use]
     pub const fn from_number(number: u8) -> Option<Self> {
         match number {
             1 => Some(Self::Clean),

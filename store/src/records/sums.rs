@@ -32,13 +32,11 @@ impl StateSums {
     }
 
     /// Whether the buckets add up to the low half of the hash.
-    #[must_use]
     pub fn is_consistent(&self) -> bool {
         self.buckets.iter().fold(0_u64, |sum, bucket| sum.wrapping_add(*bucket)) == low_half(self.hash)
     }
 
     /// The buckets in which two states differ.
-    #[must_use]
     pub fn differing(&self, other: &Self) -> Vec<usize> {
         let pairs = self.buckets.iter().zip(&other.buckets).enumerate();
         pairs.filter(|(_, (one, two))| one != two).map(|(bucket, _)| bucket).collect()

@@ -62,7 +62,6 @@ pub struct NewEpoch {
 }
 
 /// The position at which a new epoch continues a history that ended at `last`.
-#[must_use]
 pub const fn leap(last: LogId) -> LogId {
     LogId { term: last.term.saturating_add(TERM_LEAP), index: last.index.saturating_add(INDEX_LEAP) }
 }

@@ -113,7 +113,6 @@ impl<D: Disk> Survivor<D> {
     }
 
     /// The result of the examination.
-    #[must_use]
     pub fn report(&self) -> &SurvivorReport {
         &self.report
     }

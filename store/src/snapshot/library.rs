@@ -35,7 +35,6 @@ impl<E: Engine> Clone for SnapshotHandle<E> {
 
 impl<E: Engine> SnapshotHandle<E> {
     /// Its manifest.
-    #[must_use]
     pub fn manifest(&self) -> &Manifest {
         &self.kept.manifest
     }

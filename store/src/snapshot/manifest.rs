@@ -17,7 +17,6 @@ const NAME_BYTES_MAX: usize = 128;
 
 impl Manifest {
     /// The frame for the wire and the disk.
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         codec::encode_manifest(self).into()
     }
@@ -33,7 +32,6 @@ impl Manifest {
     }
 
     /// Bytes of all files.
-    #[must_use]
     pub fn size(&self) -> u64 {
         self.files.iter().fold(0, |sum, file| sum.saturating_add(file.size))
     }

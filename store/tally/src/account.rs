@@ -44,7 +44,6 @@ impl Role {
     ];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::SuperAdmin => 1,
@@ -58,13 +57,11 @@ impl Role {
     }
 
     /// The role with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::SuperAdmin => "super_admin",
@@ -78,13 +75,11 @@ impl Role {
     }
 
     /// The role with that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
     /// Whether this role may create and change accounts of another role. An admin manages the roles that work on forms.
-    #[must_use]
     pub const fn governs(self, other: Self) -> bool {
         match self {
             Self::SuperAdmin => true,
@@ -94,25 +89,21 @@ impl Role {
     }
 
     /// Whether the role may report and correct forms.
-    #[must_use]
     pub const fn reports(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Officer)
     }
 
     /// Whether the role may hold, release, certify and approve forms.
-    #[must_use]
     pub const fn certifies(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Certifier)
     }
 
     /// Whether the role may answer complaints.
-    #[must_use]
     pub const fn answers(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Admin | Self::Certifier | Self::Reviewer)
     }
 
     /// Whether the role may read a form a second time.
-    #[must_use]
     pub const fn reviews(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Reviewer)
     }
@@ -129,13 +120,11 @@ pub enum Scope {
 
 impl Scope {
     /// Reads a region code (`0` for everywhere) or a station code.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         RegionCode::parse(text).map(Self::Region).or_else(|| StationCode::parse(text).map(Self::Station))
     }
 
     /// Whether a station lies in it.
-    #[must_use]
     pub fn covers(self, station: StationCode) -> bool {
         match self {
             Self::Region(region) => region.contains(station.village()),
@@ -144,7 +133,6 @@ impl Scope {
     }
 
     /// Whether a whole region lies in it.
-    #[must_use]
     pub fn covers_region(self, region: RegionCode) -> bool {
         match self {
             Self::Region(own) => own.contains(region),
@@ -153,7 +141,6 @@ impl Scope {
     }
 
     /// Whether all of another scope lies in it.
-    #[must_use]
     pub fn covers_scope(self, other: Self) -> bool {
         match other {
             Self::Region(region) => self.covers_region(region),
@@ -244,20 +231,17 @@ pub struct SmsKey {
 
 impl Account {
     /// The value of [`Self::sessions_after`] that ends all sessions opened so far, including those of this millisecond.
-    #[must_use]
     pub fn ending_sessions(&self, now: LogTime) -> LogTime {
         LogTime(now.0.max(self.sessions_after.0.saturating_add(1)))
     }
 
     /// The SMS key, unless it has ended with the account's sessions.
-    #[must_use]
     pub fn current_sms_key(&self) -> Option<[u8; 32]> {
         self.sms_key.filter(|key| key.sessions_after == self.sessions_after).map(|key| key.bytes)
     }
 }
 
 /// Whether a user name has an allowed shape.
-#[must_use]
 pub fn username_allowed(name: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-_".contains(&byte);
     !name.is_empty() && name.len() <= USERNAME_BYTES_MAX && name.bytes().all(allowed)
@@ -284,13 +268,11 @@ pub struct Session {
 
 impl Session {
     /// Whether it is unexpired at a log time. Does not check that the account is active.
-    #[must_use]
     pub const fn alive_at(&self, now: LogTime) -> bool {
         now.0 < self.expires_at.0 && now.0 < self.seen_at.0.saturating_add(self.idle_ms)
     }
 
     /// Whether `seen_at` is due for an update.
-    #[must_use]
     pub const fn unseen_at(&self, now: LogTime) -> bool {
         now.0.saturating_sub(self.seen_at.0) >= self.idle_ms / 8
     }

@@ -27,13 +27,11 @@ pub struct Totals {
 
 impl Totals {
     /// Zero sums, with every option present.
-    #[must_use]
     pub fn zero(options: usize) -> Self {
         Self { votes: alloc::vec![0; options], ..Self::default() }
     }
 
     /// The sums of one form. Unknown parts count as zero.
-    #[must_use]
     pub fn of(form: &Form) -> Self {
         let count = |count: Option<u32>| u64::from(count.unwrap_or(0));
         Self {

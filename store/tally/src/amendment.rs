@@ -75,7 +75,6 @@ pub enum Amendment {
 
 impl Amendment {
     /// The feature level from which it is known.
-    #[must_use]
     pub const fn level_required(&self) -> u32 {
         if matches!(self, Self::SetDisqualified { .. }) { DISQUALIFICATION_LEVEL } else { AMENDMENTS_LEVEL }
     }
@@ -125,7 +124,6 @@ pub enum Withdrawal {
 
 impl Withdrawal {
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::NotHeld => "not_held",
@@ -135,7 +133,6 @@ impl Withdrawal {
     }
 
     /// The station that replaces it.
-    #[must_use]
     pub const fn successor(self) -> Option<StationCode> {
         match self {
             Self::NotHeld => None,
@@ -168,7 +165,6 @@ pub struct Rehearsal {
 
 impl MasterData {
     /// Whether the forms of a rehearsal are being removed.
-    #[must_use]
     pub fn clearing(&self) -> bool {
         self.rehearsal.is_some_and(|rehearsal| rehearsal.cleared_index.is_some())
     }
@@ -209,7 +205,6 @@ pub struct ValueChange {
 
 impl ValueChange {
     /// The change, if the values differ.
-    #[must_use]
     pub fn of(field: &str, before: Option<String>, after: Option<String>) -> Option<Self> {
         (before != after).then(|| Self { field: field.into(), before, after })
     }

@@ -31,7 +31,6 @@ pub enum Actor {
 
 impl Actor {
     /// The actor behind a principal.
-    #[must_use]
     pub const fn of(principal: Principal) -> Self {
         match principal {
             Principal::System => Self::System,
@@ -77,7 +76,6 @@ impl RejectionKind {
     pub const ALL: [Self; 4] = [Self::SignInFailed, Self::SignInBlocked, Self::Denied, Self::TooMany];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::SignInFailed => 1,
@@ -88,13 +86,11 @@ impl RejectionKind {
     }
 
     /// The sighting with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|sighting| sighting.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::SignInFailed => "sign_in_failed",

@@ -45,7 +45,6 @@ pub enum Zone {
 
 impl Zone {
     /// The zone of a region, by its province; the capital's for the nation and for stations abroad.
-    #[must_use]
     pub fn of(region: RegionCode) -> Self {
         let province = region.ancestry().find(|above| above.level() == Level::Province);
         match province.map(RegionCode::number) {
@@ -56,7 +55,6 @@ impl Zone {
     }
 
     /// The zone's abbreviation.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::West => "WIB",
@@ -66,7 +64,6 @@ impl Zone {
     }
 
     /// Hours ahead of UTC.
-    #[must_use]
     pub const fn hours(self) -> u8 {
         match self {
             Self::West => 7,
@@ -77,7 +74,6 @@ impl Zone {
 }
 
 /// The time of a full local hour on that day at a domestic station. `None` abroad, where polling is on other days.
-#[must_use]
 pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
     if station.abroad() {
         return None;

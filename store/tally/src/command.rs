@@ -317,13 +317,11 @@ pub enum FormStep {
 
 impl FormStep {
     /// The command that takes this step on a station's form.
-    #[must_use]
     pub const fn on(self, contest: ContestId, station: StationCode) -> Command {
         Command::OnForm { contest, station, step: self }
     }
 
     /// The numbers that a report or a correction brings.
-    #[must_use]
     pub const fn submission(&self) -> Option<&Submission> {
         if let Self::Report { submission } | Self::Correct { submission, .. } = self {
             Some(submission)
@@ -353,13 +351,11 @@ pub const NAME_BYTES_MAX: usize = 200;
 pub const LOG_TIME_STEP_MS_MAX: u64 = 60_000;
 
 /// Most attachments of one submission at a feature level.
-#[must_use]
 pub const fn attachments_max(level: u32) -> usize {
     if level >= 3 { ATTACHMENTS_MAX } else { 16 }
 }
 
 /// The log time of an entry. It never goes back and advances by at most [`LOG_TIME_STEP_MS_MAX`].
-#[must_use]
 pub fn log_time(last: LogTime, proposed_at: LogTime) -> LogTime {
     if last == LogTime::default() {
         return proposed_at;

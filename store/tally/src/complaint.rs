@@ -38,7 +38,6 @@ impl ComplaintKind {
     pub const ALL: [Self; 4] = [Self::WrongNumber, Self::UnreadablePhoto, Self::WrongStation, Self::Other];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::WrongNumber => 1,
@@ -49,13 +48,11 @@ impl ComplaintKind {
     }
 
     /// The kind with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::WrongNumber => "wrong_number",
@@ -66,7 +63,6 @@ impl ComplaintKind {
     }
 
     /// The kind with that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
@@ -88,7 +84,6 @@ impl ComplaintVerdict {
     pub const ALL: [Self; 3] = [Self::Accepted, Self::Declined, Self::Duplicate];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Accepted => 1,
@@ -98,13 +93,11 @@ impl ComplaintVerdict {
     }
 
     /// The verdict with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|verdict| verdict.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Accepted => "accepted",
@@ -114,7 +107,6 @@ impl ComplaintVerdict {
     }
 
     /// The verdict with that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|verdict| verdict.name() == name)
     }
@@ -182,13 +174,11 @@ pub struct Complaints {
 
 impl Complaints {
     /// A number that grows with each complaint and each answer.
-    #[must_use]
     pub fn version(self) -> u64 {
         u64::from(self.all).saturating_add(u64::from(self.all.saturating_sub(self.open)))
     }
 
     /// Whether the limits allow another complaint.
-    #[must_use]
     pub const fn has_room(self) -> bool {
         self.open < COMPLAINTS_OPEN_MAX && self.all < COMPLAINTS_MAX
     }
@@ -217,7 +207,6 @@ pub struct ComplaintReceipt {
 
 /// Whether a text may be published with a form: at most `bytes_max` bytes, without control characters, line breaks or
 /// Unicode bidirectional controls.
-#[must_use]
 pub fn text_allowed(text: &str, bytes_max: usize) -> bool {
     let steers = |letter: char| {
         letter.is_control()

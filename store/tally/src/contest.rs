@@ -19,7 +19,6 @@ pub const OPTIONS_MAX: usize = 2_000;
 pub const CONTEST_REGIONS_MAX: usize = 1_000;
 
 /// Whether two names differ only in case, spacing and punctuation.
-#[must_use]
 pub fn same_name(one: &str, other: &str) -> bool {
     fn letters(name: &str) -> impl Iterator<Item = char> {
         name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
@@ -89,19 +88,16 @@ pub struct Contest {
 
 impl Contest {
     /// Whether a station holds this contest.
-    #[must_use]
     pub fn held_at(&self, station: StationCode) -> bool {
         self.regions.iter().any(|region| region.contains(station.village()))
     }
 
     /// Whether a region has, or could have, stations that hold this contest.
-    #[must_use]
     pub fn held_in(&self, region: RegionCode) -> bool {
         self.regions.iter().any(|held| held.contains(region) || region.contains(*held))
     }
 
     /// Its regions without repeats, and without those inside another one.
-    #[must_use]
     pub fn areas(&self) -> Vec<RegionCode> {
         let named: BTreeSet<RegionCode> = self.regions.iter().copied().collect();
         let outermost = |region: &RegionCode| !region.ancestry().skip(1).any(|above| named.contains(&above));
@@ -109,7 +105,6 @@ impl Contest {
     }
 
     /// The smallest region that contains all of [`Self::regions`].
-    #[must_use]
     pub fn region(&self) -> RegionCode {
         let Some(first) = self.regions.first() else {
             return RegionCode::NATION;

@@ -41,7 +41,6 @@ pub(crate) fn options_by_id(contest: &Contest) -> BTreeMap<&str, &ContestOption>
 }
 
 /// Every value that differs. Order within a list is ignored.
-#[must_use]
 pub fn contest_changes(before: &Contest, after: &Contest) -> Vec<ValueChange> {
     let values = contest_values(before).into_iter().zip(contest_values(after));
     let mut changes: Vec<ValueChange> =

@@ -13,14 +13,12 @@ use crate::form::{Ballots, Form, People, Turnout};
 use crate::ids::FormDigest;
 
 /// SHA-256 of [`canonical_json`].
-#[must_use]
 pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
     FormDigest(Sha256::digest(canonical_json(form, contest).as_bytes()).into())
 }
 
 /// The form as canonical JSON. Votes beyond the contest's options have no name and are left out; an accepted
 /// form has none.
-#[must_use]
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
     // Enough for three digits in every box and identifiers of nine bytes.
     let mut json = String::with_capacity(form.votes.len().saturating_mul(16).saturating_add(512));

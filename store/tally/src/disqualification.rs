@@ -23,19 +23,16 @@ pub enum Recipient {
 
 impl Contest {
     /// Whether any option is disqualified.
-    #[must_use]
     pub const fn has_disqualified(&self) -> bool {
         !self.status.disqualified.is_empty()
     }
 
     /// The mark of an option, if it is disqualified.
-    #[must_use]
     pub fn disqualification(&self, option: &str) -> Option<&Disqualification> {
         self.status.disqualified.iter().find(|mark| mark.option == option)
     }
 
     /// The recipient of each option's votes.
-    #[must_use]
     pub fn recipients(&self) -> Vec<Recipient> {
         let is_out = |option: &ContestOption| self.disqualification(&option.id).is_some();
         let parties: Vec<_> = self.options.iter().enumerate().filter(|(_, line)| line.is_party()).collect();
@@ -50,7 +47,6 @@ impl Contest {
     }
 
     /// The votes that count, from those on the forms. Both are by position.
-    #[must_use]
     pub fn counted_votes(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
         if !self.has_disqualified() {
             return votes.into_iter().collect();

@@ -37,7 +37,6 @@ pub struct Contestant {
 }
 
 /// Whether a text can be the name of an election or a contestant.
-#[must_use]
 pub fn is_name(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= NAME_BYTES_MAX && !text.chars().any(char::is_control)
 }

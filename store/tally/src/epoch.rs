@@ -18,7 +18,6 @@ pub enum EpochCause {
 
 impl EpochCause {
     /// The stored number. Frozen.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Restored => 1,
@@ -27,13 +26,11 @@ impl EpochCause {
     }
 
     /// The cause with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         [Self::Restored, Self::Recovered].into_iter().find(|cause| cause.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Restored => "restored",

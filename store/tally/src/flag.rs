@@ -11,19 +11,16 @@ pub struct RuleId(u8);
 
 impl RuleId {
     /// A rule by its number; `None` outside 1 to 63.
-    #[must_use]
     pub const fn new(number: u8) -> Option<Self> {
         if number >= 1 && number <= 63 { Some(Self(number)) } else { None }
     }
 
     /// The number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         self.0
     }
 
     /// Reads `R07`.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let digits = text.strip_prefix('R').filter(|digits| digits.len() == 2)?;
         if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -81,7 +78,6 @@ impl RuleSet {
     }
 
     /// Whether a rule is in it.
-    #[must_use]
     pub const fn contains(self, rule: RuleId) -> bool {
         self.0 & (1 << rule.0) != 0
     }
@@ -109,7 +105,6 @@ impl Severity {
     pub const ALL: [Self; 3] = [Self::Note, Self::Confirm, Self::Hold];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Note => 1,
@@ -119,13 +114,11 @@ impl Severity {
     }
 
     /// The severity with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|severity| severity.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Note => "note",

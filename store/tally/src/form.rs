@@ -64,13 +64,11 @@ pub struct Form {
 
 impl Form {
     /// Sum of the votes of all options.
-    #[must_use]
     pub fn votes_sum(&self) -> u64 {
         self.votes.iter().fold(0, |sum, votes| sum.saturating_add(u64::from(*votes)))
     }
 
     /// Whether at least one part is not known.
-    #[must_use]
     pub const fn partial(&self) -> bool {
         self.registered.is_none()
             || self.turnout.is_none()
@@ -194,19 +192,16 @@ impl Field {
     pub const TOTAL: Self = Self(24);
 
     /// The votes of the option at a position of the contest.
-    #[must_use]
     pub fn votes(position: usize) -> Option<Self> {
         Some(Self(Self::VOTES.checked_add(u16::try_from(position).ok()?)?))
     }
 
     /// The position of the option whose votes this box holds.
-    #[must_use]
     pub fn option_position(self) -> Option<usize> {
         self.0.checked_sub(Self::VOTES).map(usize::from)
     }
 
     /// The JSON pointer of a fixed box; `None` for votes, whose name is the option's.
-    #[must_use]
     pub fn fixed_pointer(self) -> Option<&'static str> {
         Self::FIXED.get(usize::from(self.0)).copied()
     }

@@ -78,7 +78,6 @@ impl ContestId {
     pub const LAST: Self = Self([b'z'; CONTEST_ID_BYTES_MAX]);
 
     /// Reads an identifier; `None` when it is empty, too long, or holds another character.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let allowed = |byte: &u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || *byte == b'-';
         if text.is_empty() || !text.as_bytes().iter().all(allowed) {
@@ -90,13 +89,11 @@ impl ContestId {
     }
 
     /// The padded bytes, as used in keys.
-    #[must_use]
     pub const fn bytes(&self) -> &[u8; CONTEST_ID_BYTES_MAX] {
         &self.0
     }
 
     /// The inverse of [`Self::bytes`]; `None` for any other bytes.
-    #[must_use]
     pub fn from_bytes(bytes: [u8; CONTEST_ID_BYTES_MAX]) -> Option<Self> {
         let length = bytes.iter().position(|byte| *byte == 0).unwrap_or(CONTEST_ID_BYTES_MAX);
         let text = core::str::from_utf8(bytes.get(..length)?).ok()?;
@@ -104,7 +101,6 @@ impl ContestId {
     }
 
     /// The identifier as text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         let length = self.0.iter().position(|byte| *byte == 0).unwrap_or(CONTEST_ID_BYTES_MAX);
         self.0.get(..length).and_then(|bytes| core::str::from_utf8(bytes).ok()).unwrap_or("")
@@ -124,7 +120,6 @@ impl fmt::Debug for ContestId {
 }
 
 /// Lower-case hexadecimal of some bytes.
-#[must_use]
 pub fn hex(bytes: &[u8]) -> String {
     const DIGITS: [char; 16] =
         ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'];

@@ -8,7 +8,7 @@
 //! `Mark` and `Found` is refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
-#![warn(missing_docs, clippy::arithmetic_side_effects, clippy::as_conversions, clippy::must_use_candidate)]
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 extern crate alloc;
 #[cfg(test)]
@@ -77,7 +77,6 @@ impl Levels {
     pub const KNOWN: Self = Self { oldest: 1, newest: LEVEL_NEWEST };
 
     /// Whether a level is supported. Level 0 (no cluster founded yet) always is.
-    #[must_use]
     pub const fn has(self, level: u32) -> bool {
         level == 0 || (self.oldest <= level && level <= self.newest)
     }

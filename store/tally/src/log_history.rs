@@ -6,20 +6,17 @@ use crate::station::Event;
 
 impl LogState {
     /// Whether the feed still holds the events of this log. The end of a rehearsal removes them.
-    #[must_use]
     pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
         self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
             && !ledger.master_data.clearing()
     }
 
     /// Whether this is the log of the ledger's history. Any other must not grow or be signed.
-    #[must_use]
     pub fn belongs_to(&self, ledger: &Ledger) -> bool {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }
 
     /// Whether it holds every event of the ledger's history.
-    #[must_use]
     pub fn is_current(&self, ledger: &Ledger) -> bool {
         self.complete && self.belongs_to(ledger)
     }
@@ -27,7 +24,6 @@ impl LogState {
 
 impl Entry {
     /// The entry of an event.
-    #[must_use]
     pub fn of(change: Change, event: &Event) -> Self {
         Self {
             kind: event.kind,

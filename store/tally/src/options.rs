@@ -25,7 +25,6 @@ pub struct ContestOption {
 
 impl ContestOption {
     /// Whether this is a party's own line: the votes for the party that name no candidate.
-    #[must_use]
     pub fn is_party(&self) -> bool {
         self.party.as_ref() == Some(&self.name)
     }
@@ -40,7 +39,6 @@ pub struct Options {
 
 impl Options {
     /// The positions of the options, sorted by the bytes of their identifiers.
-    #[must_use]
     pub fn by_id(&self) -> Cow<'_, [usize]> {
         if self.by_id.len() == self.list.len() {
             return Cow::Borrowed(&self.by_id);

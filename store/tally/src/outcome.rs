@@ -187,7 +187,6 @@ pub enum DefinitionProblem {
 
 impl Refusal {
     /// The stable error code of the HTTP API (`docs/using/api.md`).
-    #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Unauthenticated => "unauthenticated",

@@ -29,7 +29,6 @@ pub enum Principal {
 
 impl Principal {
     /// The account under which request keys are stored.
-    #[must_use]
     pub const fn account(self) -> AccountId {
         match self {
             Self::System | Self::Operator => AccountId::SYSTEM,

@@ -27,13 +27,11 @@ impl Level {
     pub const ALL: [Self; 5] = [Self::Nation, Self::Province, Self::Regency, Self::District, Self::Village];
 
     /// The level with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|level| level.number() == number)
     }
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Nation => 0,
@@ -45,7 +43,6 @@ impl Level {
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Nation => "nation",
@@ -57,7 +54,6 @@ impl Level {
     }
 
     /// Digits of a code of this level.
-    #[must_use]
     pub const fn digits(self) -> usize {
         match self {
             Self::Nation => 1,
@@ -69,7 +65,6 @@ impl Level {
     }
 
     /// The number of codes of this level that fit below one parent.
-    #[must_use]
     const fn fan(self) -> u64 {
         match self {
             Self::Nation => 1,
@@ -91,7 +86,6 @@ impl RegionCode {
     pub const NATION: Self = Self { level: Level::Nation, number: 0 };
 
     /// Reads `0`, or 2, 4, 6 or 10 digits.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         if !text.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
@@ -101,7 +95,6 @@ impl RegionCode {
     }
 
     /// A code from its parts; `None` when the number has too many digits for the level.
-    #[must_use]
     pub fn new(level: Level, number: u64) -> Option<Self> {
         let limit = match level {
             Level::Nation => 1,
@@ -114,19 +107,16 @@ impl RegionCode {
     }
 
     /// Depth in the tree.
-    #[must_use]
     pub const fn level(self) -> Level {
         self.level
     }
 
     /// The digits as a number.
-    #[must_use]
     pub const fn number(self) -> u64 {
         self.number
     }
 
     /// The region above; `None` for the nation.
-    #[must_use]
     pub fn parent(self) -> Option<Self> {
         let level = Level::from_number(self.level.number().checked_sub(1)?)?;
         let number = if level == Level::Nation { 0 } else { self.number.checked_div(self.level.fan())? };
@@ -134,13 +124,11 @@ impl RegionCode {
     }
 
     /// The level below this one; `None` for a village, whose children are stations.
-    #[must_use]
     pub fn child_level(self) -> Option<Level> {
         Level::from_number(self.level.number().checked_add(1)?)
     }
 
     /// First and last code that a child of this region can have; `None` for a village.
-    #[must_use]
     pub fn children(self) -> Option<(Self, Self)> {
         let level = self.child_level()?;
         let fan = level.fan();
@@ -155,13 +143,11 @@ impl RegionCode {
     }
 
     /// Whether `other` is this region or lies below it.
-    #[must_use]
     pub fn contains(self, other: Self) -> bool {
         other.ancestry().any(|region| region == self)
     }
 
     /// First and last station that can lie in the region.
-    #[must_use]
     pub fn station_range(self) -> Option<(StationCode, StationCode)> {
         let (mut first, mut last) = (self, self);
         while let (Some((lowest, _)), Some((_, highest))) = (first.children(), last.children()) {
@@ -171,7 +157,6 @@ impl RegionCode {
     }
 
     /// First and last station a village can have (numbers 000 to 999); `None` for other levels.
-    #[must_use]
     pub fn stations(self) -> Option<(StationCode, StationCode)> {
         if self.level != Level::Village {
             return None;
@@ -193,7 +178,6 @@ pub struct StationCode(u64);
 
 impl StationCode {
     /// Reads 13 digits.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() != 13 || !text.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
@@ -202,19 +186,16 @@ impl StationCode {
     }
 
     /// A code from its digits as a number; `None` when there are more than 13.
-    #[must_use]
     pub fn new(number: u64) -> Option<Self> {
         (number < 10_000_000_000_000).then_some(Self(number))
     }
 
     /// The digits as a number.
-    #[must_use]
     pub const fn number(self) -> u64 {
         self.0
     }
 
     /// The station's own three digits.
-    #[must_use]
     pub const fn station_number(self) -> u16 {
         #[expect(clippy::as_conversions, reason = "below 1000")]
         let number = (self.0 % 1000) as u16;
@@ -222,13 +203,11 @@ impl StationCode {
     }
 
     /// The village it belongs to.
-    #[must_use]
     pub const fn village(self) -> RegionCode {
         RegionCode { level: Level::Village, number: self.0 / 1000 }
     }
 
     /// Whether it lies abroad: province `99`.
-    #[must_use]
     pub const fn abroad(self) -> bool {
         self.0 / 100_000_000_000 == 99
     }

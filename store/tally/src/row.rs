@@ -85,7 +85,6 @@ pub enum RowKey {
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 
 /// An empty map with the capacity `rows`.
-#[must_use]
 pub fn row_map<V>(rows: usize) -> RowMap<V> {
     RowMap::with_capacity_and_hasher(rows, rustc_hash::FxBuildHasher)
 }
@@ -202,7 +201,6 @@ pub struct Change {
 
 impl Change {
     /// The position and content of a row of the change feed; `None` for any other row.
-    #[must_use]
     pub const fn in_feed(key: &RowKey, row: &Row) -> Option<(FeedPosition, Self)> {
         if let (&RowKey::Change(index, item), &Row::Change(change)) = (key, row) {
             Some((FeedPosition { index, item }, change))

@@ -37,14 +37,12 @@ pub struct ConstituencySeats {
 
 impl SeatPlan {
     /// The seats of a contest, if the plan has it.
-    #[must_use]
     pub fn seats_of(&self, contest: ContestId) -> Option<u32> {
         let position = self.constituencies.binary_search_by_key(&contest, |entry| entry.contest).ok()?;
         self.constituencies.get(position).map(|entry| entry.seats)
     }
 
     /// The fewest votes that reach the threshold.
-    #[must_use]
     pub fn votes_needed(&self, all_votes: u64) -> u64 {
         all_votes
             .saturating_mul(u64::from(self.threshold_basis_points))
@@ -80,7 +78,6 @@ pub struct Allocation {
 }
 
 /// Allocates the seats of a constituency. Pass 0 votes for a party below the threshold.
-#[must_use]
 pub fn allocate(votes: &[u64], seats: u32) -> Allocation {
     let seats = usize::try_from(seats.min(SEATS_MAX)).unwrap_or_default();
     let mut quotients = Vec::new();

@@ -41,7 +41,6 @@ pub struct Shares {
 
 impl Shares {
     /// The shares of one form.
-    #[must_use]
     pub fn of(form: &Form) -> Self {
         let voted = form.turnout.map(|turnout| turnout.total.total);
         Self {
@@ -51,7 +50,6 @@ impl Shares {
     }
 
     /// The shares of a region; `None` if a form there lacks a part, because the sums do not say which.
-    #[must_use]
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
         let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {

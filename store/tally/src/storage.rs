@@ -23,7 +23,6 @@ pub enum Storage {
 
 impl Storage {
     /// Whether new attachments go to the bucket.
-    #[must_use]
     pub const fn writes_to_bucket(self) -> bool {
         matches!(self, Self::MovingToBucket | Self::Bucket)
     }
@@ -42,7 +41,6 @@ pub struct StorageChoice {
 
 impl StorageChoice {
     /// Whether this may follow. A move can be reversed at any time, but only the move that is under way can be finished.
-    #[must_use]
     pub fn allows(&self, next: Storage, url: &str) -> bool {
         let follows = match next {
             Storage::MovingToBucket => return !url.is_empty() && url.len() <= BUCKET_URL_BYTES_MAX,

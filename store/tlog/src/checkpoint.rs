@@ -24,7 +24,6 @@ pub struct Checkpoint {
 
 impl Checkpoint {
     /// Parses the text of a note.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let lines: Vec<&str> = text.strip_suffix('\n')?.split('\n').collect();
         let ([origin, size, root], extensions) = lines.split_first_chunk()?;

@@ -61,37 +61,31 @@ pub struct VerifierKey {
 
 impl VerifierKey {
     /// `None` if the name is empty, or has a space, a control character or a plus sign.
-    #[must_use]
     pub fn new(name: &str, role: KeyRole, public: [u8; 32]) -> Option<Self> {
         is_key_name(name).then(|| Self { name: name.into(), role, public })
     }
 
     /// The key's name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// The statement that it makes.
-    #[must_use]
     pub const fn role(&self) -> KeyRole {
         self.role
     }
 
     /// The Ed25519 public key.
-    #[must_use]
     pub const fn public(&self) -> [u8; 32] {
         self.public
     }
 
     /// Whether a signature line claims to be of this key.
-    #[must_use]
     pub fn is_named_by(&self, line: &Signature) -> bool {
         line.name == self.name && line.key_id == self.id()
     }
 
     /// Parses `name+id+key`, as `Display` writes it.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (name, rest) = text.split_once('+')?;
         let decoded = STANDARD.decode(rest.split_once('+')?.1).ok()?;
@@ -111,7 +105,6 @@ impl VerifierKey {
     }
 
     /// Checks every line of the note that names this key. Repeated lines count once.
-    #[must_use]
     pub fn verify(&self, note: &Note) -> Verification {
         let (mut result, mut latest_s) = (Verification::Absent, None);
         for line in note.signatures.iter().filter(|line| self.is_named_by(line)) {
@@ -148,7 +141,6 @@ pub struct SigningKey {
 
 impl SigningKey {
     /// The key of a secret seed. `None` if the name is empty, or has a space, a control character or a plus sign.
-    #[must_use]
     pub fn new(name: &str, role: KeyRole, seed: &[u8; 32]) -> Option<Self> {
         let pair = Ed25519KeyPair::from_seed_unchecked(seed).ok()?;
         let public = pair.public_key().as_ref().try_into().ok()?;
@@ -156,13 +148,11 @@ impl SigningKey {
     }
 
     /// Its public half.
-    #[must_use]
     pub const fn verifier(&self) -> &VerifierKey {
         &self.verifier
     }
 
     /// Signs the text of a note. Only a witness's signature contains `now_s`, in seconds since 1970.
-    #[must_use]
     pub fn sign(&self, text: &str, now_s: u64) -> Signature {
         let time_s = (self.verifier.role == KeyRole::Witness).then_some(now_s);
         let mut bytes: Vec<u8> = time_s.into_iter().flat_map(u64::to_be_bytes).collect();

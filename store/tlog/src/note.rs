@@ -51,7 +51,6 @@ pub(crate) fn is_key_name(name: &str) -> bool {
 
 impl Signature {
     /// Parses a line without its line feed.
-    #[must_use]
     pub fn parse(line: &str) -> Option<Self> {
         let (name, encoded) = line.strip_prefix(SIGNATURE_PREFIX)?.split_once(' ')?;
         let decoded = STANDARD.decode(encoded).ok()?;

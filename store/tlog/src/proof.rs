@@ -29,13 +29,11 @@ fn descend(size: u64, leaf: u64, stop: impl Fn(&Range<u64>) -> bool) -> (Range<u
 }
 
 /// The ranges of leaves whose hashes prove a leaf's inclusion; `None` if the tree does not have it.
-#[must_use]
 pub fn inclusion_ranges(index: u64, size: u64) -> Option<Vec<Range<u64>>> {
     (index < size).then(|| descend(size, index, |_| false).1)
 }
 
 /// The ranges of leaves whose hashes prove that a tree extends an older one; `None` if the older one is larger.
-#[must_use]
 pub fn consistency_ranges(old_size: u64, size: u64) -> Option<Vec<Range<u64>>> {
     let Some(last) = old_size.checked_sub(1) else { return Some(Vec::new()) };
     (old_size <= size).then(|| {
@@ -49,7 +47,6 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Option<Vec<Range<u64>>> {
 }
 
 /// Whether the proof leads from a leaf hash at `index` to the head's root.
-#[must_use]
 pub fn includes(head: &TreeHead, index: u64, leaf: &Hash, proof: &[Hash]) -> bool {
     let Some(ranges) = inclusion_ranges(index, head.size) else { return false };
     let step = |hash: Hash, (range, sibling): (&Range<u64>, &Hash)| {
@@ -59,7 +56,6 @@ pub fn includes(head: &TreeHead, index: u64, leaf: &Hash, proof: &[Hash]) -> boo
 }
 
 /// Whether the proof shows that `new` has the leaves of `old`, unchanged and in the same places.
-#[must_use]
 pub fn extends(new: &TreeHead, old: &TreeHead, proof: &[Hash]) -> bool {
     if consistency_ranges(old.size, new.size).is_none_or(|ranges| ranges.len() != proof.len()) {
         return false;

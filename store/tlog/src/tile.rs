@@ -39,7 +39,6 @@ pub struct Tile {
 
 impl Tile {
     /// The tile at this position in a tree of `size` leaves; `None` if the tree has none there.
-    #[must_use]
     pub fn in_tree(kind: TileKind, index: u64, size: u64) -> Option<Self> {
         let items = match kind {
             TileKind::Entries => size,
@@ -51,7 +50,6 @@ impl Tile {
     }
 
     /// The path below the log's prefix, such as `tile/0/x001/234.p/17`.
-    #[must_use]
     pub fn path(&self) -> String {
         let kind = match self.kind {
             TileKind::Entries => "entries".to_string(),
@@ -66,7 +64,6 @@ impl Tile {
     }
 
     /// The inverse of [`Self::path`]; `None` for any other text.
-    #[must_use]
     pub fn parse(path: &str) -> Option<Self> {
         let (kind, rest) = path.strip_prefix("tile/")?.split_once('/')?;
         let kind = match kind {
@@ -83,7 +80,6 @@ impl Tile {
 }
 
 /// Appends an entry to a bundle. Returns `None`, and changes nothing, for an entry above 65,535 bytes.
-#[must_use]
 pub fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) -> Option<()> {
     bundle.extend(u16::try_from(entry.len()).ok()?.to_be_bytes());
     bundle.extend(entry);
@@ -91,7 +87,6 @@ pub fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) -> Option<()> {
 }
 
 /// The entries of a bundle; `None` unless it has exactly `width` whole ones.
-#[must_use]
 pub fn entries(mut bundle: &[u8], width: u16) -> Option<Vec<&[u8]>> {
     let mut entries = Vec::new();
     for _ in 0..width {

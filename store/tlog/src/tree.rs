@@ -8,25 +8,21 @@ use sha2::{Digest as _, Sha256};
 pub type Hash = [u8; 32];
 
 /// The hash of one entry.
-#[must_use]
 pub fn leaf_hash(entry: &[u8]) -> Hash {
     Sha256::new().chain_update([0]).chain_update(entry).finalize().into()
 }
 
 /// The hash above two subtrees.
-#[must_use]
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
 /// The root of a tree without leaves.
-#[must_use]
 pub fn empty_root() -> Hash {
     Sha256::digest([]).into()
 }
 
 /// The root above complete subtrees of falling size.
-#[must_use]
 pub fn root_of(subtrees: &[Hash]) -> Hash {
     subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root)
 }
@@ -60,13 +56,11 @@ impl Frontier {
     }
 
     /// The number of leaves.
-    #[must_use]
     pub const fn size(&self) -> u64 {
         self.size
     }
 
     /// The current size and root.
-    #[must_use]
     pub fn head(&self) -> TreeHead {
         TreeHead { size: self.size, root: root_of(&self.subtrees) }
     }

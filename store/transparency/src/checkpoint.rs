@@ -44,7 +44,6 @@ pub struct Statement {
 
 impl Statement {
     /// The statement about the whole of a log, without totals.
-    #[must_use]
     pub fn of(log: &LogState, keys: &KeyList, index: u64, at: LogTime) -> Self {
         let previous = log.previous.map(|previous| Previous {
             origin: previous.name.origin(),
@@ -62,7 +61,6 @@ impl Statement {
     }
 
     /// Parses the text of a note.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let Checkpoint { origin, head, extensions } = Checkpoint::parse(text)?;
         let line = |name: &str| extensions.iter().find_map(|line| line.strip_prefix(name));
@@ -90,7 +88,6 @@ impl Statement {
     }
 
     /// Whether the log is that of a rehearsal.
-    #[must_use]
     pub fn is_rehearsal(&self) -> bool {
         self.origin.starts_with("rakit/rehearsal/")
     }

@@ -13,19 +13,16 @@ use tlog::tile::{Tile, TileKind};
 use crate::encoding::{put_varint, take, take_varint};
 
 /// The path of the forms of an entry bundle, such as `forms/x001/234.p/17`.
-#[must_use]
 pub fn path(entries: Tile) -> String {
     Tile { kind: TileKind::Entries, ..entries }.path().replacen("tile/entries/", "forms/", 1)
 }
 
 /// The inverse of [`path`].
-#[must_use]
 pub fn parse_path(path: &str) -> Option<Tile> {
     Tile::parse(&format!("tile/entries/{}", path.strip_prefix("forms/")?))
 }
 
 /// A form as an item of a bundle.
-#[must_use]
 pub fn encode(form: &Form) -> Vec<u8> {
     let Form { registered, turnout, ballots, disabled, valid, invalid, total, votes } = form;
     let parts = [
@@ -66,7 +63,6 @@ fn ballots(bytes: &mut &[u8]) -> Option<Ballots> {
 }
 
 /// The inverse of [`encode`]; `None` for any other bytes.
-#[must_use]
 pub fn decode(mut bytes: &[u8]) -> Option<Form> {
     let rest = &mut bytes;
     let [known @ 0..0x80] = take(rest)? else { return None };
@@ -88,7 +84,6 @@ pub fn decode(mut bytes: &[u8]) -> Option<Form> {
 }
 
 /// The file of a contest's options.
-#[must_use]
 pub fn options_text(contest: &Contest) -> String {
     contest.options.iter().flat_map(|option| [option.id.as_str(), "\n"]).collect()
 }
@@ -99,7 +94,6 @@ pub struct Options(Contest);
 
 impl Options {
     /// Parses [`options_text`]. Refuses repeats, and characters with which two forms could share a digest.
-    #[must_use]
     pub fn parse(contest: ContestId, text: &str) -> Option<Self> {
         let ids: Vec<&str> = text.strip_suffix('\n')?.splitn(OPTIONS_MAX.saturating_add(1), '\n').collect();
         let plain =
@@ -136,7 +130,6 @@ impl Options {
     }
 
     /// The digest of a form; `None` if it has another number of options.
-    #[must_use]
     pub fn digest(&self, form: &Form) -> Option<FormDigest> {
         (form.votes.len() == self.0.options.len()).then(|| form_digest(form, &self.0))
     }

@@ -27,7 +27,6 @@ pub struct KeyList {
 
 impl KeyList {
     /// The current list of a log; `None` while fewer than a majority of the voters have a key.
-    #[must_use]
     pub fn of(origin: &str, signatures: &Signatures) -> Option<Self> {
         let keys = signatures
             .signers
@@ -37,7 +36,6 @@ impl KeyList {
     }
 
     /// Parses the file, as `Display` writes it.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut lines = text.lines().skip(1);
         let quorum = lines.next()?.strip_prefix("quorum ")?.parse().ok()?;
@@ -58,13 +56,11 @@ impl KeyList {
     }
 
     /// The log that the keys sign.
-    #[must_use]
     pub fn origin(&self) -> &str {
         self.keys.first().map_or("", |(_, key)| key.name())
     }
 
     /// The hash that checkpoints name.
-    #[must_use]
     pub fn hash(&self) -> Hash {
         Sha256::digest(self.to_string()).into()
     }

@@ -53,13 +53,11 @@ impl CheckedEntry {
     }
 
     /// The entry.
-    #[must_use]
     pub const fn entry(&self) -> &Entry {
         &self.entry
     }
 
     /// Its leaf hash.
-    #[must_use]
     pub const fn leaf(&self) -> Hash {
         self.leaf
     }
@@ -122,19 +120,16 @@ impl Recount {
     }
 
     /// The size and root of the entries so far.
-    #[must_use]
     pub fn head(&self) -> TreeHead {
         self.frontier.head()
     }
 
     /// The number of entries so far.
-    #[must_use]
     pub const fn size(&self) -> u64 {
         self.frontier.size()
     }
 
     /// The log index of the last entry.
-    #[must_use]
     pub const fn index(&self) -> u64 {
         self.index
     }
@@ -168,14 +163,12 @@ impl Recount {
     }
 
     /// The digest and numbers of a station's form; `None` if it has none.
-    #[must_use]
     pub fn station(&self, contest: ContestId, station: StationCode) -> Option<TableRow> {
         let form = self.forms.get(&contest)?.get(&station)?;
         Some(TableRow::of_station(station, form.digest, &forms::decode(&form.bytes)?, form.state?))
     }
 
     /// A station's form, if it has one that is counted.
-    #[must_use]
     pub fn counted_form(&self, contest: ContestId, station: StationCode) -> Option<Form> {
         let form = self.forms.get(&contest)?.get(&station)?;
         form.state?.counted().then(|| forms::decode(&form.bytes))?

@@ -38,7 +38,6 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
 }
 
 /// A checkpoint with the lines of all witnesses that have cosigned exactly its text.
-#[must_use]
 pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
         // The gateway puts the witness's own line last.
@@ -50,7 +49,6 @@ pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
 
 /// Of the witnesses' last checkpoints that reach a log index, the one with the most cosignatures, and then the newest.
 /// With a name, only that witness's checkpoint counts.
-#[must_use]
 pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Option<Note> {
     let all =
         || signatures.witnesses.iter().filter_map(|witness| Some((witness, witness.cosigned.as_ref()?)));

@@ -19,7 +19,6 @@ const PROGRAM: &str = "/usr/sbin/clamd";
 
 /// The EICAR test string, which the first signature matches. It is stored in two halves so that scanners do not flag
 /// this file.
-#[must_use]
 pub fn eicar() -> Vec<u8> {
     [r"X5O!P%@AP[4\PZX54(P^)7CC)7}$EI", "CAR-STANDARD-ANTIVIRUS-TEST-FILE!$H+H*"].concat().into_bytes()
 }
@@ -98,19 +97,16 @@ impl Clamd {
     }
 
     /// The value for the setting `scanner.address`.
-    #[must_use]
     pub fn address(&self) -> String {
         format!("unix:{}", self.socket().display())
     }
 
     /// The environment variable that points a node at it.
-    #[must_use]
     pub fn setting(&self) -> (String, String) {
         ("RAKIT_SCANNER_ADDRESS".to_owned(), self.address())
     }
 
     /// Whether a client is connected, according to the kernel's socket table.
-    #[must_use]
     pub fn has_client(&self) -> bool {
         let socket = self.socket().display().to_string();
         let table = fs::read_to_string("/proc/net/unix").unwrap_or_default();

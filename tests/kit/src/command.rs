@@ -27,19 +27,16 @@ pub struct CommandOutput {
 
 impl CommandOutput {
     /// Whether it succeeded.
-    #[must_use]
     pub const fn done(&self) -> bool {
         self.code == 0
     }
 
     /// Standard error without surrounding whitespace.
-    #[must_use]
     pub fn reason(&self) -> &str {
         self.stderr.trim()
     }
 
     /// Standard output as JSON. Panics if it is not JSON.
-    #[must_use]
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("not JSON ({error}): {self:?}"))
     }

@@ -18,7 +18,6 @@ pub const VILLAGES: [(&str, u32); 6] = [
 ];
 
 /// Every station code, in order.
-#[must_use]
 pub fn stations() -> Vec<String> {
     VILLAGES
         .iter()
@@ -27,7 +26,6 @@ pub fn stations() -> Vec<String> {
 }
 
 /// Builds a table for `rakit import regions` from villages and their station counts.
-#[must_use]
 pub fn regions_csv<Village: AsRef<str>>(villages: &[(Village, u32)]) -> String {
     let mut rows = vec!["kode,tingkat,induk,nama,jumlah_tps,tps_maks,tps_ext_awal,tps_ext_akhir".to_owned()];
     let mut listed = std::collections::BTreeSet::new();
@@ -53,7 +51,6 @@ pub fn regions_csv<Village: AsRef<str>>(villages: &[(Village, u32)]) -> String {
 }
 
 /// The contest in the shape that `/contests` answers.
-#[must_use]
 pub fn contests_json() -> Value {
     let option = |order: usize| {
         json!({"id": OPTIONS[order], "name": format!("PASANGAN {}", order + 1), "order": order + 1,

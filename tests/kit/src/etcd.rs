@@ -79,7 +79,6 @@ impl Etcd {
     }
 
     /// The URL at which a member serves clients.
-    #[must_use]
     pub fn url(&self, member: usize) -> String {
         format!("https://127.0.0.1:{}", ports::of(self.base_port, member)[0])
     }

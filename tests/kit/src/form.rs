@@ -14,7 +14,6 @@ fn people(total: u32) -> Value {
 }
 
 /// A form with these votes in which every identity holds.
-#[must_use]
 pub fn of_votes(votes: [u32; 3], invalid: u32) -> Value {
     let valid: u32 = votes.iter().sum();
     let total = valid + invalid;
@@ -31,13 +30,11 @@ pub fn of_votes(votes: [u32; 3], invalid: u32) -> Value {
 }
 
 /// The body of a `PUT /tallies` with nothing confirmed.
-#[must_use]
 pub fn body(form: &Value) -> Value {
     json!({"form": form, "confirm": [], "reason": null, "attachments": [], "observed_at": null})
 }
 
 /// The same form with one number replaced, given by JSON pointer.
-#[must_use]
 pub fn with(form: &Value, pointer: &str, number: u32) -> Value {
     let mut changed = form.clone();
     *changed.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer} in a form")) = json!(number);
@@ -45,7 +42,6 @@ pub fn with(form: &Value, pointer: &str, number: u32) -> Value {
 }
 
 /// Votes of a form in ballot order.
-#[must_use]
 pub fn votes(form: &Value) -> [u64; 3] {
     OPTIONS.map(|option| form["votes"][option].as_u64().unwrap_or_default())
 }

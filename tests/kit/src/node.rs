@@ -172,20 +172,17 @@ server_key = "tls/server-key.pem"
     }
 
     /// Its settings file.
-    #[must_use]
     pub fn settings(&self) -> PathBuf {
         self.dir.join("rakit.toml")
     }
 
     /// The command line that starts it, beginning with the program.
-    #[must_use]
     pub fn command(&self) -> [String; 4] {
         let text = |path: &Path| path.display().to_string();
         [text(&self.program), "serve".to_owned(), "--config".to_owned(), text(&self.settings())]
     }
 
     /// The `rakit join` command for this node.
-    #[must_use]
     pub fn join(&self, invitation: &Path) -> tokio::process::Command {
         let mut join = command::rakit(&self.program, ["join", "--host", "127.0.0.1"]);
         join.arg("--invitation").arg(invitation).arg("--config").arg(self.settings());

@@ -31,7 +31,6 @@ impl Process {
     }
 
     /// Its PID.
-    #[must_use]
     pub fn id(&self) -> u32 {
         self.0.id()
     }
@@ -42,7 +41,6 @@ impl Process {
     }
 
     /// Whether a signal has stopped all its threads.
-    #[must_use]
     pub fn is_stopped(&self) -> bool {
         let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         matches!(waitid(WaitId::Pid(Pid::from_child(&self.0)), options), Ok(Some(_)))
@@ -63,7 +61,6 @@ impl Drop for Process {
 }
 
 /// The last lines of a log, indented after the first; empty if it cannot be read.
-#[must_use]
 pub fn last_lines(log: &Path, count: usize) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();

@@ -26,7 +26,6 @@ pub struct Gateway {
 
 impl Gateway {
     /// The command with the cluster's nodes, the account's name, a listener and further flags.
-    #[must_use]
     pub fn command(cluster: &Cluster, (username, password): (&str, &str), flags: &[&str]) -> Command {
         let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
         command.arg(path_of("rakit")).args(["sms", "--username", username]);
@@ -66,7 +65,6 @@ impl Gateway {
     }
 
     /// The standard error of this gateway and of earlier ones.
-    #[must_use]
     pub fn log(&self) -> String {
         fs::read_to_string(&self.log).unwrap()
     }

@@ -36,7 +36,6 @@ pub struct Sheet {
 }
 
 /// The environment that turns SMS on at a node.
-#[must_use]
 pub fn environment() -> Vec<(String, String)> {
     vec![("RAKIT_SMS_NUMBERS".to_owned(), NUMBER.to_owned())]
 }
@@ -67,7 +66,6 @@ pub async fn officer(cluster: &Cluster, username: &str, scope: &str) -> Sheet {
 }
 
 /// The 16 digits of an account's printed code.
-#[must_use]
 pub fn printed_code(number: u64, username: &str, code: &str) -> String {
     let mut key = Sha256::digest(format!("{username}\0{}", code.replace('-', ""))).to_vec();
     key.resize(64, 0);

@@ -21,7 +21,6 @@ pub struct Modem {
 
 impl Modem {
     /// Starts the daemon in a new folder below `parent`.
-    #[must_use]
     pub fn start(parent: &Path) -> Self {
         let folder = parent.join("gammu");
         for name in ["phone/sms/1", "spool/inbox", "spool/outbox", "spool/sent", "spool/error"] {
@@ -41,7 +40,6 @@ impl Modem {
     }
 
     /// The gateway's flags for this modem.
-    #[must_use]
     pub fn flags(&self) -> [&str; 2] {
         ["--gammu", &self.spool]
     }
@@ -65,7 +63,6 @@ impl Modem {
     }
 
     /// The texts that the phone has sent to a number such as `+62812...`, oldest first.
-    #[must_use]
     pub fn sent(&self, recipient: &str) -> Vec<String> {
         let files = fs::read_dir(self.folder.join("spool/sent")).unwrap().map(|entry| entry.unwrap().path());
         let mut files: Vec<PathBuf> =

@@ -41,7 +41,6 @@ pub struct ClientSettings {
 
 impl ClientSettings {
     /// Settings that survive a leader change: 30 s per call, 7 s per attempt, backoff from 50 ms to 2 s.
-    #[must_use]
     pub const fn new(endpoints: Vec<String>) -> Self {
         Self {
             endpoints,
@@ -107,7 +106,6 @@ pub enum ClientError {
 
 impl ClientError {
     /// The stable code of a refusal.
-    #[must_use]
     pub fn code(&self) -> Option<&str> {
         match self {
             Self::Refused(problem) => Some(&problem.code),
@@ -131,7 +129,6 @@ pub struct Client<T: Transport> {
 
 impl Call {
     /// A call without a body.
-    #[must_use]
     pub fn new(method: Method, path: impl Into<String>) -> Self {
         Self { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new(), attempt_ms: None }
     }
@@ -175,7 +172,6 @@ impl Call {
 
 impl<T: Transport> Client<T> {
     /// A client over a transport.
-    #[must_use]
     pub fn new(transport: Arc<T>, settings: ClientSettings) -> Self {
         let draining_until_ms = settings.endpoints.iter().map(|_| AtomicU64::new(0)).collect();
         let (preferred, token) = (AtomicUsize::new(0), RwLock::new(None));
@@ -194,7 +190,6 @@ impl<T: Transport> Client<T> {
     }
 
     /// The bearer token in use.
-    #[must_use]
     pub fn token(&self) -> Option<String> {
         self.token.read().unwrap_or_else(std::sync::PoisonError::into_inner).clone()
     }

@@ -31,7 +31,6 @@ pub fn new() -> Result<String, Problem> {
 
 /// Derives an account's code from a request, so that a retry yields the same code. Without the secret it is as hard to
 /// guess as a random code.
-#[must_use]
 pub fn derived(secret: &str, request: &[u8], username: &str) -> String {
     let mut hash = Sha256::new();
     for part in [b"rakit code".as_slice(), secret.as_bytes(), request, username.as_bytes()] {
@@ -62,7 +61,6 @@ fn printed(bytes: [u8; CODE_BYTES]) -> String {
 
 /// The stored digest of a code. Ignores case, spaces and hyphens, and reads O as 0, I and L as 1. `None` if the text is
 /// not a code.
-#[must_use]
 pub fn digest(username: &str, text: &str) -> Option<[u8; 32]> {
     if text.len() > TEXT_BYTES_MAX {
         return None;

@@ -29,7 +29,6 @@ impl OperatorRole {
     pub const ALL: [Self; 3] = [Self::Viewer, Self::Backup, Self::Admin];
 
     /// Its name in certificates and on the command line.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Viewer => "viewer",
@@ -39,13 +38,11 @@ impl OperatorRole {
     }
 
     /// The role of that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
     /// The lowest role that may send this request.
-    #[must_use]
     pub fn needed_for(method: &Method, path: &str) -> Self {
         const VIEWS: [&str; 7] = [
             "cluster",

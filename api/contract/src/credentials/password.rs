@@ -31,7 +31,6 @@ pub fn hash(password: &str) -> Result<String, HashError> {
 }
 
 /// Checks a password against a PHC string. Takes tens of milliseconds of CPU time.
-#[must_use]
 pub fn matches(password: &str, hash: &str) -> bool {
     PasswordHash::new(hash).is_ok_and(|parsed| argon2().verify_password(password.as_bytes(), &parsed).is_ok())
 }
@@ -45,7 +44,6 @@ pub fn is_weak(hash: &str) -> bool {
 }
 
 /// Whether an account may store this hash: argon2id in PHC form, within the node's cost limits.
-#[must_use]
 pub fn hash_allowed(text: &str) -> bool {
     if text.len() > HASH_BYTES_MAX {
         return false;

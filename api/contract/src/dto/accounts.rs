@@ -170,7 +170,6 @@ body! {
 
 impl AccountEntry {
     /// The wire shape of an account.
-    #[must_use]
     pub fn of(account: &account::Account) -> Self {
         let code = match &account.code {
             None => "none",
@@ -192,7 +191,6 @@ impl AccountEntry {
 
 impl SessionEntry {
     /// The wire shape of a session.
-    #[must_use]
     pub fn of(session: &account::Session, account: &account::Account) -> Self {
         let address = session.address.map(|bytes| std::net::Ipv6Addr::from(bytes).to_canonical().to_string());
         Self {

@@ -149,7 +149,6 @@ pub struct Closure {
 
 impl Closure {
     /// Why a station is closed.
-    #[must_use]
     pub fn of_station(withdrawal: Withdrawal) -> Self {
         Self {
             cause: withdrawal.name().to_owned(),
@@ -158,7 +157,6 @@ impl Closure {
     }
 
     /// A region that was dissolved into `successor`.
-    #[must_use]
     pub fn of_region(successor: RegionCode) -> Self {
         Self { cause: "dissolved".to_owned(), successor: Some(successor.to_string()) }
     }

@@ -144,7 +144,6 @@ fn keys(list: &BodyField<'_>) -> Option<Vec<RequestKey>> {
 }
 
 /// Reads a key: a UUID in its usual form with hyphens.
-#[must_use]
 pub fn parse_key(text: &str) -> Option<RequestKey> {
     if text.len() != 36 {
         return None;

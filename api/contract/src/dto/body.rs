@@ -86,7 +86,6 @@ pub fn parse(bytes: &[u8]) -> Result<Value, Problem> {
 
 /// Canonical JSON: keys in byte order, no white space. Equal bodies give equal text, except for fractions and numbers
 /// beyond 64 bits, which no endpoint accepts.
-#[must_use]
 pub fn canonical(value: &Value) -> String {
     let mut text = String::new();
     write_canonical(value, &mut text);
@@ -126,7 +125,6 @@ fn write_canonical(value: &Value, text: &mut String) {
 }
 
 /// Escapes a key for use in a JSON pointer.
-#[must_use]
 pub fn escape(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
 }

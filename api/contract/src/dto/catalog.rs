@@ -118,7 +118,6 @@ pub struct Ballot<'c> {
 }
 
 /// The ballots of a region: the president, the elections, then other contests.
-#[must_use]
 pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
     let elections =
         KINDS.iter().filter_map(|kind| catalog.elections().find(|election| election.kind() == kind));
@@ -145,7 +144,6 @@ pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
 
 impl BallotChoices {
     /// Lists the ballots of a region.
-    #[must_use]
     pub fn of(catalog: &Catalog, region: RegionCode) -> Self {
         let choice = |ballot: Ballot<'_>| BallotChoice {
             id: ballot.contest.id.to_string(),
@@ -159,7 +157,6 @@ impl BallotChoices {
 
 /// The sort key for choosing the default contest, from its region and kind. The lowest key wins: the widest region,
 /// then the presidential contest. Callers break ties by contest ID.
-#[must_use]
 pub fn default_rank(region: RegionCode, kind: &str) -> (Level, bool) {
     (region.level(), kind != "ppwp")
 }

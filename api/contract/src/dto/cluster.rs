@@ -230,7 +230,6 @@ pub struct HashPoints {
 
 impl Cluster {
     /// The responding node's own member entry.
-    #[must_use]
     pub fn own(&self) -> Option<&Member> {
         self.nodes.iter().find(|member| member.id == self.node)
     }

@@ -205,7 +205,6 @@ impl ComplaintRequest {
 }
 
 /// The box that a JSON pointer into the form names.
-#[must_use]
 pub fn field_at(named: &str, contest: &Contest) -> Option<Field> {
     let fixed = (0_u16..).zip(Field::FIXED).map(|(number, _)| Field(number));
     let votes = (0..contest.options.len()).filter_map(Field::votes);
@@ -233,7 +232,6 @@ impl From<&ComplaintReceipt> for ComplaintTaken {
 
 impl ComplaintEntry {
     /// A complaint about a form of a contest.
-    #[must_use]
     pub fn of(number: u32, complaint: &Complaint, contest: &Contest) -> Self {
         Self {
             contest: contest.id.to_string(),

@@ -139,7 +139,6 @@ pub struct DisqualifiedOption {
 
 impl DisqualifiedOption {
     /// The disqualified options of a contest.
-    #[must_use]
     pub fn all(contest: &contest::Contest) -> Vec<Self> {
         let wire = |mark: &Disqualification| Self {
             contest: contest.id.to_string(),
@@ -150,7 +149,6 @@ impl DisqualifiedOption {
     }
 
     /// The mark in its contest.
-    #[must_use]
     pub fn into_mark(self) -> Disqualification {
         Disqualification { option: self.option, reason: self.reason }
     }
@@ -158,7 +156,6 @@ impl DisqualifiedOption {
 
 impl Contest {
     /// The wire shape of a contest.
-    #[must_use]
     pub fn of(contest: &contest::Contest) -> Self {
         Self {
             id: contest.id.to_string(),
@@ -206,7 +203,6 @@ pub fn parse_definition(value: &Value, pointer: &str) -> Result<contest::Contest
 }
 
 /// Whether a definition is a stored contest with its names cleaned. Releases up to 0.3.0 stored names as they came.
-#[must_use]
 pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> bool {
     let cleaned = parse_definition(&serde_json::json!(Contest::of(stored)), "");
     cleaned.is_ok_and(|cleaned| cleaned == *definition)

@@ -87,7 +87,6 @@ pub struct StoredEarlier {
 
 impl StoredEarlier {
     /// The wire shape of a result.
-    #[must_use]
     pub fn of(result: EarlierResult) -> Self {
         let contestant =
             |Contestant { name, votes, number_now }| EarlierContestant { name, votes, number_now };

@@ -43,7 +43,6 @@ pub struct Epoch {
 
 impl Epochs {
     /// Converts epoch records to the wire type.
-    #[must_use]
     pub fn of(records: Vec<(u64, EpochRecord)>) -> Self {
         let epoch = |(epoch, record): (u64, EpochRecord)| Epoch {
             epoch,

@@ -48,7 +48,6 @@ pub struct Subject<'a> {
 }
 
 /// The JSON pointer of a box in the form.
-#[must_use]
 pub fn pointer(field: Field, contest: &Contest) -> String {
     if let Some(fixed) = field.fixed_pointer() {
         return fixed.to_owned();
@@ -59,7 +58,6 @@ pub fn pointer(field: Field, contest: &Contest) -> String {
 
 impl Flag {
     /// Converts a flag to its wire type, with its message.
-    #[must_use]
     pub fn of(flag: &rules::Flag, subject: Subject<'_>) -> Self {
         Self {
             rule: flag.rule.to_string(),
@@ -70,7 +68,6 @@ impl Flag {
     }
 
     /// Converts all flags of a form.
-    #[must_use]
     pub fn all(flags: &[rules::Flag], subject: Subject<'_>) -> Vec<Self> {
         flags.iter().map(|flag| Self::of(flag, subject)).collect()
     }

@@ -82,13 +82,11 @@ pub struct Votes(pub Vec<(String, u64)>);
 
 impl Votes {
     /// The count of an option.
-    #[must_use]
     pub fn of(&self, option: &str) -> Option<u64> {
         self.0.iter().find(|(id, _)| id == option).map(|(_, votes)| *votes)
     }
 
     /// The count at a position; 0 beyond the end.
-    #[must_use]
     pub fn at(&self, position: usize) -> u64 {
         self.0.get(position).map_or(0, |(_, votes)| *votes)
     }
@@ -99,13 +97,11 @@ impl Votes {
     }
 
     /// The sum of all counts.
-    #[must_use]
     pub fn sum(&self) -> u64 {
         self.counts().fold(0, u64::saturating_add)
     }
 
     /// Pairs counts with the contest's options, in order. Options without a count get 0.
-    #[must_use]
     pub fn named(contest: &Contest, counts: impl IntoIterator<Item = u64>) -> Self {
         let mut counts = counts.into_iter();
         let named = contest.options.iter().map(|option| (option.id.clone(), counts.next().unwrap_or(0)));
@@ -189,7 +185,6 @@ impl From<form::People> for People {
 
 impl Form {
     /// The wire shape of a stored form.
-    #[must_use]
     pub fn of(form: &form::Form, contest: &Contest) -> Self {
         Self {
             registered: form.registered.map(People::from),

@@ -108,7 +108,6 @@ impl JoinStep {
     pub const HEADER: &str = "rakit-join";
 
     /// Value of the header.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Asking => "asking",
@@ -117,7 +116,6 @@ impl JoinStep {
     }
 
     /// The step of that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         [Self::Asking, Self::Installed].into_iter().find(|step| step.name() == name)
     }

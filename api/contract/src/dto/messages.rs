@@ -11,7 +11,6 @@ use super::text::grouped;
 use crate::error::FieldError;
 
 /// The message for a rule that a form breaks.
-#[must_use]
 pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
     let form = subject.form;
     match flag.rule.number() {
@@ -247,7 +246,6 @@ fn same_elsewhere(flag: &rules::Flag) -> String {
 }
 
 /// Field errors for form values that cannot be a correct copy of the paper.
-#[must_use]
 pub fn form_problems(problems: &[FormProblem], subject: Subject<'_>) -> Vec<FieldError> {
     problems.iter().map(|problem| form_problem(*problem, subject)).collect()
 }

@@ -66,14 +66,12 @@ pub fn moved(outcome: &Outcome) -> Result<Moved, Problem> {
 }
 
 /// The problem for an outcome that does not match its command. This is a bug.
-#[must_use]
 pub fn unexpected(outcome: &Outcome) -> Problem {
     tracing::error!(?outcome, "outcome does not match its command; this is a bug");
     Problem::new(Code::Internal)
 }
 
 /// Converts a refusal to a problem, with details from the form.
-#[must_use]
 pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     match refusal {

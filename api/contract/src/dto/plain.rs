@@ -228,7 +228,6 @@ fn object<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Option<T> {
 
 impl<'a> PlainBody<'a> {
     /// Reads the body of `PUT /tallies`.
-    #[must_use]
     pub fn of_put(bytes: &'a [u8]) -> Option<Self> {
         object(bytes).filter(|body: &Self| {
             let texts = [&body.key, &body.contest, &body.station];
@@ -238,7 +237,6 @@ impl<'a> PlainBody<'a> {
     }
 
     /// Reads the items of `POST /batches`.
-    #[must_use]
     pub fn of_batch(bytes: &'a [u8]) -> Option<Vec<(PlainTarget<'a>, Self)>> {
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
@@ -257,7 +255,6 @@ impl<'a> PlainBody<'a> {
     }
 
     /// The submission, and the text that [`super::body::canonical`] gives for the same JSON.
-    #[must_use]
     pub fn read(&self, contest: &Contest) -> Option<(Submission, String)> {
         let mut rules = self.confirm.value().into_iter().flatten();
         let attachments = self.attachments.value().into_iter().flatten();

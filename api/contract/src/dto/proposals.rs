@@ -9,7 +9,6 @@ use super::flags::{Proposal, Subject, pointer};
 use super::text::grouped;
 
 /// All repairs of a form, the likeliest first.
-#[must_use]
 pub(crate) fn proposals(subject: Subject<'_>) -> Vec<Proposal> {
     let Subject { form, contest, station } = subject;
     let worded = |repair: Repair| Proposal {

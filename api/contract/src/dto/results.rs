@@ -156,7 +156,6 @@ pub struct ResultStationLine {
 
 impl ResultStationLine {
     /// Its name, with the kind of its last irregular count.
-    #[must_use]
     pub fn label(&self) -> String {
         let marked = |kind| format!("{} ({})", self.name, crate::words::count_kind_words(Some(kind)));
         self.count_kind.as_deref().map_or_else(|| self.name.clone(), marked)
@@ -165,7 +164,6 @@ impl ResultStationLine {
 
 impl ResultChild {
     /// The kind of a station's last irregular count.
-    #[must_use]
     pub fn count_kind(&self) -> Option<&str> {
         match self {
             Self::Region(_) => None,
@@ -176,7 +174,6 @@ impl ResultChild {
 
 impl ResultsPage {
     /// A child's label: its name, plus its code if a sibling has the same name.
-    #[must_use]
     pub fn label(&self, line: &ResultRegionLine) -> String {
         let namesake = |child: &ResultChild| matches!(child, ResultChild::Region(other) if other.code != line.code && other.name.eq_ignore_ascii_case(&line.name));
         if self.children.iter().any(namesake) {
@@ -189,7 +186,6 @@ impl ResultsPage {
 
 impl Totals {
     /// Converts stored totals to the wire type, with every option present.
-    #[must_use]
     pub fn of(totals: &aggregate::Totals, contest: &Contest) -> Self {
         Self {
             votes: Votes::named(contest, totals.votes.iter().copied()),
@@ -205,13 +201,11 @@ impl Totals {
     }
 
     /// The totals of one counted form.
-    #[must_use]
     pub fn of_form(form: &Form, contest: &Contest) -> Self {
         Self::of(&aggregate::Totals::of(form), contest)
     }
 
     /// The votes that count for shares and seats.
-    #[must_use]
     pub fn counted(&self) -> &Votes {
         self.counted_votes.as_ref().unwrap_or(&self.votes)
     }
@@ -219,7 +213,6 @@ impl Totals {
 
 impl Progress {
     /// Compares the forms received with the stations that take part.
-    #[must_use]
     pub fn of(coverage: &Coverage, aggregate: Option<&Aggregate>) -> Self {
         let empty = Aggregate::default();
         let kept = aggregate.unwrap_or(&empty);

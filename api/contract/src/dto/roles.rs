@@ -19,7 +19,6 @@ impl NodeRole {
     pub const ALL: [Self; 3] = [Self::Voter, Self::Learner, Self::Edge];
 
     /// The name in JSON.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Voter => "voter",
@@ -45,7 +44,6 @@ pub enum DiskState {
 
 impl DiskState {
     /// The name in JSON.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Plenty => "plenty",

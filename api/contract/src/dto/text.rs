@@ -6,7 +6,6 @@ use tally::region::StationCode;
 use tally::station::{Station, StationKind};
 
 /// A time as RFC 3339 in UTC with milliseconds.
-#[must_use]
 pub fn time(at: LogTime) -> String {
     let millisecond = i64::try_from(at.0).unwrap_or(i64::MAX);
     jiff::Timestamp::from_millisecond(millisecond)
@@ -14,7 +13,6 @@ pub fn time(at: LogTime) -> String {
 }
 
 /// Formats a time in an Indonesian zone, as `2024-02-14 15:40:00`. `None` if it is outside the calendar's range.
-#[must_use]
 pub fn local_seconds(at: LogTime, zone: Zone) -> Option<String> {
     let timestamp = jiff::Timestamp::from_millisecond(i64::try_from(at.0).ok()?).ok()?;
     let offset = jiff::tz::Offset::from_hours(i8::try_from(zone.hours()).ok()?).ok()?;
@@ -22,20 +20,17 @@ pub fn local_seconds(at: LogTime, zone: Zone) -> Option<String> {
 }
 
 /// Parses an RFC 3339 time; `None` if invalid or before 1970.
-#[must_use]
 pub fn parse_time(text: &str) -> Option<LogTime> {
     let timestamp: jiff::Timestamp = text.parse().ok()?;
     u64::try_from(timestamp.as_millisecond()).ok().map(LogTime)
 }
 
 /// A day as `YYYY-MM-DD`.
-#[must_use]
 pub fn day(day: Day) -> String {
     day.to_string()
 }
 
 /// Parses `YYYY-MM-DD`; `None` if invalid or before 1970.
-#[must_use]
 pub fn parse_day(text: &str) -> Option<Day> {
     let date: jiff::civil::Date = text.parse().ok().filter(|_| text.len() == 10)?;
     let since = date.since(jiff::civil::Date::constant(1970, 1, 1)).ok()?;
@@ -43,7 +38,6 @@ pub fn parse_day(text: &str) -> Option<Day> {
 }
 
 /// Reads hexadecimal digits of exactly `N` bytes, lower case.
-#[must_use]
 pub fn parse_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let digits = text.as_bytes();
     if digits.len() != N.checked_mul(2)? {
@@ -66,7 +60,6 @@ pub fn parse_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
 }
 
 /// A station's display name: its custom name, or its kind and number.
-#[must_use]
 pub fn station_name(station: &Station) -> String {
     station.name.clone().unwrap_or_else(|| numbered_name(station.kind, station.code))
 }
@@ -83,7 +76,6 @@ pub(crate) fn numbered_name(kind: StationKind, code: StationCode) -> String {
 }
 
 /// A number with a dot between thousands, as Indonesians write it.
-#[must_use]
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len().saturating_add(digits.len() / 3));

@@ -61,7 +61,6 @@ impl Code {
     ];
 
     /// The HTTP status.
-    #[must_use]
     pub const fn status(self) -> StatusCode {
         match self {
             Self::BadRequest => StatusCode::BAD_REQUEST,
@@ -88,7 +87,6 @@ impl Code {
     }
 
     /// The code on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::BadRequest => "bad-request",
@@ -118,13 +116,11 @@ impl Code {
     }
 
     /// The code with that name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|code| code.name() == name)
     }
 
     /// Whether the same request may succeed later without being changed.
-    #[must_use]
     pub const fn retryable(self) -> bool {
         match self {
             Self::TooManyRequests
@@ -154,7 +150,6 @@ impl Code {
     }
 
     /// Short summary of the error.
-    #[must_use]
     pub const fn title(self) -> &'static str {
         match self {
             Self::BadRequest => "Permintaan tidak sah",
@@ -184,7 +179,6 @@ impl Code {
     }
 
     /// Advice on what the caller should do next.
-    #[must_use]
     pub const fn advice(self) -> &'static str {
         match self {
             Self::BadRequest => "Perbaiki permintaan menurut daftar kesalahan, lalu kirim lagi.",
@@ -230,7 +224,6 @@ impl Code {
     }
 
     /// Minimum wait before a retry, in seconds, if the code has one.
-    #[must_use]
     pub const fn retry_after_s(self) -> Option<u32> {
         match self {
             Self::TooManyRequests => Some(60),

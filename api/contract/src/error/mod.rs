@@ -110,7 +110,6 @@ pub struct ProblemBody {
 
 impl Problem {
     /// A problem with the code's default text.
-    #[must_use]
     pub fn new(code: Code) -> Self {
         Self {
             code,
@@ -124,7 +123,6 @@ impl Problem {
     }
 
     /// A problem with a specific detail.
-    #[must_use]
     pub fn with_detail(code: Code, message: Message) -> Self {
         let mut problem = Self::new(code);
         problem.explain(message);
@@ -137,13 +135,11 @@ impl Problem {
     }
 
     /// A problem with one field error.
-    #[must_use]
     pub fn wrong(pointer: impl Into<String>, message: Message) -> Self {
         Self::wrong_places(vec![FieldError::new(pointer, message)])
     }
 
     /// An unacceptable form or file. The message is both the detail and a field error.
-    #[must_use]
     pub fn invalid_form(pointer: &str, message: Message) -> Self {
         let mut problem = Self::with_detail(Code::InvalidForm, message.clone());
         problem.extra.errors = Some(vec![FieldError::new(pointer, message)]);
@@ -151,7 +147,6 @@ impl Problem {
     }
 
     /// A problem with several field errors.
-    #[must_use]
     pub fn wrong_places(errors: Vec<FieldError>) -> Self {
         let mut problem = Self::new(Code::BadRequest);
         problem.extra.errors = Some(errors);
@@ -159,7 +154,6 @@ impl Problem {
     }
 
     /// The JSON body of the problem.
-    #[must_use]
     pub fn body(&self, request_id: &str) -> ProblemBody {
         ProblemBody {
             kind: format!("urn:rakit:problem:{}", self.code.name()),
@@ -174,7 +168,6 @@ impl Problem {
     }
 
     /// The complete HTTP response.
-    #[must_use]
     pub fn respond(&self, request_id: &str) -> Response<Body> {
         let body = serde_json::to_vec(&self.body(request_id)).unwrap_or_default();
         let mut response = Response::new(Body::from(body));
@@ -201,7 +194,6 @@ impl Problem {
     }
 
     /// Converts a refusal to a problem. Callers that know the form add the flag messages.
-    #[must_use]
     pub fn of_refusal(refusal: &Refusal) -> Self {
         let code = Code::parse(refusal.code()).unwrap_or(Code::Internal);
         let mut problem = Self::new(code);

@@ -11,7 +11,6 @@ use crate::words::role_words;
 
 /// Its columns. The Indonesian names are those of the back office's list of accounts, whose `Kata sandi`
 /// says only whether there is a password.
-#[must_use]
 pub fn shape() -> Shape {
     let columns = vec![
         Column::required(&["username", "akun", "nama_akun"]),
@@ -40,7 +39,6 @@ pub struct AccountRow {
 
 impl AccountRow {
     /// Its definition, without a code.
-    #[must_use]
     pub fn entry(&self) -> AccountEntry {
         AccountEntry {
             username: self.username.clone(),
@@ -80,7 +78,6 @@ impl AccountList {
     }
 
     /// The account with this name.
-    #[must_use]
     pub fn get(&self, username: &str) -> Option<&AccountRow> {
         self.rows.get(self.positions.get(username)?.0)
     }

@@ -20,7 +20,6 @@ pub struct BoxColumn {
 pub const LEADING_BOXES: usize = 22;
 
 /// All boxes in the order of the paper: [`LEADING_BOXES`], the votes, then valid, invalid and total.
-#[must_use]
 pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
     let single = |name: &str, heading: &str| BoxColumn {
         name: name.to_owned(),
@@ -62,7 +61,6 @@ pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
 }
 
 /// A table of forms: the station, then each of [`boxes`]. Only station and votes are required.
-#[must_use]
 pub fn shape(options: &[ContestOption]) -> Shape {
     let column = |column: BoxColumn| Column {
         required: column.name.starts_with("votes."),

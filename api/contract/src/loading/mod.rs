@@ -15,7 +15,6 @@ pub use comparison::{Change, Comparison};
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 /// The table of constituencies.
-#[must_use]
 pub fn constituencies_shape() -> Shape {
     let required =
         ["kode_dapil", "jenis_dapil", "nama_dapil", "kode_wilayah"].map(|name| Column::required(&[name]));
@@ -24,7 +23,6 @@ pub fn constituencies_shape() -> Shape {
 }
 
 /// The table of parties.
-#[must_use]
 pub fn parties_shape() -> Shape {
     let columns = vec![
         Column::required(&["nomor_urut", "no_urut"]),
@@ -35,7 +33,6 @@ pub fn parties_shape() -> Shape {
 }
 
 /// The candidate list.
-#[must_use]
 pub fn candidates_shape() -> Shape {
     let columns = vec![
         Column::required(&["kode_dapil"]),
@@ -82,7 +79,6 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
 }
 
 /// The fault of a row that repeats an earlier row's key with different values.
-#[must_use]
 pub fn repeated(row: &table::Row, first_line: u64) -> Fault {
     row.fault(
         0,

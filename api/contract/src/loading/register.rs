@@ -24,7 +24,6 @@ const LEVEL_COLUMNS: [(Level, [&str; 2]); 4] = [
 ];
 
 /// The columns of a table of regions.
-#[must_use]
 pub fn regions_shape() -> Shape {
     let columns = vec![
         Column::required(&["kode", "code", "kode_wilayah"]),
@@ -37,7 +36,6 @@ pub fn regions_shape() -> Shape {
 }
 
 /// The columns of a table of stations. Exports of results have them too.
-#[must_use]
 pub fn stations_shape() -> Shape {
     let mut columns = vec![
         Column::required(&["code", "station", "kode_tps", "kode"]),
@@ -95,7 +93,6 @@ pub fn station_code(row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
 
 impl Register {
     /// The number of regions and of stations.
-    #[must_use]
     pub fn size(&self) -> (usize, usize) {
         (self.regions.len(), self.stations.len())
     }

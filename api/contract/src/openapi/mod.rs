@@ -208,7 +208,6 @@ pub struct Line {
 }
 
 /// The calls in three groups: public, for accounts, and for operators.
-#[must_use]
 pub fn lines() -> [Vec<Line>; 3] {
     let mut lines = [Vec::new(), Vec::new(), Vec::new()];
     let [open, guarded, operators] = &mut lines;
@@ -240,7 +239,6 @@ pub fn lines() -> [Vec<Line>; 3] {
 }
 
 /// The description of all three listeners.
-#[must_use]
 pub fn description() -> OpenApi {
     let mut paths = PathsBuilder::new();
     for call in all() {

@@ -126,7 +126,6 @@ pub struct Freshness {
 impl Freshness {
     /// The age of a view's data: the current age if the view is at the current index, otherwise the age from the
     /// confirmation that it was pinned with.
-    #[must_use]
     pub fn age_of(&self, index: u64, confirmed: ConfirmationTime) -> i64 {
         if index == self.index { self.leader_age_ms } else { confirmed.age_ms() }
     }
@@ -146,7 +145,6 @@ impl ConfirmationTime {
     }
 
     /// Milliseconds since then; `-1` for never.
-    #[must_use]
     pub fn age_ms(self) -> i64 {
         self.0.map_or(-1, |at| i64::try_from(at.elapsed().as_micros().div_ceil(1_000)).unwrap_or(i64::MAX))
     }

@@ -70,13 +70,11 @@ pub struct ExportError(pub(crate) String);
 
 impl Value {
     /// Whether the value is right-aligned, like counts.
-    #[must_use]
     pub const fn numeric(&self) -> bool {
         matches!(self, Self::Count(_) | Self::Unknown)
     }
 
     /// The value formatted for display.
-    #[must_use]
     pub fn shown(&self) -> String {
         match self {
             Self::Text(text) => text.clone(),
@@ -109,7 +107,6 @@ impl Shape {
     pub const ALL: [(Self, &'static str); 3] = [(Self::Csv, "csv"), (Self::Xlsx, "xlsx"), (Self::Pdf, "pdf")];
 
     /// Parses a format name.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|(_, name)| *name == text).map(|(shape, _)| shape)
     }

@@ -107,20 +107,17 @@ pub struct Page {
 
 impl Page {
     /// Creates an uncompressed page.
-    #[must_use]
     pub fn plain(kind: Kind, body: Bytes) -> Self {
         Self { gzip: None.into(), brotli: None.into(), ..Self::of(kind, body.into(), 0) }
     }
 
     /// Creates a page with gzip and Brotli variants. A variant that is not smaller is omitted.
-    #[must_use]
     pub fn compressed(kind: Kind, body: Bytes) -> Self {
         Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY)
     }
 
     /// Creates a page with a gzip variant. [`Self::compress`] adds Brotli at its highest quality, which is too slow for a
     /// request to wait for. For files compressed once per process.
-    #[must_use]
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY_MAX);
         page.gzip();
@@ -163,13 +160,11 @@ impl Page {
     }
 
     /// Whether any encoding has been made.
-    #[must_use]
     pub fn is_compressed(&self) -> bool {
         self.gzip.get().is_some() || self.brotli.get().is_some()
     }
 
     /// Approximate memory use, in bytes. An encoding that is not made yet counts as a quarter of the page.
-    #[must_use]
     pub fn size(&self) -> usize {
         let size = |variant: &Variant| {
             variant.body.size().saturating_add(variant.whole.len()).saturating_add(variant.unchanged.len())
@@ -196,13 +191,11 @@ impl Page {
     }
 
     /// The uncompressed body.
-    #[must_use]
     pub fn body(&self) -> &Bytes {
         self.identity.body.bytes()
     }
 
     /// Answers a GET or HEAD request, with 304 if `If-None-Match` matches.
-    #[must_use]
     pub fn respond(&self, method: &Method, request: &HeaderMap) -> Response<Full<Bytes>> {
         let variant = self.variant_for(request);
         let fresh = request
@@ -324,7 +317,6 @@ fn head(status: &str, headers: &HeaderMap, length: Option<usize>) -> Bytes {
 }
 
 /// Whether an `Accept-Encoding` value allows gzip.
-#[must_use]
 pub fn accepts_gzip(value: &[u8]) -> bool {
     encoding::accepted([value]).gzip
 }

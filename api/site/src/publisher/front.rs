@@ -36,7 +36,6 @@ pub struct Front<S> {
 
 impl<S> Front<S> {
     /// Wraps `routes` with the publisher's pages.
-    #[must_use]
     pub const fn new(publisher: Arc<Publisher>, routes: S) -> Self {
         Self { publisher, routes }
     }

@@ -55,7 +55,6 @@ const REST_FACTOR: u32 = 3;
 const BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Parses a path and query as a request would. For the fuzz targets.
-#[must_use]
 pub fn look_up(path: &str, query: Option<&str>) -> bool {
     source::Source::parse(path).is_some_and(|source| source.bypasses_cache(query))
 }
@@ -77,7 +76,6 @@ pub struct Publisher {
 
 impl Publisher {
     /// Creates an empty publisher. [`Self::run`] fills it.
-    #[must_use]
     pub fn new(queries: Arc<dyn Queries>) -> Arc<Self> {
         let node = queries.freshness().node;
         Arc::new(Self {
@@ -95,26 +93,22 @@ impl Publisher {
     }
 
     /// Whether the top pages are rendered. `/readyz/public` depends on this.
-    #[must_use]
     pub fn ready(&self) -> bool {
         self.ready.load(Ordering::Acquire)
     }
 
     /// The number of cached pages and their size in bytes.
-    #[must_use]
     pub fn kept(&self) -> (usize, usize) {
         let snapshot = self.snapshot.load();
         (snapshot.pages.len(), snapshot.bytes)
     }
 
     /// Cache hits so far.
-    #[must_use]
     pub fn hits(&self) -> u64 {
         self.hits.load(Ordering::Relaxed)
     }
 
     /// The poll interval suggested to clients, in milliseconds.
-    #[must_use]
     pub fn next_poll_ms(&self) -> u32 {
         self.next_poll_ms.load(Ordering::Relaxed)
     }
@@ -125,7 +119,6 @@ impl Publisher {
     }
 
     /// Number of regions with event stream subscribers.
-    #[must_use]
     pub fn followed(&self) -> usize {
         self.feeds.len()
     }

@@ -134,7 +134,6 @@ impl Source {
 
 /// Whether the query has a parameter with one of `names`, percent-encoded or not. Values and other parameters are
 /// ignored.
-#[must_use]
 pub fn has_parameter(query: &str, names: &[&str]) -> bool {
     let written = |pair: &str| {
         let name = pair.split('=').next().unwrap_or_default();

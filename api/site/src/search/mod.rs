@@ -42,7 +42,6 @@ const REST_MAX: Duration = Duration::from_secs(5);
 const VILLAGES_MAX: usize = 200;
 
 /// The number of search terms in a query. For the fuzz targets.
-#[must_use]
 pub fn words_of(text: &str) -> usize {
     Query::read(text).words.len()
 }

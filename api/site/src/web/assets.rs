@@ -119,7 +119,6 @@ pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
 });
 
 /// All files.
-#[must_use]
 pub(super) fn all() -> [&'static Asset; 11] {
     [
         &STYLE,

@@ -86,7 +86,6 @@ fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> Co
 }
 
 /// The label of a complaint kind.
-#[must_use]
 pub(super) const fn kind_words(kind: ComplaintKind) -> &'static str {
     match kind {
         ComplaintKind::WrongNumber => "Angka salah",
@@ -97,7 +96,6 @@ pub(super) const fn kind_words(kind: ComplaintKind) -> &'static str {
 }
 
 /// The label of a verdict.
-#[must_use]
 pub(super) const fn verdict_words(verdict: ComplaintVerdict) -> &'static str {
     match verdict {
         ComplaintVerdict::Accepted => "Laporan benar",

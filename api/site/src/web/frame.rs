@@ -27,7 +27,6 @@ pub struct Conditions {
 
 impl Conditions {
     /// The conditions of a node at low load whose last leader contact was `leader_age_ms` ago.
-    #[must_use]
     pub const fn quiet(leader_age_ms: i64) -> Self {
         Self { stale: stale(leader_age_ms), next_poll_ms: NEXT_POLL_MS, demo: false }
     }
@@ -84,7 +83,6 @@ impl Frame {
     }
 
     /// A frame around a page about results.
-    #[must_use]
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
         Self {
             title,

@@ -84,7 +84,6 @@ pub struct DeskAssets {
 
 impl DeskAssets {
     /// The URLs of this release.
-    #[must_use]
     pub fn current() -> Self {
         let styles =
             [&assets::STYLE, &assets::DESK_STYLE, &assets::DETAIL_STYLE].map(|asset| asset.address.as_str());
@@ -93,7 +92,6 @@ impl DeskAssets {
 }
 
 /// The paths of all static assets.
-#[must_use]
 pub fn asset_paths() -> Vec<&'static str> {
     assets::all().into_iter().map(|asset| asset.path).collect()
 }
@@ -114,7 +112,6 @@ pub fn verdict_words(name: &str) -> &'static str {
 }
 
 /// The Indonesian label for a form state's API name.
-#[must_use]
 pub fn state_words(name: &str) -> &'static str {
     if name == "withdrawn" {
         return "Ditarik";

@@ -23,13 +23,11 @@ const MONTHS: [&str; 12] = [
 ];
 
 /// Formats a log time, or a dash if it is unset.
-#[must_use]
 pub(super) fn written(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M.%S")
 }
 
 /// The same without seconds.
-#[must_use]
 pub(super) fn minute(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M")
 }

@@ -13,7 +13,6 @@ pub(super) struct Share {
 
 impl Share {
     /// `part` of `whole`, rounded half up to a hundredth of a percent. `None` if `whole` is zero.
-    #[must_use]
     pub(super) fn of(part: u64, whole: u64) -> Option<Self> {
         let twice = u128::from(whole).checked_mul(2)?;
         let scaled = u128::from(part).checked_mul(WHOLE)?.checked_mul(2)?;
@@ -22,7 +21,6 @@ impl Share {
     }
 
     /// `part` of `whole` as progress: 100 % only when complete, and 0 % only when `part` is zero.
-    #[must_use]
     pub(super) fn of_progress(part: u64, whole: u64) -> Option<Self> {
         let rounded = Self::of(part, whole)?;
         // A trend may have counted stations that were withdrawn later.
@@ -42,19 +40,16 @@ impl Share {
     }
 
     /// In hundredths of a percent.
-    #[must_use]
     pub(super) fn basis_points(self) -> i64 {
         i64::try_from(self.basis_points).unwrap_or(i64::MAX)
     }
 
     /// For display: `58,59%`.
-    #[must_use]
     pub(super) fn text(self) -> String {
         format!("{},{:02}%", self.basis_points / 100, self.basis_points % 100)
     }
 
     /// As an SVG length, at most the whole width: `58.59%`.
-    #[must_use]
     pub(super) fn length(self) -> String {
         let clamped = self.basis_points.min(WHOLE);
         format!("{}.{:02}%", clamped / 100, clamped % 100)
@@ -62,7 +57,6 @@ impl Share {
 }
 
 /// A difference of shares in percentage points, with its sign: `+3,10`.
-#[must_use]
 pub(super) fn points_between(basis_points: i64) -> String {
     let sign = match basis_points {
         ..0 => "\u{2212}",
@@ -73,7 +67,6 @@ pub(super) fn points_between(basis_points: i64) -> String {
 }
 
 /// A share as text, or a dash where there is none.
-#[must_use]
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     Share::of(part, whole).map_or_else(|| "\u{2013}".to_owned(), Share::text)
 }

@@ -284,7 +284,6 @@ fn answer(page: &Page, request: &Request) -> Response {
 }
 
 /// The 404 page.
-#[must_use]
 pub fn not_found() -> Response {
     static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::NOT_FOUND.clone()));
     absent(&PAGE)

@@ -33,7 +33,6 @@ impl StandIn {
     pub const ALL: [Self; 3] = [Self::Search, Self::Status, Self::Kiosk];
 
     /// The path of the page that it replaces.
-    #[must_use]
     pub const fn path(self) -> &'static str {
         match self {
             Self::Search => "/cari",
@@ -62,7 +61,6 @@ impl StandIn {
     }
 
     /// Renders the placeholder. `links` holds the URL and label of each alternative.
-    #[must_use]
     pub fn page(self, links: &[(String, String)]) -> Bytes {
         let (heading, text) = self.words();
         let frame = Frame::new(format!("{heading} \u{2013} Rakit"), Conditions::quiet(0));

@@ -34,7 +34,6 @@ pub enum Target {
 
 impl Target {
     /// The kind of response, which determines its headers.
-    #[must_use]
     pub const fn kind(self) -> Kind {
         match self {
             Self::Embed(..) | Self::Screen(..) => Kind::Embedded,
@@ -50,7 +49,6 @@ impl Target {
     }
 
     /// Parses a path. `None` if it is not one of these pages.
-    #[must_use]
     pub fn parse(path: &str) -> Option<Self> {
         let rest = path.strip_prefix('/')?;
         if rest.is_empty() {

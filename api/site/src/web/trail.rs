@@ -41,7 +41,6 @@ pub(super) fn steps(
 }
 
 /// The page of a region.
-#[must_use]
 pub(super) fn region_address(contest: &Contest, region: RegionCode) -> String {
     format!("/{}/{region}", contest.id)
 }

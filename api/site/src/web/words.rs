@@ -8,7 +8,6 @@ use tally::rules::Severity;
 use tally::station::{EventKind, StationKind, TallyState};
 
 /// The label of a region level.
-#[must_use]
 pub(super) const fn level(level: Level) -> &'static str {
     match level {
         Level::Nation => "Nasional",
@@ -20,7 +19,6 @@ pub(super) const fn level(level: Level) -> &'static str {
 }
 
 /// The label for the children of a region at this level.
-#[must_use]
 pub(super) const fn children(above: Level) -> &'static str {
     match above {
         Level::Nation => level(Level::Province),
@@ -32,7 +30,6 @@ pub(super) const fn children(above: Level) -> &'static str {
 }
 
 /// The label of a station kind.
-#[must_use]
 pub(super) const fn station_kind(kind: StationKind) -> &'static str {
     match kind {
         StationKind::Home => "TPS",
@@ -44,7 +41,6 @@ pub(super) const fn station_kind(kind: StationKind) -> &'static str {
 }
 
 /// The label of a form's state; `None` means not reported.
-#[must_use]
 pub(super) const fn state(state: Option<TallyState>) -> &'static str {
     match state {
         None => "Belum masuk",
@@ -57,7 +53,6 @@ pub(super) const fn state(state: Option<TallyState>) -> &'static str {
 }
 
 /// One sentence on what the state means for the sums.
-#[must_use]
 pub(super) const fn state_meaning(state: Option<TallyState>) -> &'static str {
     match state {
         None => "Formulir TPS ini belum diterima.",
@@ -72,7 +67,6 @@ pub(super) const fn state_meaning(state: Option<TallyState>) -> &'static str {
 }
 
 /// The label of an event in a form's history.
-#[must_use]
 pub(super) const fn event(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Report => "Formulir dikirim",
@@ -91,7 +85,6 @@ pub(super) const fn event(kind: EventKind) -> &'static str {
 }
 
 /// The label of a flag's severity.
-#[must_use]
 pub(super) const fn severity(severity: Severity) -> &'static str {
     match severity {
         Severity::Note => "Ditandai",
@@ -101,7 +94,6 @@ pub(super) const fn severity(severity: Severity) -> &'static str {
 }
 
 /// The label for a cluster member's role.
-#[must_use]
 pub(super) fn member_role(role: NodeRole) -> &'static str {
     match role {
         NodeRole::Voter => "Anggota penuh",

@@ -37,7 +37,6 @@ impl SignedCheckpoint {
     }
 
     /// Checks that it names this key list, and that a quorum of the list has signed it.
-    #[must_use]
     pub fn judge(&self, keys: &KeyList) -> Option<Complaint> {
         let other = || (self.statement.keys != keys.hash()).then(|| "it names other keys".to_owned());
         let reason = keys.verify(&self.note).err().map(|error| error.to_string()).or_else(other)?;
@@ -83,7 +82,6 @@ impl Checkpoints {
     }
 
     /// Checks that each recorded tree of `origin`, up to the size of `entries`, is a prefix of `entries`.
-    #[must_use]
     pub fn judge_history(&self, origin: &str, entries: &[Entry]) -> Option<Complaint> {
         let (roots, mut tree) = (self.roots.get(origin)?, Frontier::default());
         for (size, entry) in (1_u64..).zip(entries) {
@@ -98,14 +96,12 @@ impl Checkpoints {
     }
 
     /// The size of the largest recorded tree of `origin`.
-    #[must_use]
     pub fn size(&self, origin: &str) -> u64 {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
     /// Checks the first checkpoint after a restore or recovery: its origin is new, and it names a recorded log and the
     /// `kept` entries that it took from it.
-    #[must_use]
     pub fn judge_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Complaint> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {
@@ -121,7 +117,6 @@ impl Checkpoints {
 }
 
 /// The tree of these entries.
-#[must_use]
 pub fn head_of(entries: &[Entry]) -> TreeHead {
     entries.iter().map(|entry| leaf_hash(&entry.encode())).collect::<Frontier>().head()
 }
@@ -130,7 +125,6 @@ pub fn head_of(entries: &[Entry]) -> TreeHead {
 pub type Revisions = BTreeMap<(u64, u32), (u64, Hash)>;
 
 /// Checks that the entries are in log order, and have each acknowledged revision once, with its index and digest.
-#[must_use]
 pub fn judge_entries(entries: &[Entry], acknowledged: &Revisions) -> Option<Complaint> {
     let mut pairs = entries.iter().zip(entries.iter().skip(1));
     if let Some((first, second)) = pairs.find(|(first, second)| first.index > second.index) {

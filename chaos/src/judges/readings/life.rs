@@ -39,7 +39,6 @@ impl Level {
     pub const UPWARDS: [Self; 4] = [Self::District, Self::Regency, Self::Province, Self::Nation];
 
     /// Its name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Nation => "nation",
@@ -105,7 +104,6 @@ pub enum Refusal {
 
 impl Refusal {
     /// Its code on the wire.
-    #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
             Self::Forbidden | Self::SamePerson => "forbidden",
@@ -139,7 +137,6 @@ pub struct Form {
 
 impl Form {
     /// The name of its state.
-    #[must_use]
     pub const fn state(&self) -> &'static str {
         match self.readings {
             _ if self.held => "held",

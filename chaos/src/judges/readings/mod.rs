@@ -73,7 +73,6 @@ pub struct NodeForm {
 }
 
 /// Checks all steps on one form against the form and history that a node shows.
-#[must_use]
 pub fn judge(steps: &[Step], held: &NodeForm, large: LargeChangeRule) -> Option<Complaint> {
     let course = match MatchedHistory::of(steps, held, large) {
         Ok(course) => course,

@@ -68,7 +68,6 @@ pub struct SmsAnswer {
 
 impl SmsAnswer {
     /// The receipt code, if the answer accepts a form.
-    #[must_use]
     pub fn receipt_code(&self) -> Option<&str> {
         self.text.strip_prefix("DITERIMA")?.rsplit([' ', '/']).next()
     }
@@ -129,7 +128,6 @@ pub struct SmsHistory {
 }
 
 /// The code with which an answer confirms a revision.
-#[must_use]
 pub fn receipt_code(id: &RevisionId, digest: &str) -> String {
     let digits: String = digest.chars().take(RECEIPT_DIGITS).collect();
     format!("{}-{}-{}", id.station, id.revision, digits.to_uppercase())
@@ -297,7 +295,6 @@ impl SmsHistory {
 }
 
 /// One complaint for each kind of violation, with its first case.
-#[must_use]
 pub fn judge(history: &SmsHistory) -> Vec<Complaint> {
     let mut findings = Findings::default();
     let stored = history.judge_stored(&mut findings);

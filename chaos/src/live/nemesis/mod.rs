@@ -53,7 +53,6 @@ impl Fault {
     pub const CRASHES: [Self; 4] = [Self::KillOne, Self::KillAll, Self::CutOne, Self::CutAll];
 
     /// Its name in reports.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::KillOne => "kill one",
@@ -68,25 +67,21 @@ impl Fault {
     }
 
     /// Whether it is a power loss.
-    #[must_use]
     pub const fn is_power_loss(self) -> bool {
         matches!(self, Self::CutOne | Self::CutAll)
     }
 
     /// Whether it needs a separate disk for each node.
-    #[must_use]
     pub const fn needs_disks(self) -> bool {
         self.is_power_loss() || matches!(self, Self::FillOne | Self::FailFlush)
     }
 
     /// Whether it targets the leader.
-    #[must_use]
     pub const fn is_for_leader(self) -> bool {
         matches!(self, Self::HangLeader | Self::PauseLeader)
     }
 
     /// Whether it hits every node.
-    #[must_use]
     pub const fn is_total(self) -> bool {
         matches!(self, Self::KillAll | Self::CutAll)
     }

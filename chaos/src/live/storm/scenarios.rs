@@ -62,7 +62,6 @@ impl Scenario {
     ];
 
     /// Its name on the command line.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Kills => "kills",
@@ -82,7 +81,6 @@ impl Scenario {
     }
 
     /// A one-sentence description.
-    #[must_use]
     pub const fn sentence(self) -> &'static str {
         match self {
             Self::Kills => "kill -9 of the leader, of others, of all, of all but one",
@@ -192,7 +190,6 @@ impl Scenario {
     }
 
     /// Names of the faults of all scenarios.
-    #[must_use]
     pub fn faults() -> Vec<&'static str> {
         let mut names: Vec<&str> = Self::ALL.into_iter().flat_map(Self::kinds).map(Kind::name).collect();
         names.sort_unstable();
@@ -237,7 +234,6 @@ impl Scenario {
     }
 
     /// Minimum strikes and acknowledged writes for a run of `seconds` to count.
-    #[must_use]
     pub fn least(self, seconds: u64) -> (usize, u64) {
         // Hung disks, rollouts, CA changes and the checks of a survivor are slow.
         let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);

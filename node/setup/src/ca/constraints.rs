@@ -119,7 +119,6 @@ impl Authority {
     }
 
     /// Whether it has name constraints.
-    #[must_use]
     pub fn is_constrained(&self) -> bool {
         self.permitted().is_some()
     }

@@ -85,7 +85,6 @@ impl Authority {
     }
 
     /// The authority's certificate (PEM).
-    #[must_use]
     pub fn certificate_pem(&self) -> String {
         self.certificate_pem.clone()
     }

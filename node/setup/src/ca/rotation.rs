@@ -81,7 +81,6 @@ impl Authority {
     }
 
     /// Its own certificate (PEM), without that of a predecessor.
-    #[must_use]
     pub fn own_certificate_pem(&self) -> String {
         format!("{}\n", first_of(&self.certificate_pem))
     }

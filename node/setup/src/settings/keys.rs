@@ -81,7 +81,6 @@ const OTHER_VARIABLES: [&str; 12] = [
 ];
 
 /// A warning for each variable of this process that looks like one of Rakit's and has no effect.
-#[must_use]
 pub fn misspelt_variables() -> Vec<String> {
     std::env::vars_os().filter_map(|(name, _)| misspelt(name.to_str()?)).collect()
 }
@@ -108,13 +107,11 @@ fn misspelt(name: &str) -> Option<String> {
 }
 
 /// The environment variable of a key.
-#[must_use]
 pub(super) fn variable(key: &str) -> String {
     format!("RAKIT_{}", key.replace('.', "_").to_uppercase())
 }
 
 /// The known word closest to a misspelled one, if any is close enough.
-#[must_use]
 pub(super) fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let near = |word: &str| strsim::levenshtein(wrong, word);
     let (best, steps) = known.into_iter().map(|word| (word, near(word))).min_by_key(|(_, steps)| *steps)?;

@@ -78,7 +78,6 @@ pub struct Listeners {
 
 impl Listeners {
     /// The officer URL; empty if there is no officer listener.
-    #[must_use]
     pub fn officer_url(&self) -> String {
         self.officer.as_ref().map(|listener| listener.url.clone()).unwrap_or_default()
     }
@@ -172,7 +171,6 @@ impl Tls {
     }
 
     /// The host of `common_url`.
-    #[must_use]
     pub fn common_name(&self) -> Option<String> {
         Some(self.common_url.as_ref()?.parse::<http::Uri>().ok()?.host()?.to_owned())
     }
@@ -220,7 +218,6 @@ pub struct Limits {
 
 impl Limits {
     /// The limits of one client address.
-    #[must_use]
     pub fn of_address(&self) -> api_contract::limits::AddressLimits {
         let usual = api_contract::limits::AddressLimits::default();
         api_contract::limits::AddressLimits {
@@ -330,7 +327,6 @@ impl Sms {
     }
 
     /// Each number, without spaces and hyphens.
-    #[must_use]
     pub fn numbers(&self) -> Vec<String> {
         let numbers = self.numbers.split([',', ';']).map(|number| number.replace([' ', '-'], ""));
         numbers.filter(|number| !number.is_empty()).collect()

@@ -22,7 +22,6 @@ fn remove(table: &mut Table, key: &str) {
 
 impl Settings {
     /// The settings of a file that has only the required sections.
-    #[must_use]
     pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
         let (timers, limits, log, scrub, attachments, scanner, sms, site, bucket, telemetry) =
             Default::default();

@@ -32,7 +32,6 @@ pub enum Side {
 
 impl TlsAccept {
     /// An acceptor that uses the certificates in force at each connection.
-    #[must_use]
     pub const fn new(tls: Arc<LiveTls>, side: Side) -> Self {
         Self { tls, side }
     }

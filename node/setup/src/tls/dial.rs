@@ -30,7 +30,6 @@ pub struct PeerDialer {
 
 impl PeerDialer {
     /// A dialer that shows the certificate in force at each connection.
-    #[must_use]
     pub const fn new(tls: Arc<LiveTls>) -> Self {
         Self { tls }
     }

@@ -70,7 +70,6 @@ fn fault(error: &(dyn Error + 'static)) -> Option<Fault> {
 }
 
 /// Why a connection between nodes failed, for the log.
-#[must_use]
 pub fn of_peer(error: &io::Error) -> String {
     let now = date(now_s());
     match fault(error) {
@@ -93,7 +92,6 @@ pub fn of_peer(error: &io::Error) -> String {
 }
 
 /// Why a command's connection failed, if a certificate is the cause.
-#[must_use]
 pub fn of_command(error: &(dyn Error + 'static)) -> Option<String> {
     let now = date(now_s());
     Some(match fault(error)? {

@@ -32,7 +32,6 @@ impl fmt::Display for NodeName {
 
 impl NodeName {
     /// Reads the URI; `None` when it is not exactly what [`fmt::Display`] writes.
-    #[must_use]
     pub fn parse(uri: &str) -> Option<Self> {
         let mut parts = uri.strip_prefix(SCHEME)?.split('/');
         let cluster = cluster_from_hex(parts.next()?)?;
@@ -50,7 +49,6 @@ impl NodeName {
     }
 
     /// Reads the name from a certificate. Does not verify the signature.
-    #[must_use]
     pub fn of_certificate(certificate: &CertificateDer<'_>) -> Option<Self> {
         let uris = uris(certificate)?;
         let mut ours = uris.iter().filter(|uri| uri.starts_with(SCHEME));
@@ -60,7 +58,6 @@ impl NodeName {
 }
 
 /// Reads 32 lower-case hexadecimal digits.
-#[must_use]
 pub fn cluster_from_hex(text: &str) -> Option<[u8; 16]> {
     if text.len() != 32 || !text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
         return None;
@@ -74,7 +71,6 @@ pub(crate) fn operator_uri(cluster: [u8; 16], account: &OperatorAccount) -> Stri
 }
 
 /// The account that a certificate names. A role that this release does not know counts as the lowest.
-#[must_use]
 pub fn operator_account(certificate: &CertificateDer<'_>) -> Option<OperatorAccount> {
     uris(certificate)?.iter().find_map(|uri| {
         let (name, role) = uri.strip_prefix(SCHEME)?.split_once("/operator/")?.1.split_once('/')?;
@@ -91,13 +87,11 @@ pub(crate) fn authority_uri(cluster: [u8; 16]) -> String {
 }
 
 /// The cluster that an authority's certificate is for.
-#[must_use]
 pub fn authority_cluster(certificate: &CertificateDer<'_>) -> Option<[u8; 16]> {
     uris(certificate)?.iter().find_map(|uri| cluster_from_hex(uri.strip_prefix(SCHEME)?))
 }
 
 /// The common name of a certificate's subject.
-#[must_use]
 pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
     let name = parsed.subject().iter_common_name().next()?.as_str().ok()?.to_owned();

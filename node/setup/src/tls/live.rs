@@ -42,7 +42,6 @@ impl LiveTls {
     }
 
     /// The active configuration.
-    #[must_use]
     pub fn now(&self) -> Arc<NodeTls> {
         self.current.load_full()
     }

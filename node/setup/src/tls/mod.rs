@@ -67,7 +67,6 @@ pub struct CertificateEnd {
 }
 
 /// The provider of all cryptography: aws-lc-rs.
-#[must_use]
 pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }

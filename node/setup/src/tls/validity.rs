@@ -20,7 +20,6 @@ pub struct Validity {
 
 impl Validity {
     /// The validity of the first certificate of a chain.
-    #[must_use]
     pub fn of(chain: &[CertificateDer<'_>]) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(chain.first()?).ok()?;
         let validity = parsed.validity();
@@ -28,7 +27,6 @@ impl Validity {
     }
 
     /// An error message if the certificate is not valid yet.
-    #[must_use]
     pub fn early(self) -> Option<String> {
         let (from, now) = (date(self.from_s), date(now_s()));
         (now_s() < self.from_s).then(|| {
@@ -40,7 +38,6 @@ impl Validity {
     }
 
     /// An error message if the certificate has expired.
-    #[must_use]
     pub fn expired(self) -> Option<String> {
         let until = date(self.until_s);
         (now_s() > self.until_s).then(|| text!("kedaluwarsa pada {until}", "expired on {until}"))
@@ -48,26 +45,22 @@ impl Validity {
 }
 
 /// This machine's clock, in seconds since 1970.
-#[must_use]
 pub fn now_s() -> i64 {
     i64::try_from(SystemClock.now().0.div_euclid(1_000)).unwrap_or(i64::MAX)
 }
 
 /// Whole days until then; negative afterwards.
-#[must_use]
 pub fn days_until(at_s: i64) -> i64 {
     at_s.saturating_sub(now_s()).div_euclid(24 * 60 * 60)
 }
 
 /// A time for people: `2024-02-14 06:00 UTC`.
-#[must_use]
 pub fn date(at_s: i64) -> String {
     let shown = jiff::Timestamp::from_second(at_s).map(|at| at.strftime("%Y-%m-%d %H:%M UTC").to_string());
     shown.unwrap_or_else(|_| at_s.to_string())
 }
 
 /// The command that replaces a node's certificate of that kind.
-#[must_use]
 pub fn renewal(kind: &str, node: u64) -> String {
     match kind {
         "authority" => "rakit ca rotate --dir CA".to_owned(),

@@ -94,7 +94,6 @@ impl Plan {
     }
 
     /// The new code of each region and station.
-    #[must_use]
     pub fn changes(&self) -> Vec<Change> {
         let change = |from: String, new: String| Change {
             key: from.clone(),
@@ -108,7 +107,6 @@ impl Plan {
     }
 
     /// The number of regions and of stations that move.
-    #[must_use]
     pub fn size(&self) -> (usize, usize) {
         (self.0.len(), self.0.iter().map(|step| step.stations.len()).sum())
     }

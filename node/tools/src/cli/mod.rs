@@ -144,7 +144,6 @@ enum Verb {
 }
 
 /// Runs the command with the arguments of the process.
-#[must_use]
 pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> ExitCode {
     let command = help::localised(Cli::command());
     let parsed = command

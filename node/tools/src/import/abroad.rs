@@ -47,7 +47,6 @@ impl Names {
     }
 
     /// A register of these stations and their parent regions.
-    #[must_use]
     pub fn register(&self, stations: &BTreeSet<StationCode>) -> Register {
         let mut register = Register::default();
         for station in stations {

@@ -83,7 +83,6 @@ pub fn read(
 }
 
 /// The contest of a constituency. Options are `2` for party 2 and `2-1` for its first candidate.
-#[must_use]
 pub fn contest(constituency: &ConstituencyEntry, parties: &[Party], candidates: &CandidateList) -> Contest {
     let option = |id: String, name: &str, order: u32, party: Option<&Party>| ContestOption {
         id,

@@ -51,7 +51,6 @@ pub struct Party {
 
 impl Party {
     /// Whether it is on the ballot. Local parties stand only for the councils of their region.
-    #[must_use]
     pub fn stands_in(&self, constituency: &ConstituencyEntry) -> bool {
         let at_home = |home: RegionCode| constituency.regions.iter().all(|region| home.contains(*region));
         constituency

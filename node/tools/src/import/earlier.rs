@@ -20,7 +20,6 @@ const NUMBER_MAX: u32 = 999;
 pub type Totals = BTreeMap<RegionCode, Vec<EarlierContestant>>;
 
 /// The columns.
-#[must_use]
 pub fn shape() -> Shape {
     let columns = vec![
         Column::required(&["kode_wilayah", "kode", "code"]),
@@ -118,7 +117,6 @@ fn sum_below(totals: &Totals, region: RegionCode) -> Vec<EarlierContestant> {
 }
 
 /// The regions that the file lacks and that lie above some that it has.
-#[must_use]
 pub fn regions_above(totals: &Totals) -> BTreeSet<RegionCode> {
     totals.keys().flat_map(|region| region.ancestry()).filter(|region| !totals.contains_key(region)).collect()
 }

@@ -24,7 +24,6 @@ pub enum Names {
 
 impl Names {
     /// All of them.
-    #[must_use]
     pub fn all(&self) -> &[String] {
         match self {
             Self::One(name) => std::slice::from_ref(name),

@@ -41,7 +41,6 @@ pub struct Reject {
 
 impl Reject {
     /// A row with its fault.
-    #[must_use]
     pub fn of(row: &Row, fault: &Fault) -> Self {
         let (column, value) = fault.cell.as_deref().cloned().unzip();
         let key: String = row.cell(0).chars().filter(|letter| !letter.is_control()).take(64).collect();
@@ -144,7 +143,6 @@ impl Rejects {
     }
 
     /// The number of refused rows.
-    #[must_use]
     pub const fn count(&self) -> u64 {
         self.count
     }

@@ -102,7 +102,6 @@ impl Summary {
     }
 
     /// The sum of all outcomes. Always equal to `read`.
-    #[must_use]
     pub fn ended(&self) -> u64 {
         let endings = [
             self.skipped,

@@ -72,7 +72,6 @@ fn log_media(path: &str) -> Option<Media> {
 
 impl SitePath {
     /// Parses a path without a query; `None` if it cannot be stored as its own file.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let rest = text.strip_prefix('/')?;
         if text.len() > PATH_BYTES_MAX {
@@ -106,7 +105,6 @@ impl SitePath {
     }
 
     /// Parses a path whose media type is known. Also accepts photos.
-    #[must_use]
     pub fn parse_as(text: &str, media_type: &str) -> Option<Self> {
         let Some(sha256) = text.strip_prefix(PHOTOS) else { return Self::parse(text) };
         let media = Media::PHOTOS.into_iter().find(|media| media.is_said_by(media_type))?;
@@ -114,7 +112,6 @@ impl SitePath {
     }
 
     /// The path of a photo or scan with this hash; `None` for an invalid hash.
-    #[must_use]
     pub fn photo(sha256: &str, media: Media) -> Option<Self> {
         let hash = sha256.len() == 64
             && sha256.bytes().all(|byte| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte));
@@ -128,7 +125,6 @@ impl SitePath {
     }
 
     /// The contest and region, if this is a results path.
-    #[must_use]
     pub fn region_of_results(&self) -> Option<(ContestId, RegionCode)> {
         let (contest, region) = self.text.strip_prefix(RESULTS)?.split_once('/')?;
         Some((ContestId::parse(contest)?, RegionCode::parse(region)?))
@@ -140,82 +136,69 @@ impl SitePath {
     }
 
     /// The home page.
-    #[must_use]
     pub fn home() -> Self {
         Self::of("/".to_owned(), Media::Html)
     }
 
     /// The page of a region.
-    #[must_use]
     pub fn page(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("/{contest}/{region}"), Media::Html)
     }
 
     /// A region's results as JSON.
-    #[must_use]
     pub fn results(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("{RESULTS}{contest}/{region}"), Media::Json)
     }
 
     /// A region's list of anomalies.
-    #[must_use]
     pub fn anomalies(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("/janggal/{contest}/{region}"), Media::Html)
     }
 
     /// A region of the register.
-    #[must_use]
     pub fn region(region: RegionCode) -> Self {
         Self::of(format!("/api/v1/regions/{region}"), Media::Json)
     }
 
     /// The page of a station in the first contest that it holds.
-    #[must_use]
     pub fn station_page(station: StationCode) -> Self {
         Self::of(format!("/tps/{station}"), Media::Html)
     }
 
     /// The page of a form.
-    #[must_use]
     pub fn form_page(station: StationCode, contest: ContestId) -> Self {
         Self::of(format!("/tps/{station}/{contest}"), Media::Html)
     }
 
     /// A station of the register.
-    #[must_use]
     pub fn station(station: StationCode) -> Self {
         Self::of(format!("/api/v1/stations/{station}"), Media::Json)
     }
 
     /// A form as JSON.
-    #[must_use]
     pub fn form(station: StationCode, contest: ContestId) -> Self {
         Self::of(format!("/api/v1/stations/{station}/{contest}"), Media::Json)
     }
 
     /// Sirekap's file of the sums of a region.
-    #[must_use]
     pub fn sirekap_sums(contest: ContestId, region: RegionCode) -> Self {
         let below = steps(region).map(|steps| format!("/{steps}")).unwrap_or_default();
         Self::of(format!("/pemilu/hhcw/{contest}{below}.json"), Media::Json)
     }
 
     /// Sirekap's file of a region's children.
-    #[must_use]
     pub fn sirekap_regions(contest: ContestId, region: RegionCode) -> Self {
         let below = steps(region).unwrap_or_else(|| region.to_string());
         Self::of(format!("/wilayah/pemilu/{contest}/{below}.json"), Media::Json)
     }
 
     /// Sirekap's file of a form.
-    #[must_use]
     pub fn sirekap_form(contest: ContestId, station: StationCode) -> Self {
         let below = steps(station.village()).unwrap_or_default();
         Self::of(format!("/pemilu/hhcw/{contest}/{below}/{station}.json"), Media::Json)
     }
 
     /// Sirekap's file of the sums of a council by constituency, or of the constituency with this code.
-    #[must_use]
     pub fn sirekap_council(election: &str, council: RegionCode, code: Option<&str>) -> Self {
         let steps: Vec<String> = steps(council).into_iter().chain(code.map(str::to_owned)).collect();
         let below = if steps.is_empty() { council.to_string() } else { steps.join("/") };
@@ -223,37 +206,31 @@ impl SitePath {
     }
 
     /// Sirekap's file of the candidates of a constituency. `list` is `partai` or `dpd`.
-    #[must_use]
     pub fn sirekap_candidates(list: &str, code: &str) -> Self {
         Self::of(format!("/pemilu/caleg/{list}/{code}.json"), Media::Json)
     }
 
     /// Sirekap's file of a contest's options.
-    #[must_use]
     pub fn sirekap_options(contest: ContestId) -> Self {
         Self::of(format!("/pemilu/{contest}.json"), Media::Json)
     }
 
     /// The URL path.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
     /// Its media type.
-    #[must_use]
     pub const fn media(&self) -> Media {
         self.media
     }
 
     /// Whether it is a file of the transparency log.
-    #[must_use]
     pub fn is_of_log(&self) -> bool {
         log_media(&self.text).is_some()
     }
 
     /// Its file path relative to a version's directory, with forward slashes.
-    #[must_use]
     pub fn file(&self) -> String {
         let rest = self.text.trim_start_matches('/');
         let own = format!("{OWN_NAME}{}", self.media.ending());

@@ -29,7 +29,6 @@ impl Depth {
         [Self::Nation, Self::Province, Self::Regency, Self::District, Self::Village, Self::Station];
 
     /// The name in the command line and in manifests.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Station => "station",
@@ -46,7 +45,6 @@ impl Depth {
     }
 
     /// The lowest regions whose pages are published.
-    #[must_use]
     pub const fn level(self) -> Level {
         match self {
             Self::Nation => Level::Nation,
@@ -58,7 +56,6 @@ impl Depth {
     }
 
     /// Whether the pages of stations are published.
-    #[must_use]
     pub const fn stations(self) -> bool {
         match self {
             Self::Station => true,

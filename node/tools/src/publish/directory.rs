@@ -79,7 +79,6 @@ impl Directory {
     }
 
     /// The directory's path.
-    #[must_use]
     pub fn root(&self) -> &Path {
         &self.root
     }
@@ -104,13 +103,11 @@ impl Directory {
     }
 
     /// The path of a version.
-    #[must_use]
     pub fn version(&self, number: u64) -> PathBuf {
         self.root.join(VERSIONS).join(name(number))
     }
 
     /// The path of the version under construction.
-    #[must_use]
     pub fn partial(&self) -> PathBuf {
         self.root.join(PARTIAL)
     }

@@ -68,13 +68,11 @@ impl<'d> Draft<'d> {
     }
 
     /// The files in it.
-    #[must_use]
     pub const fn entries(&self) -> &Entries {
         &self.entries
     }
 
     /// How many files are new.
-    #[must_use]
     pub fn fresh(&self) -> usize {
         self.fresh.len()
     }
@@ -104,13 +102,11 @@ impl<'d> Draft<'d> {
     }
 
     /// The `ETag` of a file that is complete on disk.
-    #[must_use]
     pub fn tag(&self, path: &SitePath) -> Option<String> {
         self.known(path)?.etag.clone().filter(|_| self.is_whole(path))
     }
 
     /// The bytes of a file, if it is on disk.
-    #[must_use]
     pub fn body(&self, path: &SitePath) -> Option<Vec<u8>> {
         self.known(path)?;
         fs::read(self.place(path)?).ok()
@@ -233,7 +229,6 @@ impl<'d> Draft<'d> {
     }
 
     /// Whether the draft has the same files and metadata as the base.
-    #[must_use]
     pub fn unchanged(&self) -> bool {
         let Some(base) = self.base else { return false };
         let shown = self.entries.iter().map(|(path, entry)| (path, entry.results));
@@ -257,7 +252,6 @@ impl<'d> Draft<'d> {
     }
 
     /// The entries of a draft that is not published as a version.
-    #[must_use]
     pub fn into_entries(self) -> Entries {
         self.entries
     }

@@ -99,7 +99,6 @@ pub struct Entry {
 
 impl Entry {
     /// A compressed variant.
-    #[must_use]
     pub const fn neighbour(&self, packing: Packing) -> Option<&FileDigest> {
         match packing {
             Packing::Gzip => self.gzip.as_ref(),
@@ -108,7 +107,6 @@ impl Entry {
     }
 
     /// Total bytes of the file and its compressed variants.
-    #[must_use]
     pub fn bytes(&self) -> u64 {
         let packed = Packing::ALL.into_iter().filter_map(|packing| self.neighbour(packing));
         packed.fold(self.size, |sum, neighbour| sum.saturating_add(neighbour.size))
@@ -160,7 +158,6 @@ impl Manifest {
     }
 
     /// Parses a manifest; `None` for anything that this release would not write.
-    #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let Document { format, state, files } = serde_json::from_slice(bytes).ok()?;
         let line = |line: Line| {

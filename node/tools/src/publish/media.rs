@@ -38,7 +38,6 @@ impl Media {
     pub const PHOTOS: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
 
     /// The media type (RFC 9110, section 8.3) that a file server should send.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Html => "text/html; charset=utf-8",
@@ -77,7 +76,6 @@ impl Media {
     }
 
     /// Whether a `Content-Type` matches this type, ignoring parameters.
-    #[must_use]
     pub fn is_said_by(self, content_type: &str) -> bool {
         let essence = |text: &str| text.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         essence(content_type) == essence(self.name())

@@ -28,7 +28,6 @@ impl Packing {
     pub const ALL: [Self; 2] = [Self::Gzip, Self::Brotli];
 
     /// The file extension.
-    #[must_use]
     pub const fn ending(self) -> &'static str {
         match self {
             Self::Gzip => ".gz",
@@ -50,7 +49,6 @@ pub struct Content {
 
 impl Content {
     /// Compresses a page.
-    #[must_use]
     pub fn pack(plain: Bytes) -> Self {
         let smaller = |packed: &Vec<u8>| packed.len() < plain.len();
         let gzip = packing::gzip(&plain, GZIP_LEVEL).filter(smaller);
@@ -59,7 +57,6 @@ impl Content {
     }
 
     /// The bytes of a variant, if it is smaller than the page.
-    #[must_use]
     pub fn packed(&self, packing: Packing) -> Option<&[u8]> {
         match packing {
             Packing::Gzip => self.gzip.as_deref(),
@@ -69,7 +66,6 @@ impl Content {
 }
 
 /// SHA-256 of bytes, hexadecimal.
-#[must_use]
 pub fn sha256(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }

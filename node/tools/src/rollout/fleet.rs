@@ -47,7 +47,6 @@ pub struct Remote {
 
 impl Remote {
     /// Combines the nodes, the restart hook and the state file.
-    #[must_use]
     pub const fn new(
         asking: NodePoller,
         restarter: Restarter,

@@ -106,13 +106,11 @@ impl NodePoller {
     }
 
     /// The addresses of all nodes that have responded so far.
-    #[must_use]
     pub const fn addresses(&self) -> &BTreeMap<NodeId, NodeAddress> {
         &self.found
     }
 
     /// The addresses of a node that has responded before or is listed in `cluster.json`.
-    #[must_use]
     pub fn found(&self, node: NodeId) -> Option<NodeAddress> {
         let named = || {
             let (_, url) = self.endpoints.iter().find(|(known, _)| *known == Some(node.0))?;
@@ -156,7 +154,6 @@ impl NodePoller {
 
 impl Answers {
     /// The responses as input for the rollout planner.
-    #[must_use]
     pub fn survey(&self) -> Survey {
         let known = self.silent.iter().filter_map(|(node, _, why)| Some(((*node)?, why.clone())));
         Survey::new(self.nodes.values().map(seen).collect(), &known.collect(), &self.nameless())
@@ -164,7 +161,6 @@ impl Answers {
 
     /// Members that were not queried because no address of theirs was given. Empty while an address with an unknown id
     /// is silent, because it may belong to any member.
-    #[must_use]
     pub fn unasked(&self) -> Vec<NodeId> {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             return Vec::new();
@@ -208,13 +204,11 @@ impl Answers {
     }
 
     /// The response with the highest applied index. It is the source for membership and cluster-wide state.
-    #[must_use]
     pub fn newest(&self) -> Option<&Cluster> {
         self.nodes.values().max_by_key(|reported| reported.index)
     }
 
     /// Advice for each member that neither this command nor the other nodes reach, and for each node that is no member.
-    #[must_use]
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());
@@ -225,7 +219,6 @@ impl Answers {
     }
 
     /// All members with their responses. A member that did not respond is described by its peers.
-    #[must_use]
     pub fn members(&self) -> Vec<(&Member, Option<&Cluster>)> {
         let known = self.newest().map(|reported| reported.nodes.as_slice()).unwrap_or_default();
         let mut members = Vec::new();

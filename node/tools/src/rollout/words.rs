@@ -10,7 +10,6 @@ use node_setup::text;
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
 
 /// A short name of a concern for scripts; stable.
-#[must_use]
 pub const fn code(concern: &Concern) -> &'static str {
     match concern {
         Concern::Silent { .. } => "silent",
@@ -28,7 +27,6 @@ pub const fn code(concern: &Concern) -> &'static str {
 }
 
 /// The node that a concern is about, where it is about one.
-#[must_use]
 pub const fn node(concern: &Concern) -> Option<u64> {
     match concern {
         Concern::Silent { node, .. }
@@ -43,7 +41,6 @@ pub const fn node(concern: &Concern) -> Option<u64> {
 }
 
 /// A concern as a sentence.
-#[must_use]
 pub fn concern(concern: &Concern) -> String {
     let id = node(concern).unwrap_or_default();
     match concern {
@@ -84,7 +81,6 @@ pub fn concern(concern: &Concern) -> String {
 }
 
 /// What to do about a node that answers and is not among the members; `None` for a member.
-#[must_use]
 pub fn outsider(id: u64, cluster: &Cluster) -> Option<String> {
     if cluster.nodes.is_empty() {
         return Some(text!(
@@ -110,7 +106,6 @@ fn goal(rollout: &Rollout) -> String {
 }
 
 /// A rollout event as one line.
-#[must_use]
 pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
     match event {
         Event::Checking(node) => {
@@ -153,7 +148,6 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
 }
 
 /// Why a rollout stopped and what to do.
-#[must_use]
 pub fn doubt(doubt: &RolloutError) -> String {
     match doubt {
         RolloutError::Unsound(node, concerns) => {

@@ -88,7 +88,6 @@ pub enum Concern {
 
 impl Concern {
     /// Whether this concern blocks a rollout. Other concerns are only warnings.
-    #[must_use]
     pub const fn stops(&self) -> bool {
         match self {
             Self::Silent { votes, .. } | Self::NotReady { votes, .. } | Self::Behind { votes, .. } => *votes,
@@ -105,7 +104,6 @@ impl Concern {
 }
 
 /// Lists all current problems of the cluster.
-#[must_use]
 pub fn about(survey: &Survey) -> Vec<Concern> {
     let mut concerns = Vec::new();
     if survey.leader().is_none() {
@@ -126,7 +124,6 @@ pub fn about(survey: &Survey) -> Vec<Concern> {
 }
 
 /// Lists what would break if `gone` stopped now, and the existing problems of the other members.
-#[must_use]
 pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
     let mut concerns: Vec<Concern> = Vec::new();
     if survey.leader().is_none() {

@@ -70,7 +70,6 @@ pub struct Rollout {
 
 impl Rollout {
     /// Creates a rollout that has not started.
-    #[must_use]
     pub const fn new(cluster: String, goal: Goal) -> Self {
         Self {
             cluster,
@@ -107,7 +106,6 @@ impl Rollout {
     }
 
     /// The release that a node must run, or `None` if any release is acceptable.
-    #[must_use]
     pub fn release_for(&self, node: NodeId) -> Option<&str> {
         match &self.goal {
             Goal::Release(release) => Some(release),
@@ -117,7 +115,6 @@ impl Rollout {
     }
 
     /// Whether the goal requires restarts.
-    #[must_use]
     pub const fn restarts(&self) -> bool {
         match self.goal {
             Goal::Release(_) | Goal::Back | Goal::Settings => true,
@@ -127,14 +124,12 @@ impl Rollout {
 
     /// Whether this rollout replaces an expired certificate. Members may then be unable to reach each other, so no
     /// concern blocks the rollout. No node is drained for it.
-    #[must_use]
     pub fn mends(&self, survey: &Survey) -> bool {
         let ended = |seen: &NodeReport| seen.certificates.iter().any(|certificate| certificate.days < 0);
         self.goal == Goal::Certificates && survey.seen().any(|(_, seen)| ended(seen))
     }
 
     /// The feature levels that `release` supports, if a node ran it before its turn.
-    #[must_use]
     pub fn levels_of(&self, release: &str) -> Option<Levels> {
         self.before.values().find(|before| before.release == release).map(|before| before.levels)
     }
@@ -145,7 +140,6 @@ impl Rollout {
     }
 
     /// Whether the node has reached the goal.
-    #[must_use]
     pub fn attained(&self, seen: &NodeReport) -> bool {
         let before = self.before.get(&seen.node);
         match &self.goal {
@@ -163,7 +157,6 @@ impl Rollout {
 
     /// The remaining nodes in order: in a rollback those that are down or not ready, then the current node, non-voters,
     /// voters, the leader.
-    #[must_use]
     pub fn waiting(&self, survey: &Survey) -> Vec<NodeId> {
         let leader = survey.leader();
         let place = |node: NodeId, role: NodeRole| match role {

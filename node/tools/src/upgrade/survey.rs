@@ -78,7 +78,6 @@ impl Survey {
     /// Builds a survey from the answers of all addresses. The node with the highest applied index defines the
     /// membership. `silent` holds the error for each unreachable node whose id is known; `nameless` is the error for
     /// the other missing members.
-    #[must_use]
     pub fn new(answers: Vec<NodeReport>, silent: &BTreeMap<NodeId, String>, nameless: &str) -> Self {
         let newest = answers.iter().max_by_key(|seen| (seen.applied, seen.node));
         let members = newest.map(|seen| seen.members.clone()).unwrap_or_default();
@@ -92,7 +91,6 @@ impl Survey {
     }
 
     /// Whether no member answered.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
@@ -108,26 +106,22 @@ impl Survey {
     }
 
     /// A member's report, or the reason why it is missing. `None` if `node` is not a member.
-    #[must_use]
     pub fn node(&self, node: NodeId) -> Option<&Result<NodeReport, String>> {
         self.nodes.get(&node).map(|(_, answer)| answer)
     }
 
     /// A member's report, if it answered.
-    #[must_use]
     pub fn heard(&self, node: NodeId) -> Option<&NodeReport> {
         self.node(node)?.as_ref().ok()
     }
 
     /// Whether neither this command nor any responding member reaches a node. A broken tunnel is not enough.
-    #[must_use]
     pub fn is_down(&self, node: NodeId) -> bool {
         let mut listed = self.seen().flat_map(|(_, seen)| &seen.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)
     }
 
     /// The leader of the highest reported term, if a majority of the voters agrees on it.
-    #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         let voters = || self.nodes.values().filter(|(role, _)| *role == NodeRole::Voter);
         let term = self.seen().map(|(_, seen)| seen.term).max()?;
@@ -139,13 +133,11 @@ impl Survey {
     }
 
     /// The last index that any member knows to be committed.
-    #[must_use]
     pub fn committed(&self) -> u64 {
         self.seen().map(|(_, seen)| seen.committed).max().unwrap_or_default()
     }
 
     /// The highest feature level that any responding member has applied.
-    #[must_use]
     pub fn level(&self) -> u32 {
         self.seen().map(|(_, seen)| seen.level).max().unwrap_or_default()
     }

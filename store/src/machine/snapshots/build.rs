@@ -61,7 +61,6 @@ impl<E: Engine> Machine<E> {
     }
 
     /// The newest whole snapshot on this node.
-    #[must_use]
     pub fn current_snapshot(&self) -> Option<SnapshotHandle<E>> {
         self.library().newest()
     }

@@ -83,7 +83,6 @@ impl<E: Engine> Machine<E> {
 
 impl<E: Engine> IncomingSnapshot<E> {
     /// Its manifest.
-    #[must_use]
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
@@ -228,7 +227,6 @@ impl<E: Engine> IncomingSnapshot<E> {
 
 impl<E: Engine> VerifiedSnapshot<E> {
     /// Its manifest.
-    #[must_use]
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }

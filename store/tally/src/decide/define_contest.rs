@@ -59,7 +59,6 @@ pub(super) fn decide(
 }
 
 /// Checks bounds and names. A malformed option is reported by its position, the contest itself as position 0.
-#[must_use]
 pub fn contest_problem(contest: &Contest) -> Option<DefinitionProblem> {
     let bounded = (1..=OPTIONS_MAX).contains(&contest.options.len())
         && (1..=CONTEST_REGIONS_MAX).contains(&contest.regions.len())

@@ -201,7 +201,6 @@ fn drafted(
 }
 
 /// The answer to a command that needs a higher feature level; `None` if this level knows it.
-#[must_use]
 pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Option<Answer> {
     let is_unknown = level < level_required(command) || (level < SMS_LEVEL && needs_sms(header, command));
     is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })

@@ -46,7 +46,6 @@ impl Catalog {
     }
 
     /// Changes whenever a contest is defined or amended.
-    #[must_use]
     pub const fn version(&self) -> u64 {
         self.version
     }
@@ -57,13 +56,11 @@ impl Catalog {
     }
 
     /// The election with this identifier.
-    #[must_use]
     pub fn election(&self, id: &ContestId) -> Option<&Election> {
         self.elections.get(id)
     }
 
     /// The election that a contest is part of.
-    #[must_use]
     pub fn election_of(&self, contest: &ContestId) -> Option<&Election> {
         self.elections().find(|election| election.constituency(contest).is_some())
     }
@@ -74,7 +71,6 @@ impl Catalog {
     }
 
     /// The contests held in a region or a part of it, by identifier.
-    #[must_use]
     pub fn contests_in(&self, region: RegionCode) -> Vec<&Arc<Contest>> {
         let constituencies = self.elections().flat_map(|election| election.constituencies_in(region));
         let mut contests: Vec<_> = constituencies.map(|constituency| &constituency.contest).collect();
@@ -138,7 +134,6 @@ impl Catalog {
     }
 
     /// Whether a change of this row must be passed to [`Self::update`].
-    #[must_use]
     pub fn depends_on(&self, key: &RowKey) -> bool {
         if let RowKey::Aggregate(contest, region) = key {
             return region.level() <= SUMMED_LEVEL && self.election_of(contest).is_some();

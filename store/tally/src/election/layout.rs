@@ -37,13 +37,11 @@ impl Constituency {
     }
 
     /// For each option, the position of its party in the election. Empty in an election without parties.
-    #[must_use]
     pub fn parties(&self) -> &[usize] {
         &self.parties
     }
 
     /// Whether the party at this position of the election is on the ballot.
-    #[must_use]
     pub fn has_party(&self, position: usize) -> bool {
         self.parties.contains(&position)
     }

@@ -45,7 +45,6 @@ pub const KINDS: [Kind; 6] = [
 
 impl Kind {
     /// The kind with this identifier.
-    #[must_use]
     pub fn of(id: &str) -> Option<&'static Self> {
         KINDS.iter().find(|kind| kind.id == id)
     }
@@ -64,7 +63,6 @@ pub struct Coverage {
 
 impl Coverage {
     /// All stations of a region.
-    #[must_use]
     pub const fn of(region: &Region) -> Self {
         let Region { stations, registered, stations_registered, .. } = *region;
         Self { stations, registered, stations_registered }
@@ -104,31 +102,26 @@ fn province_of(region: RegionCode) -> RegionCode {
 
 impl Election {
     /// Its kind.
-    #[must_use]
     pub fn kind(&self) -> &'static Kind {
         self.layout.kind
     }
 
     /// The election in the shape of a national contest whose options are the parties. It takes no forms.
-    #[must_use]
     pub fn summary(&self) -> &Contest {
         &self.layout.summary
     }
 
     /// The constituency of a contest, if the contest is part of this election.
-    #[must_use]
     pub fn constituency(&self, contest: &ContestId) -> Option<&Arc<Constituency>> {
         self.layout.constituencies.get(contest)
     }
 
     /// The constituencies that lie in a region or contain it, by identifier.
-    #[must_use]
     pub fn constituencies_in(&self, region: RegionCode) -> &[Arc<Constituency>] {
         self.layout.constituencies_in(region)
     }
 
     /// The contest of a region that has exactly one constituency.
-    #[must_use]
     pub fn only_contest_in(&self, region: RegionCode) -> Option<&Arc<Contest>> {
         match self.constituencies_in(region) {
             [only] => Some(&only.contest),
@@ -137,7 +130,6 @@ impl Election {
     }
 
     /// The stations of a region that take part.
-    #[must_use]
     pub fn coverage(&self, region: &Region) -> Coverage {
         match self.layout.containing(region.code) {
             Some(_) => Coverage::of(region),

@@ -63,7 +63,6 @@ impl Recorder {
 }
 
 /// The entries that found the sample country at a level, and those that the bytes describe.
-#[must_use]
 pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
     let (mut script, country) = (Script::of(data), world::country());
     let mut recorder = Recorder { world: World::empty(), proposals: Vec::new() };

@@ -50,20 +50,17 @@ fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
 
 impl Entry {
     /// The hash of an event's photos; `None` without any.
-    #[must_use]
     pub fn photos_hash(photos: &[AttachmentId]) -> Option<Hash> {
         let hash = || photos.iter().fold(Sha256::new(), |hash, id| hash.chain_update(id.0)).finalize().into();
         (!photos.is_empty()).then(hash)
     }
 
     /// Whether it brings numbers that the station did not have before.
-    #[must_use]
     pub const fn has_form(&self) -> bool {
         matches!(self.kind, EventKind::Report | EventKind::Correction | EventKind::Move)
     }
 
     /// The bytes that are hashed and published.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let contest = self.contest.as_str().as_bytes();
         let mut bytes = Vec::with_capacity(BYTES_MAX);
@@ -84,7 +81,6 @@ impl Entry {
     }
 
     /// The inverse of [`Self::encode`]; `None` for any other bytes.
-    #[must_use]
     pub fn decode(mut bytes: &[u8]) -> Option<Self> {
         let rest = &mut bytes;
         let [VERSION, kind, state] = take(rest)? else { return None };

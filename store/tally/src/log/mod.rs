@@ -62,7 +62,6 @@ pub struct LogName {
 
 impl LogName {
     /// The first line of its checkpoints.
-    #[must_use]
     pub fn origin(&self) -> String {
         let kind = if self.rehearsal.is_some() { "rehearsal/" } else { "" };
         format!("rakit/{kind}{}", hex(&self.id))
@@ -103,7 +102,6 @@ pub struct LogState {
 
 impl LogState {
     /// The size and root.
-    #[must_use]
     pub fn head(&self) -> TreeHead {
         TreeHead { size: self.size, root: tlog::tree::root_of(&self.subtrees) }
     }

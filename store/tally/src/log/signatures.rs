@@ -50,14 +50,12 @@ pub struct SignedText {
 
 impl SignedText {
     /// The signed note.
-    #[must_use]
     pub fn note(&self) -> String {
         let lines = self.signatures.iter().flat_map(|signature| [signature.line.as_str(), "\n"]);
         [self.text.as_str(), "\n"].into_iter().chain(lines).collect()
     }
 
     /// Whether a node has signed it.
-    #[must_use]
     pub fn is_signed_by(&self, node: NodeId) -> bool {
         self.signatures.iter().any(|signature| signature.node == node)
     }
@@ -113,13 +111,11 @@ pub struct Signatures {
 
 impl Signatures {
     /// The signatures that make a checkpoint count: a majority of the voters.
-    #[must_use]
     pub const fn quorum(&self) -> usize {
         (self.signers.len() / 2).saturating_add(1)
     }
 
     /// The checkpoints of a kind.
-    #[must_use]
     pub const fn of(&self, kind: CheckpointKind) -> &Checkpoints {
         match kind {
             CheckpointKind::Tree => &self.tree,
@@ -173,7 +169,6 @@ pub enum LogCommand {
 
 impl LogCommand {
     /// The lengths of its texts and lists, in bytes.
-    #[must_use]
     pub fn lengths(&self) -> Vec<usize> {
         match self {
             Self::Extend | Self::SetKey { .. } => Vec::new(),

@@ -36,7 +36,6 @@ impl Source for Rows {
 }
 
 /// All violations; none if all is well.
-#[must_use]
 pub fn violations(rows: &Rows) -> Vec<Violation> {
     let mut check = Check::new(rows);
     for (key, row) in rows {
@@ -102,7 +101,6 @@ impl<'a, S: Source> Check<'a, S> {
     }
 
     /// Runs the checks that need all rows, and returns the violations not taken yet.
-    #[must_use]
     pub fn finish(mut self) -> Vec<Violation> {
         for (contest, region) in core::mem::take(&mut self.recount.aggregates).into_keys() {
             self.found.push(Violation::Sums(contest, region));

@@ -69,7 +69,6 @@ impl State for ItemState<'_> {
 }
 
 /// The catalog of a state, built from its rows.
-#[must_use]
 pub fn catalog(rows: &BTreeMap<RowKey, Row>) -> Catalog {
     let contest = |row: &Row| if let Row::Contest(contest) = row { Some(contest.clone()) } else { None };
     let range = |first: RowKey, last: RowKey| {
@@ -81,13 +80,11 @@ pub fn catalog(rows: &BTreeMap<RowKey, Row>) -> Catalog {
 
 impl Model {
     /// A state of given rows.
-    #[must_use]
     pub const fn new(rows: Rows) -> Self {
         Self { rows }
     }
 
     /// All rows.
-    #[must_use]
     pub const fn rows(&self) -> &Rows {
         &self.rows
     }
@@ -125,7 +122,6 @@ impl Model {
     }
 
     /// The ledger, or the default for a new history.
-    #[must_use]
     pub fn ledger(&self) -> Ledger {
         match self.rows.get(&RowKey::Ledger) {
             Some(Row::Ledger(ledger)) => ledger.clone(),
@@ -134,7 +130,6 @@ impl Model {
     }
 
     /// The current form of a station.
-    #[must_use]
     pub fn tally(&self, contest: ContestId, station: StationCode) -> Option<&Tally> {
         match self.rows.get(&RowKey::Tally(contest, station)) {
             Some(Row::Tally(tally)) => Some(tally),
@@ -143,7 +138,6 @@ impl Model {
     }
 
     /// The stored sums of a region.
-    #[must_use]
     pub fn aggregate(&self, contest: ContestId, region: RegionCode) -> Option<&Aggregate> {
         match self.rows.get(&RowKey::Aggregate(contest, region)) {
             Some(Row::Aggregate(aggregate)) => Some(aggregate),
@@ -152,7 +146,6 @@ impl Model {
     }
 
     /// All invariant violations of the state.
-    #[must_use]
     pub fn violations(&self) -> Vec<Violation> {
         invariants::violations(&self.rows)
     }

@@ -37,7 +37,6 @@ pub struct Recount {
 }
 
 /// Counts everything from the rows of forms, events and stations.
-#[must_use]
 pub fn recount(rows: &Rows) -> Recount {
     let mut recount = Recount::default();
     for (key, row) in rows {

@@ -23,7 +23,6 @@ pub struct AuditPosition {
 
 impl AuditPosition {
     /// Reads what `Display` writes.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split('.');
         let place = Self {

@@ -27,7 +27,6 @@ pub struct ComplaintPosition {
 
 impl ComplaintPosition {
     /// Reads what `Display` writes.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (station, contest) = text.split_once('.')?;
         Some(Self { station: StationCode::parse(station)?, contest: ContestId::parse(contest)? })

@@ -37,7 +37,6 @@ pub struct Repair {
 
 /// Repairs of a form, likeliest first: by the number of sums fixed, then by the frequency of the error (for a misread
 /// digit, of that pair of digits), then by box. At most [`REPAIRS_MAX`].
-#[must_use]
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
     // A mere note is no reason to doubt the numbers.
     let grave = |flag: &&Flag| flag.severity > Severity::Note;

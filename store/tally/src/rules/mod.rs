@@ -121,14 +121,12 @@ pub const RULES: &[Rule] = &[
 ];
 
 /// Checks a form on its own: [`check_in`] without context.
-#[must_use]
 pub fn check(form: &Form, contest: &Contest, station: &Station) -> Vec<Flag> {
     check_in(form, contest, station, Circumstances::default())
 }
 
 /// Returns one flag per broken rule, in rule order, with its highest severity and all affected boxes. Skips rules that
 /// the contest exempts in the station's region.
-#[must_use]
 pub fn check_in(
     form: &Form,
     contest: &Contest,

@@ -62,7 +62,6 @@ impl Country {
     /// A variant for tests of storage: the given stations with 250 voters each, partial forms, and only the admin.
     ///
     /// The golden files of `store` hold the bytes of its commands, so its values must not change.
-    #[must_use]
     pub fn with_stations(codes: impl IntoIterator<Item = StationCode>) -> Self {
         let station = |code: StationCode| StationDefinition {
             registered: Some(250),
@@ -79,7 +78,6 @@ impl Country {
     }
 
     /// The operator's commands: found the cluster, then define regions, stations and the contest.
-    #[must_use]
     pub fn master_data(&self) -> Vec<Command> {
         let above = self.stations.iter().flat_map(|station| station.code.village().ancestry());
         // Sorted as text, a parent comes before its children.
@@ -96,7 +94,6 @@ impl Country {
     }
 
     /// The system's commands: define the accounts, and open a session for each one that has a password.
-    #[must_use]
     pub fn sign_in(&self) -> Vec<Command> {
         let mut commands = Vec::from([Command::DefineAccounts(self.accounts.clone())]);
         for (number, account) in (1..=u8::MAX).zip(&self.accounts) {

@@ -40,32 +40,27 @@ fn literal<T>(parse: fn(&str) -> Option<T>, text: &str) -> T {
 }
 
 /// Identifier of the presidential contest.
-#[must_use]
 pub fn ppwp() -> ContestId {
     literal(ContestId::parse, "ppwp")
 }
 
 /// Parses a region code.
-#[must_use]
 pub fn region(code: &str) -> RegionCode {
     literal(RegionCode::parse, code)
 }
 
 /// Parses a station code.
-#[must_use]
 pub fn station(code: &str) -> StationCode {
     literal(StationCode::parse, code)
 }
 
 /// The account with that number, in its first session.
-#[must_use]
 pub const fn signed_in(number: u8) -> Principal {
     let account = AccountId(u64::from_le_bytes([number, 0, 0, 0, 0, 0, 0, 0]));
     Principal::Session { account, session: SessionId([number; 16]) }
 }
 
 /// The presidential contest of 2024.
-#[must_use]
 pub fn contest() -> Contest {
     let option = |(id, order): (&str, u32)| ContestOption {
         id: id.into(),
@@ -91,19 +86,16 @@ pub fn contest() -> Contest {
 }
 
 /// Founds [`CLUSTER`] under a name.
-#[must_use]
 pub fn found(name: &str) -> Command {
     Command::Found { cluster: CLUSTER, name: name.into(), epoch: 1, next_node: NodeId(4) }
 }
 
 /// A region named after its code.
-#[must_use]
 pub fn region_definition(code: &str) -> RegionDefinition {
     RegionDefinition { code: region(code), name: format!("WILAYAH {code}") }
 }
 
 /// A station of the kind that its code implies, with an unknown register.
-#[must_use]
 pub fn station_definition(code: &str) -> StationDefinition {
     let code = station(code);
     let kind = match (code.abroad(), code.station_number() >= SPECIAL_NUMBER_MIN) {
@@ -115,13 +107,11 @@ pub fn station_definition(code: &str) -> StationDefinition {
 }
 
 /// The stand-in for an account's password hash.
-#[must_use]
 pub fn password_hash(username: &str) -> String {
     format!("$argon2id${username}")
 }
 
 /// An active account with its [`password_hash`].
-#[must_use]
 pub fn account_definition(username: &str, role: Role, scope: &str) -> AccountDefinition {
     AccountDefinition {
         username: username.into(),
@@ -133,7 +123,6 @@ pub fn account_definition(username: &str, role: Role, scope: &str) -> AccountDef
 }
 
 /// Opens session `number` for 12 hours, for an account made by [`account_definition`].
-#[must_use]
 pub fn open_session(number: u8, account: u64, username: &str) -> Command {
     session_with(number, account, password_hash(username), SESSION_MS)
 }
@@ -151,13 +140,11 @@ fn session_with(number: u8, account: u64, password_hash: String, lifetime_ms: u6
 }
 
 /// A command without a request key.
-#[must_use]
 pub const fn item(command: Command) -> Item {
     Item { request: None, command }
 }
 
 /// A proposal of node 1, made `after_ms` after the founding.
-#[must_use]
 pub const fn proposal(principal: Principal, after_ms: u64, items: Vec<Item>) -> Proposal {
     let proposed_at = LogTime(FOUNDED_AT.saturating_add(after_ms));
     Proposal { header: Header { principal, node: NodeId(1), proposed_at }, items }

@@ -23,7 +23,6 @@ pub struct World {
 
 impl World {
     /// An empty history.
-    #[must_use]
     pub fn empty() -> Self {
         Self { model: Model::default(), index: 0, now: FOUNDED_AT }
     }
@@ -32,7 +31,6 @@ impl World {
     ///
     /// # Panics
     /// If a command is refused.
-    #[must_use]
     pub fn founded(country: &Country) -> Self {
         let mut world = Self::empty();
         let master_data = country.master_data().into_iter().map(|command| (Principal::Operator, command));

@@ -41,7 +41,6 @@ impl CountKind {
     ];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Regular => 0,
@@ -56,13 +55,11 @@ impl CountKind {
     }
 
     /// The kind with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Regular => "regular",
@@ -77,19 +74,16 @@ impl CountKind {
     }
 
     /// The kind with that name on the wire.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
     /// Whether it comes with a new paper form, which replaces all numbers and photos of the one before.
-    #[must_use]
     pub const fn is_irregular(self) -> bool {
         !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
     }
 
     /// The mark of a form after an event of this kind.
-    #[must_use]
     pub const fn mark_after(self, before: Option<Self>) -> Option<Self> {
         if self.is_irregular() {
             Some(self)

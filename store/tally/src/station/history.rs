@@ -59,7 +59,6 @@ impl EventKind {
     ];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Report => 1,
@@ -78,13 +77,11 @@ impl EventKind {
     }
 
     /// The kind with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Report => "report",
@@ -154,7 +151,6 @@ pub struct Event {
 
 impl Event {
     /// Its receipt.
-    #[must_use]
     pub const fn receipt(&self, contest: ContestId, station: StationCode) -> Receipt {
         let &Self { revision, index, term, at, digest, leaf_index, node, .. } = self;
         Receipt { contest, station, revision, index, term, at, digest, leaf_index, node }

@@ -41,7 +41,6 @@ impl StationKind {
     pub const ALL: [Self; 5] = [Self::Home, Self::Special, Self::Tpsln, Self::Ksk, Self::Pos];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Home => 0,
@@ -53,13 +52,11 @@ impl StationKind {
     }
 
     /// The kind with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Home => "home",
@@ -71,7 +68,6 @@ impl StationKind {
     }
 
     /// Whether a station of this kind can have that code.
-    #[must_use]
     pub const fn fits(self, code: StationCode) -> bool {
         let special = code.station_number() >= SPECIAL_NUMBER_MIN;
         match self {
@@ -82,7 +78,6 @@ impl StationKind {
     }
 
     /// Largest number one box of the form can hold there (rule R03).
-    #[must_use]
     pub const fn count_max(self) -> u32 {
         match self {
             Self::Home | Self::Special => 999,
@@ -129,7 +124,6 @@ impl TallyState {
     pub const ALL: [Self; 5] = [Self::Reported, Self::Reviewed, Self::Disputed, Self::Held, Self::Certified];
 
     /// The stored number.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Reported => 1,
@@ -141,13 +135,11 @@ impl TallyState {
     }
 
     /// The state with that stored number.
-    #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|state| state.number() == number)
     }
 
     /// The name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Reported => "reported",
@@ -159,7 +151,6 @@ impl TallyState {
     }
 
     /// Whether a form in this state adds to the sums.
-    #[must_use]
     pub const fn counted(self) -> bool {
         !matches!(self, Self::Held)
     }
@@ -209,7 +200,6 @@ pub enum Readings {
 
 impl Readings {
     /// The reading that differs from the form, if one does.
-    #[must_use]
     pub const fn differing(&self) -> Option<&Reading> {
         match self {
             Self::One | Self::Agreed => None,
@@ -253,7 +243,6 @@ pub struct Tally {
 
 impl Tally {
     /// Whether the form asks for attention: a rule is broken, or two readings differ.
-    #[must_use]
     pub fn flagged(&self) -> bool {
         self.findings().next().is_some() || self.state == TallyState::Disputed
     }
@@ -264,13 +253,11 @@ impl Tally {
     }
 
     /// Whether photos were announced and have not arrived (R31).
-    #[must_use]
     pub fn awaits_photos(&self) -> bool {
         self.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW)
     }
 
     /// Derives the state. Order of precedence: held, disputed, certified, reviewed.
-    #[must_use]
     pub const fn state_of_facts(&self) -> TallyState {
         if self.held_by_hand || self.held_by_rule {
             return TallyState::Held;

@@ -28,14 +28,12 @@ pub struct Sums {
 
 impl Sums {
     /// The sums of one form.
-    #[must_use]
     pub fn of(form: &Form, state: TallyState) -> Self {
         let totals = if state.counted() { Totals::of(form) } else { Totals::zero(form.votes.len()) };
         Self { reported: 1, held: u64::from(!state.counted()), totals }
     }
 
     /// The sums of a table. They saturate at a number that no honest row has.
-    #[must_use]
     pub fn of_rows<'a>(rows: impl IntoIterator<Item = &'a TableRow>) -> Self {
         let mut sums = Self::default();
         for TableRow { sums: part, .. } in rows {

@@ -109,7 +109,6 @@ impl TotalsTree {
     }
 
     /// The sums of a district or a region above; `None` if it has no form.
-    #[must_use]
     pub fn sums(&self, contest: ContestId, region: RegionCode) -> Option<Sums> {
         Some(Sums::of_rows(&self.table(contest, region))).filter(|sums| sums.reported > 0)
     }
@@ -120,7 +119,6 @@ impl TotalsTree {
     }
 
     /// The `totals` root of a checkpoint.
-    #[must_use]
     pub fn root(&self) -> Hash {
         self.leaves.values().copied().collect::<Frontier>().head().root
     }

@@ -80,19 +80,16 @@ impl Drop for ExportDiskUsage {
 
 impl ExportFile {
     /// The file size, in bytes.
-    #[must_use]
     pub const fn size(&self) -> u64 {
         self.disk_usage.bytes
     }
 
     /// The `ETag`, including its quotes.
-    #[must_use]
     pub fn tag(&self) -> &str {
         &self.tag
     }
 
     /// The file's log index, and when that state was last confirmed current.
-    #[must_use]
     pub const fn moment(&self) -> (u64, ConfirmationTime) {
         (self.index, self.confirmed)
     }

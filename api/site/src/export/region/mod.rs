@@ -68,7 +68,6 @@ impl Format {
     ];
 
     /// Reads `3175.csv`.
-    #[must_use]
     pub fn parse(file: &str) -> Option<(RegionCode, Self)> {
         let (region, ending) = file.split_once('.')?;
         let format = Self::ALL.into_iter().find(|(_, name, _)| *name == ending).map(|(format, ..)| format)?;
@@ -76,19 +75,16 @@ impl Format {
     }
 
     /// The file extension.
-    #[must_use]
     pub fn ending(self) -> &'static str {
         Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(_, ending, _)| ending)
     }
 
     /// Media type.
-    #[must_use]
     pub fn media_type(self) -> &'static str {
         Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(.., media_type)| media_type)
     }
 
     /// Whether the format benefits from gzip.
-    #[must_use]
     pub const fn packs(self) -> bool {
         match self {
             Self::Csv | Self::PeopleCsv | Self::Register | Self::Json | Self::Cdf => true,

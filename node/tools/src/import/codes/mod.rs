@@ -82,7 +82,6 @@ impl CodeStore {
     }
 
     /// The code of an account.
-    #[must_use]
     pub fn code(&self, username: &str) -> Option<&str> {
         self.codes.get(username).map(String::as_str)
     }

@@ -28,7 +28,6 @@ pub async fn gateway_numbers(client: &Client) -> Result<Vec<String>, Failure> {
 }
 
 /// The SMS code that belongs to a one-time code. `None` if the account cannot send with one.
-#[must_use]
 pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
     let may_send = account.role == Role::Officer.name() && account.code != "none" && !account.second_factor;
     let digest = code::digest(&account.username, one_time_code).filter(|_| may_send)?;

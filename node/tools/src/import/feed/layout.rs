@@ -52,7 +52,6 @@ fn joined(row: &Row, columns: &[usize], joint: &str) -> String {
 
 impl Layout {
     /// Rakit's own columns.
-    #[must_use]
     pub fn own(contest: &Contest) -> Self {
         let boxes = boxes::boxes(&contest.options);
         let mut shape = boxes::shape(&contest.options);
@@ -304,14 +303,12 @@ impl Layout {
     }
 
     /// The file's name for a box.
-    #[must_use]
     pub fn column_name<'l>(&'l self, row: &'l Row, position: usize) -> &'l str {
         let own = || self.boxes.get(position).map(|column| column.feed_name.as_str());
         self.spelling(row.header(), position).or_else(own).unwrap_or_default()
     }
 
     /// A fault in a box.
-    #[must_use]
     pub fn fault(&self, row: &Row, position: usize, cause: Cause) -> Fault {
         match self.sources.get(position).and_then(|columns| columns.first()) {
             Some(column) if row.header().spelling(*column).is_some() => row.fault(*column, cause),
