@@ -11,6 +11,10 @@ use std::path::Path;
 use api_contract::loading::Comparison;
 use api_contract::loading::register::{Register, regions_shape, stations_shape};
 use futures_util::FutureExt as _;
+use node_client::table_file::TableFile;
+use node_import::feed::{Content, Feed, Layout};
+use node_import::rejects::Rejects;
+use node_import::{abroad, accounts, codes, register};
 use node_setup::ca::Requests;
 use node_setup::invitation::InvitationFile;
 use node_setup::settings::{self, KEYS, Override, Settings};
@@ -18,10 +22,6 @@ use node_setup::tls::identity::{
     NodeName, authority_cluster, cluster_from_hex, common_name, operator_account,
 };
 use node_setup::tls::validity::Validity;
-use node_tools::import::feed::{Content, Feed, Layout};
-use node_tools::import::rejects::Rejects;
-use node_tools::import::{abroad, accounts, codes, register};
-use node_tools::table_file::TableFile;
 use rustls_pki_types::CertificateDer;
 use tally::ids::hex;
 
@@ -93,7 +93,7 @@ fn account_table(file: &TableFile, rejects: &mut Rejects) {
 }
 
 fn feed(file: &TableFile) {
-    let Ok(layout) = node_tools::demo::contest(true).map(|(_, contest)| Layout::own(&contest)) else {
+    let Ok(layout) = node_demo::contest(true).map(|(_, contest)| Layout::own(&contest)) else {
         return;
     };
     for entry in Feed::open(file, &layout).into_iter().flatten().flatten() {

@@ -21,8 +21,8 @@ pub mod telemetry;
 pub mod waiting;
 
 use api_site::web::{NOT_FOUND, StandIn, asset_paths, specimen};
+use node_publish::SiteFiles;
 use node_tools::cli::{self, Program};
-use node_tools::publish::SiteFiles;
 
 /// Runs the command with the arguments of this process.
 pub fn run() -> std::process::ExitCode {

@@ -3,8 +3,10 @@
 //! Shared by the serving process and the tools. Also holds their error type and their two languages, see [`messages`].
 #![forbid(unsafe_code)]
 
+pub mod blueprint;
 pub mod bucket;
 pub mod ca;
+pub mod context;
 pub mod data;
 pub mod durable;
 pub mod failure;

@@ -17,7 +17,7 @@ const LAYERED: &[(&str, usize)] = &[
     ("api/site/src/", 2),
     ("api/src/", 2),
     ("node/setup/src/", 10),
-    ("node/tools/src/", 20),
+    ("node/tools/src/", 2),
     ("node/src/", 2),
     ("chaos/src/", 10),
 ];

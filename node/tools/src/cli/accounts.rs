@@ -11,17 +11,16 @@ use api_contract::dto::accounts::{
 use clap::{Args, Subcommand};
 use comfy_table::{ContentArrangement, Table, presets};
 use http::Method;
+use node_client::client::{CallError, Client};
+use node_client::connection::Connection;
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_import::codes::{gateway_numbers, sms_code};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
 use serde_json::json;
 use uuid::Uuid;
-
-use crate::client::{CallError, Client};
-use crate::connection::Connection;
-use crate::import::codes::{gateway_numbers, sms_code};
-use crate::operator::block_on;
-use crate::output::Output;
 
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_secs(30);

@@ -7,17 +7,16 @@ use api_contract::client::Transport as _;
 use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
 use bytes::Bytes;
 use clap::{Args, Subcommand};
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::transport::HttpTransport;
 use node_setup::ca::{AUTHORITY_CERTIFICATE, Authority, OPERATOR_CERTIFICATE, OPERATOR_KEY};
+use node_setup::context::{CONTEXT_FILE, Context};
 use node_setup::failure::Failure;
 use node_setup::text;
 use node_setup::tls::identity::NodeName;
 use serde_json::json;
 use tally::ids::{NodeId, hex};
-
-use crate::client_transport::HttpTransport;
-use crate::context::{CONTEXT_FILE, Context};
-use crate::operator::block_on;
-use crate::output::Output;
 
 /// Longest wait for a node's handshake.
 const ANSWER_MAX: Duration = Duration::from_secs(2);

@@ -3,14 +3,14 @@
 //! Invariant: read-only. Exits 3 if it is unsafe to take a node out.
 
 use clap::{Args, Subcommand};
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tally::ids::NodeId;
 
 use super::rollout::concerns;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::{NodePoller, words};
 use crate::upgrade::{self, Concern, RolloutError};
 

@@ -8,6 +8,9 @@ use std::time::Duration;
 
 use api_contract::client::Client;
 use clap::{Args, Subcommand};
+use node_client::operator::{block_on, once};
+use node_client::output::Output;
+use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::founding::Founding;
 use node_setup::preflight::{self, Findings};
@@ -18,10 +21,6 @@ use node_setup::tls::identity::NodeName;
 use node_setup::{file_system, text};
 use serde_json::json;
 use tally::ids::hex;
-
-use crate::client_transport::HttpTransport;
-use crate::operator::{block_on, once};
-use crate::output::Output;
 
 /// Longest wait for the running node's list of members.
 const ANSWER_MAX: Duration = Duration::from_secs(1);

@@ -15,6 +15,9 @@ use clap::{Args, Subcommand};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::{Request, Response};
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
+use node_client::transport::HttpTransport;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use node_setup::{settings, text};
@@ -22,10 +25,6 @@ use serde_json::json;
 use tally::units;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::process::Command;
-
-use crate::client_transport::HttpTransport;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 
 /// Timeout of one request. A timeout is recorded in the bundle.
 const ANSWER_MAX: Duration = Duration::from_secs(5);

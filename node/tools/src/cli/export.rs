@@ -7,16 +7,15 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use node_client::download::{Download, DownloadError, DownloadRequest, Downloads, unwritten};
+use node_client::operator::block_on;
+use node_client::output::{Output, progress};
+use node_client::target::{Listener, Target};
+use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::{durable, text};
 use serde_json::json;
 use tempfile::NamedTempFile;
-
-use crate::client_transport::HttpTransport;
-use crate::download::{Download, DownloadError, DownloadRequest, Downloads, unwritten};
-use crate::operator::block_on;
-use crate::output::{Output, progress};
-use crate::target::{Listener, Target};
 
 /// Arguments of `rakit export`.
 #[derive(Debug, Args)]

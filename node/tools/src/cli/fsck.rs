@@ -5,14 +5,13 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::{log_key, text};
 use serde_json::json;
 use store::fsck::{Check, Report};
 use tally::ids::hex;
 use tally::units;
-
-use crate::output::Output;
 
 /// Arguments of `rakit fsck`.
 #[derive(Debug, Args)]

@@ -3,6 +3,9 @@
 //! Invariant: a member that was not queried counts as healthy only while the responding node reaches it.
 
 use api_contract::dto::cluster::{Cluster, Member};
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
+use node_client::translations;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
@@ -10,10 +13,7 @@ use serde_json::json;
 use tally::ids::NodeId;
 
 use super::level;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::{Answers, NodePoller, words};
-use crate::translations;
 use crate::upgrade::Concern;
 
 #[derive(Serialize)]

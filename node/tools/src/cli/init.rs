@@ -6,16 +6,15 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use node_client::output::Output;
+use node_client::password;
+use node_setup::blueprint::{Blueprint, administrator};
+use node_setup::context::{ContextAccount, make_default};
 use node_setup::failure::Failure;
 use node_setup::founding::{Founding, FoundingMember};
 use node_setup::tls::{self, NodeTls};
 use node_setup::{data, file_system, settings, text};
 use serde_json::json;
-
-use crate::blueprint::{Blueprint, administrator};
-use crate::context::{ContextAccount, make_default};
-use crate::output::Output;
-use crate::password;
 
 /// Arguments of `rakit init`.
 #[derive(Debug, Args)]

@@ -11,6 +11,10 @@ use std::time::Duration;
 use api_contract::client::{Client, ClientSettings};
 use api_contract::dto::joining::{JoinAnswer, JoinBody, JoinStep};
 use clap::Args;
+use node_client::client::CallError;
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::transport::HttpTransport;
 use node_setup::ca::{Authority, NodeKeys};
 use node_setup::failure::{Exit, Failure};
 use node_setup::invitation::InvitationFile;
@@ -23,11 +27,6 @@ use sha2::{Digest as _, Sha256};
 use store::StoreError;
 use tally::ids::{NodeId, hex};
 use tally::units;
-
-use crate::client::CallError;
-use crate::client_transport::HttpTransport;
-use crate::operator::block_on;
-use crate::output::Output;
 
 /// Timeout of one request to the cluster.
 const ASK_MAX: Duration = Duration::from_secs(15);

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use api_contract::dto::cluster::KnownLevels;
 use clap::{Args, Subcommand};
+use node_client::client::CallError;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-use crate::client::CallError;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::{Answers, NodePoller};
 
 /// A raise waits for a majority.

@@ -6,14 +6,14 @@ use api_contract::client::Call;
 use api_contract::dto::log::LogSettings;
 use clap::Args;
 use http::Method;
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::settings::log_filter::check_filter;
 use node_setup::text;
 use serde_json::json;
 
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient, block_on};
-use crate::output::Output;
 use crate::rollout::NodePoller;
 
 const PATH: &str = "/api/v1/log";

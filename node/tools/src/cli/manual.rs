@@ -6,11 +6,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Command};
 use clap_complete::Shell;
+use node_client::output::Output;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use node_setup::text;
-
-use crate::output::Output;
 
 /// Arguments of `rakit completions`.
 #[derive(Debug, Args)]

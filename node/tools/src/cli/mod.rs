@@ -41,11 +41,9 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use node_client::output::Output;
+use node_publish::SiteFiles;
 use node_setup::failure::{Exit, Failure};
-
-use crate::demo;
-use crate::output::Output;
-use crate::publish::SiteFiles;
 
 /// Election tallies, replicated: a node, its tools and a demo
 #[derive(Debug, Parser)]
@@ -66,7 +64,7 @@ pub struct Program {
     /// For `rakit publish`.
     pub site: SiteFiles,
     /// Draws a filled form, for the photos of the demo.
-    pub specimen: demo::Specimen,
+    pub specimen: node_demo::Specimen,
 }
 
 #[derive(Debug, Subcommand)]
@@ -88,7 +86,7 @@ enum Verb {
     /// Show the nodes, the leader and each node's progress
     Status(status::Arguments),
     /// Say whether each node is healthy, and what to do if not
-    Health(crate::operator::Operator),
+    Health(node_client::operator::Operator),
     /// Show or change the log level and format of running nodes
     Log(log::Arguments),
     /// Compare the states of all nodes at one index
@@ -140,7 +138,7 @@ enum Verb {
     /// Write manual pages
     Man(manual::ManArguments),
     /// Start a cluster on this machine and play the count of 2024 into it
-    Demo(demo::Arguments),
+    Demo(node_demo::Arguments),
 }
 
 /// Runs the command with the arguments of the process.
@@ -166,7 +164,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     }
     let output = Output::new(cli.json);
     let result = match cli.verb {
-        Verb::Demo(arguments) => demo::run(&arguments, program.specimen),
+        Verb::Demo(arguments) => node_demo::run(&arguments, program.specimen),
         Verb::Serve(arguments) => (program.serve)(&arguments),
         Verb::Init(arguments) => init::run(&arguments, &output),
         Verb::Join(arguments) => join::run(&arguments, &output),

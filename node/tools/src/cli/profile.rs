@@ -6,14 +6,14 @@ use api_contract::client::Call;
 use api_contract::limits::PROFILE_S_MAX;
 use clap::Args;
 use http::Method;
+use node_client::client::CallError;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-use crate::client::CallError;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::NodePoller;
 
 /// Longer than the node's listener allows for a request.

@@ -6,20 +6,19 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::target::{Listener, Target};
+use node_client::transfer::bucket_address;
+use node_publish::SiteFiles;
+use node_publish::depth::Depth;
+use node_publish::mirror::Mirror;
+use node_publish::round::{Publication, Report};
+use node_publish::source::Source;
+use node_publish::walk::Plan;
 use node_setup::failure::{Exit, Failure};
 use node_setup::messages::complain;
 use node_setup::{shutdown, text};
-
-use crate::operator::block_on;
-use crate::output::Output;
-use crate::publish::SiteFiles;
-use crate::publish::depth::Depth;
-use crate::publish::mirror::Mirror;
-use crate::publish::round::{Publication, Report};
-use crate::publish::source::Source;
-use crate::publish::walk::Plan;
-use crate::target::{Listener, Target};
-use crate::transfer::bucket_address;
 
 /// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
 const FILES_MAX: Duration = Duration::from_mins(1);

@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use cluster::{Clock as _, Member, MemberRole, SystemClock};
+use node_client::output::Output;
+use node_setup::blueprint::{Blueprint, PlannedNode};
+use node_setup::context::ContextAccount;
 use node_setup::failure::Failure;
 use node_setup::{data, settings, text};
 use serde_json::json;
@@ -17,9 +20,6 @@ use tally::ids::{NodeId, hex};
 
 use super::backup::{BackupCheck, Place, check, photos};
 use super::init::finding_hint;
-use crate::blueprint::{Blueprint, PlannedNode};
-use crate::context::ContextAccount;
-use crate::output::Output;
 
 /// Arguments of `rakit restore`.
 #[derive(Debug, Args)]
@@ -125,7 +125,11 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
 /// The file alone: this machine's environment and directories mean nothing to the new nodes.
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
-    settings::parse(&crate::table_file::read_text(file, FILE_BYTES_MAX)?, &file.display().to_string(), &[])
+    settings::parse(
+        &node_client::table_file::read_text(file, FILE_BYTES_MAX)?,
+        &file.display().to_string(),
+        &[],
+    )
 }
 
 /// What the operator must still do about the settings, with its line break.

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueEnum};
 use futures_util::future::select_all;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::messages::complain;
 use node_setup::text;
@@ -14,8 +16,6 @@ use serde_json::{Value, json};
 use tally::Levels;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, words};
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 

@@ -5,20 +5,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::{ArgGroup, Args};
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::password;
+use node_client::target::{Listener, Target};
 use node_setup::failure::Failure;
 use node_setup::messages::complain;
 use node_setup::shutdown::{Signals, survive_hangups};
 use node_setup::stderr;
+use node_sms::engine::{Engine, Event};
+use node_sms::listener::Listener as PostListener;
+use node_sms::nodes::Nodes;
+use node_sms::send_url::SendOptions;
 use serde_json::json;
-
-use crate::operator::block_on;
-use crate::output::Output;
-use crate::password;
-use crate::sms::engine::{Engine, Event};
-use crate::sms::listener::Listener as PostListener;
-use crate::sms::nodes::Nodes;
-use crate::sms::send_url::SendOptions;
-use crate::target::{Listener, Target};
 
 /// Arguments of `rakit sms`.
 #[derive(Debug, Args)]

@@ -9,14 +9,13 @@ use std::time::Duration;
 use api_contract::dto::cluster::HashPoints;
 use clap::Args;
 use futures_util::future::join_all;
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
-
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient, block_on};
-use crate::output::Output;
 
 /// A node that has not answered after this is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);

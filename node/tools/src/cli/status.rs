@@ -7,9 +7,12 @@ use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
 
 use api_contract::dto::cluster::{Cluster, Member};
+use api_contract::dto::roles::{DiskState, NodeRole};
 use api_contract::dto::rollout::Rollout;
 use clap::Args;
 use comfy_table::{ContentArrangement, Table, presets};
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
@@ -17,11 +20,8 @@ use tally::ids::NodeId;
 use tally::units;
 
 use super::rollout::concerns;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::{Answers, NodePoller, words};
 use crate::upgrade::{self, Concern, RolloutError};
-use api_contract::dto::roles::{DiskState, NodeRole};
 
 /// Interval between the two samples that give the commit rate.
 const PACE_INTERVAL: Duration = Duration::from_millis(500);

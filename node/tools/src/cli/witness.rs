@@ -4,18 +4,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::web;
 use node_setup::failure::Failure;
 use node_setup::messages::complain;
 use node_setup::shutdown;
+use node_verify::signed::read_keys;
+use node_verify::site::Site;
+use node_verify::witness::round::{Witness, WitnessSettings};
+use node_verify::witness::state::State;
 use serde_json::json;
 use transparency::keys::KeyList;
-
-use crate::audit::signed::read_keys;
-use crate::audit::site::{self, Site};
-use crate::operator::block_on;
-use crate::output::Output;
-use crate::witness::round::{Witness, WitnessSettings};
-use crate::witness::state::State;
 
 /// Arguments of `rakit witness`.
 #[derive(Debug, Args)]
@@ -59,7 +59,7 @@ impl Arguments {
     fn settings(&self, keys: Option<&KeyList>) -> Result<WitnessSettings, Failure> {
         let (ca, patience) = (self.ca.as_deref(), Duration::from_secs(self.patience.into()));
         let officer = |url: &String| {
-            let client = site::client(site::transport(url, ca)?, std::slice::from_ref(url), patience);
+            let client = web::client(web::transport(url, ca)?, std::slice::from_ref(url), patience);
             Ok::<_, Failure>((url.clone(), client))
         };
         Ok(WitnessSettings {

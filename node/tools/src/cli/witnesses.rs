@@ -3,18 +3,17 @@
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use node_client::client::CallError;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
+use node_client::target::{Listener, Target};
+use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
+use node_verify::signed::{ListedWitness, SignedCheckpoint, WITNESSES, witnesses};
+use node_verify::site::Site;
 use serde_json::json;
 use tlog::key::{KeyRole, VerifierKey};
-
-use crate::audit::signed::{ListedWitness, SignedCheckpoint, WITNESSES, witnesses};
-use crate::audit::site::Site;
-use crate::client::CallError;
-use crate::client_transport::HttpTransport;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
-use crate::target::{Listener, Target};
 
 /// A change waits for a majority.
 const CALL_MAX: Duration = Duration::from_secs(15);

@@ -8,6 +8,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use api_contract::dto::rollout::{Rollout as Note, TEXT_BYTES_MAX};
+use node_client::client::CallError;
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use rustix::process::{Pid, Signal};
@@ -18,8 +20,6 @@ use super::lock::Lock;
 use super::poller::NodePoller;
 use super::state::StateFile;
 use super::words;
-use crate::client::CallError;
-use crate::output::Output;
 use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
 
 /// Interval for polling whether the hook has exited.

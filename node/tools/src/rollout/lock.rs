@@ -8,12 +8,12 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use tokio::time::Instant;
 
 use super::state::StateFile;
-use crate::output::Output;
 
 /// Interval for polling the lock.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

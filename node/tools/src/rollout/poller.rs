@@ -10,14 +10,14 @@ use api_contract::client::{Client, ClientError};
 use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::DiskState;
 use api_contract::dto::rollout::Rollout;
+use node_client::operator::{Operator, OperatorClient, once, settings};
+use node_client::translations;
+use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
 use tally::Levels;
 use tally::ids::NodeId;
 
-use crate::client_transport::HttpTransport;
-use crate::operator::{Operator, OperatorClient, once, settings};
-use crate::translations;
 use crate::upgrade::{Certificate, NodeReport, Peer, Survey};
 
 /// A node that has not answered after this is shown as silent.

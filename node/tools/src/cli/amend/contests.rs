@@ -7,6 +7,10 @@ use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
 use api_contract::dto::seats::{MissingSeats, SeatsPage};
 use clap::{Args, Subcommand};
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_import::amend::Amender;
+use node_import::contests_file;
 use node_setup::failure::Failure;
 use node_setup::text;
 use tally::election::Kind;
@@ -15,10 +19,6 @@ use tally::region::RegionCode;
 
 use super::super::import::Report;
 use super::{AmendmentArguments, disqualify};
-use crate::amend::Amender;
-use crate::import::contests_file;
-use crate::operator::block_on;
-use crate::output::Output;
 
 /// Arguments of `rakit contests`.
 #[derive(Debug, Args)]

@@ -8,6 +8,8 @@ use api_contract::dto::catalog::{CatalogPage, ContestPage};
 use api_contract::dto::master::Defined;
 use api_contract::loading::Change;
 use clap::Args;
+use node_client::output::Output;
+use node_import::amend::Amender;
 use node_setup::failure::Failure;
 use node_setup::text;
 use tally::amendment::DISQUALIFICATION_LEVEL;
@@ -17,8 +19,6 @@ use tally::region::RegionCode;
 
 use super::super::import::Report;
 use super::AmendmentArguments;
-use crate::amend::Amender;
-use crate::output::Output;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use api_contract::dto::amendments::AmendmentEntry;
 use clap::Args;
+use node_client::client::Client;
+use node_client::connection::Connection;
+use node_client::output::Output;
+use node_import::amend::Amender;
 use node_setup::failure::Failure;
 
 use super::import::{Report, parse_reason};
-use crate::amend::Amender;
-use crate::client::Client;
-use crate::connection::Connection;
-use crate::output::Output;
 
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_mins(2);

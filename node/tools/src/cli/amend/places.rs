@@ -2,17 +2,17 @@
 
 use api_contract::dto::amendments::AmendmentEntry;
 use clap::{Args, Subcommand};
+use node_client::operator::block_on;
+use node_client::output::{Output, progress};
+use node_import::amend::regions::{Plan, Target, check_ballots};
+use node_import::amend::{Amender, accounts};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tally::region::{RegionCode, StationCode};
 
 use super::AmendmentArguments;
-use crate::amend::regions::{Plan, Target, check_ballots};
-use crate::amend::{Amender, accounts};
 use crate::cli::import::Report;
-use crate::operator::block_on;
-use crate::output::{Output, progress};
 
 /// Arguments of `rakit stations`.
 #[derive(Debug, Args)]

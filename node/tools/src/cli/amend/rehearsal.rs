@@ -2,14 +2,14 @@
 
 use api_contract::dto::amendments::AmendmentEntry;
 use clap::{Args, Subcommand};
+use node_client::operator::block_on;
+use node_client::output::{Output, progress};
+use node_import::amend::Amender;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
 use super::AmendmentArguments;
-use crate::amend::Amender;
-use crate::operator::block_on;
-use crate::output::{Output, progress};
 
 /// Cleanup steps per request when a rehearsal ends. Each removes up to 500 forms.
 const STEPS_AT_ONCE: usize = 2;

@@ -8,13 +8,12 @@ use std::time::Duration;
 
 use api_contract::dto::attachments::Rescanned;
 use clap::{Args, Subcommand};
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient, block_on};
+use node_client::output::{Output, progress};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
-
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient, block_on};
-use crate::output::{Output, progress};
 
 /// Longest wait for one answer of a node.
 const ANSWER_MAX: Duration = Duration::from_secs(10);

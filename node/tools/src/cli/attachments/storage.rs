@@ -12,15 +12,14 @@ use api_contract::dto::storage::{BucketScrub, StorageBody, StorageStatus, storag
 use clap::{Args, ValueEnum};
 use futures_util::future::join_all;
 use http::Method;
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient};
+use node_client::output::{Output, progress};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tally::storage::Storage;
 use tokio::time::Instant;
-
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient};
-use crate::output::{Output, progress};
 
 const PATH: &str = "/api/v1/attachments/storage";
 /// Longest wait for a node's status.

@@ -2,6 +2,8 @@
 //!
 //! Invariant: nothing is pruned unless every file of the newest readable backup is intact.
 
+use node_client::operator::block_on;
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::{data, text};
 use serde_json::{Value, json};
@@ -11,8 +13,6 @@ use store::backup::{BackupDirectory, BackupManifest};
 use super::lock::Lock;
 use super::place::{self, Place};
 use super::{damaged, intact, manifest};
-use crate::operator::block_on;
-use crate::output::Output;
 
 pub(super) fn list(place: &Place, output: &Output) -> Result<(), Failure> {
     block_on(place.fetch_manifests())?;

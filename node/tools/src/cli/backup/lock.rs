@@ -5,11 +5,11 @@
 
 use bucket::Bucket;
 use cluster::{Clock as _, SystemClock};
+use node_client::transfer::upload;
 use node_setup::failure::Failure;
 use node_setup::text;
 
 use crate::cli::recover::photos::is_hexadecimal;
-use crate::transfer::upload;
 
 /// The folder of the locks.
 pub(super) const LOCKS: &str = "locks";

@@ -22,8 +22,8 @@ use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
 pub use self::place::Place;
 use self::scratch::Scratch;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 
 /// Arguments of `rakit backup`.
 #[derive(Debug, Args)]

@@ -9,6 +9,9 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::transfer::{download, on_disk, upload};
 use node_setup::failure::Failure;
 use node_setup::{durable, text};
 use sha2::{Digest as _, Sha256};
@@ -17,9 +20,6 @@ use tally::ids::hex;
 
 use super::place::Place;
 use crate::cli::recover::photos::{PHOTOS, is_hexadecimal, names, shards};
-use crate::operator::block_on;
-use crate::output::Output;
-use crate::transfer::{download, on_disk, upload};
 
 /// Subdirectory for copies that are not flushed yet. A node empties it at startup.
 const STAGING: &str = "staging";

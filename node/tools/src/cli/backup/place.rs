@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use bucket::{Bucket, ListedFile};
+use node_client::transfer::{bucket_address, download, on_disk, upload_file};
 use node_setup::failure::Failure;
 use node_setup::{settings, text};
 use store::backup::{BackupManifest, BackupObject};
@@ -14,7 +15,6 @@ use tally::ids::hex;
 
 use super::lock::{LOCKS, Lock};
 use super::scratch::Scratch;
-use crate::transfer::{bucket_address, download, on_disk, upload_file};
 
 pub(super) const FORMAT: &str = "FORMAT";
 /// A larger file is cut short, and then counts as damaged.

@@ -10,6 +10,9 @@ use api_contract::client::Transport as _;
 use bytes::Bytes;
 use http::header::{CONTENT_RANGE, RANGE};
 use http::{Request, Response, StatusCode};
+use node_client::output;
+use node_client::translations;
+use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
 use store::RocksDisk;
@@ -18,8 +21,6 @@ use tally::ids::hex;
 use tally::units;
 
 use super::place::Place;
-use crate::client_transport::HttpTransport;
-use crate::{output, translations};
 
 /// Timeout of one request; longer than the node's own deadline.
 const ANSWER_MAX: Duration = Duration::from_secs(40);

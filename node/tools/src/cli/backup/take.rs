@@ -5,6 +5,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::{Exit, Failure};
 use node_setup::messages::complain;
 use node_setup::{data, text};
@@ -15,8 +17,6 @@ use tally::ids::{NodeId, hex};
 
 use super::place::Place;
 use super::source::{Backup, Currency, Source};
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 use crate::rollout::NodePoller;
 
 /// Runs the command.

@@ -1,5 +1,6 @@
 //! `rakit backup verify`: checks a whole backup and describes it.
 
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
@@ -7,7 +8,6 @@ use store::backup::VerifiedBackup;
 use tally::ids::hex;
 
 use super::{Place, check};
-use crate::output::Output;
 
 /// Runs the command. Exits 1 and names the file or row if one is damaged.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {

@@ -12,6 +12,10 @@ use api_contract::dto::form::{Ballots, Form, People, Turnout, Votes};
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::submission::TallyBody;
 use http::Method;
+use node_client::client::{CallError, Client};
+use node_client::connection::Connection;
+use node_client::operator::block_on;
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
@@ -21,10 +25,6 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::times::Times;
-use crate::client::{CallError, Client};
-use crate::connection::Connection;
-use crate::operator::block_on;
-use crate::output::Output;
 
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_secs(30);

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use cluster::Timers;
+use node_client::output::{Output, progress};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tally::units;
 
 use super::times::Times;
-use crate::output::{Output, progress};
 
 /// Bytes of one flush.
 const BLOCK: [u8; 4_096] = [0x5a; 4_096];

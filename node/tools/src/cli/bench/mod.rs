@@ -7,9 +7,8 @@ mod disk;
 mod times;
 
 use clap::{Args, Subcommand};
+use node_client::output::Output;
 use node_setup::failure::Failure;
-
-use crate::output::Output;
 
 /// Arguments of `rakit bench`.
 #[derive(Debug, Args)]

@@ -6,6 +6,10 @@ use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
 use api_contract::loading::accounts::{AccountList, shape};
 use clap::Args;
+use node_client::client::Client;
+use node_client::output::{Output, progress};
+use node_import::accounts;
+use node_import::codes::{CodeStore, SmsCodes, place_names, print};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -14,10 +18,6 @@ use tokio::time::Instant;
 
 use super::TableSource;
 use super::report::Report;
-use crate::client::Client;
-use crate::import::accounts;
-use crate::import::codes::{CodeStore, SmsCodes, place_names, print};
-use crate::output::{Output, progress};
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

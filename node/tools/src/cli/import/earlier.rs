@@ -8,6 +8,12 @@ use api_contract::dto::earlier::{EarlierBody, EarlierPage, EarlierRegion};
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
 use clap::Args;
+use node_client::client::Client;
+use node_client::output::Output;
+use node_client::table_file::TableFile;
+use node_import::contests::as_stored;
+use node_import::earlier::{self, Totals};
+use node_import::register::first_unknown;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -19,12 +25,6 @@ use tally::region::RegionCode;
 
 use super::Source;
 use super::report::Report;
-use crate::client::Client;
-use crate::import::contests::as_stored;
-use crate::import::earlier::{self, Totals};
-use crate::import::register::first_unknown;
-use crate::output::Output;
-use crate::table_file::TableFile;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -9,6 +9,12 @@ use api_contract::dto::master::Defined;
 use api_contract::dto::seats::SeatsBody;
 use api_contract::dto::status::Status;
 use clap::Args;
+use node_client::client::Client;
+use node_client::output::{Output, progress};
+use node_client::table_file::TableFile;
+use node_import::amend::Amender;
+use node_import::contests::{Spool, catalog};
+use node_import::{candidates, constituencies, contests_file};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -19,12 +25,6 @@ use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
 
 use super::report::Report;
 use super::{Source, parse_reason};
-use crate::amend::Amender;
-use crate::client::Client;
-use crate::import::contests::{Spool, catalog};
-use crate::import::{candidates, constituencies, contests_file};
-use crate::output::{Output, progress};
-use crate::table_file::TableFile;
 
 #[derive(Debug, Args)]
 pub(super) struct ContestsArguments {

@@ -11,15 +11,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use node_client::client::Client;
+use node_client::connection::Connection;
+use node_client::operator::block_on;
+use node_client::output::Output;
+use node_client::table_file::TableFile;
+use node_import::rejects::Rejects;
 use node_setup::failure::Failure;
 use table::Shape;
-
-use crate::client::Client;
-use crate::connection::Connection;
-use crate::import::rejects::Rejects;
-use crate::operator::block_on;
-use crate::output::Output;
-use crate::table_file::TableFile;
 
 pub(super) use self::report::Report;
 pub(super) use self::tallies::parse_reason;

@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use api_contract::dto::master::Defined;
 use api_contract::loading::register::{Register, regions_shape, stations_shape};
 use clap::Args;
+use node_client::output::{Output, progress};
+use node_import::mapping::Mapping;
+use node_import::register::{self, RowReader};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -13,9 +16,6 @@ use tokio::time::Instant;
 
 use super::TableSource;
 use super::report::Report;
-use crate::import::mapping::Mapping;
-use crate::import::register::{self, RowReader};
-use crate::output::{Output, progress};
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -3,14 +3,13 @@
 //! Invariant: an import that has begun to store prints its summary, also when it fails.
 
 use api_contract::loading::Change;
+use node_client::output::Output;
+use node_import::rejects::Rejects;
 use node_setup::failure::Failure;
 use node_setup::messages::complain;
 use node_setup::text;
 use serde::Serialize;
 use serde_json::{Value, json};
-
-use crate::import::rejects::Rejects;
-use crate::output::Output;
 
 /// Maximum number of refused rows, and of changes, shown on the terminal.
 const SHOWN_MAX: usize = 20;

@@ -5,6 +5,13 @@ use std::path::PathBuf;
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
 use clap::{Args, ValueEnum};
+use node_client::client::Client;
+use node_client::output::{Output, progress};
+use node_client::table_file::TableFile;
+use node_import::feed::{Feed, Layout, Numbering};
+use node_import::mapping::Mapping;
+use node_import::tallies::{Import, Plan, Survey, survey};
+use node_import::{abroad, contests, register};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -12,13 +19,6 @@ use tokio::time::Instant;
 
 use super::TableSource;
 use super::report::Report;
-use crate::client::Client;
-use crate::import::feed::{Feed, Layout, Numbering};
-use crate::import::mapping::Mapping;
-use crate::import::tallies::{Import, Plan, Survey, survey};
-use crate::import::{abroad, contests, register};
-use crate::output::{Output, progress};
-use crate::table_file::TableFile;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -10,6 +10,9 @@ use api_contract::dto::cluster::MemberBody;
 use api_contract::dto::joining::{InvitationBody, JoinAnswer, JoinBody};
 use api_contract::dto::roles::NodeRole;
 use clap::Args;
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient, block_on};
+use node_client::output::Output;
 use node_setup::ca::{Authority, Requests};
 use node_setup::failure::Failure;
 use node_setup::invitation::InvitationFile;
@@ -18,10 +21,6 @@ use node_setup::tls::identity::NodeName;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tally::ids::{NodeId, hex};
-
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient, block_on};
-use crate::output::Output;
 
 /// Longest single call.
 const CALL_MAX: Duration = Duration::from_secs(15);

@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use api_contract::advice;
 use comfy_table::{Table, presets};
+use node_client::client::CallError;
+use node_client::operator::{Operator, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::messages::language;
 use node_setup::text;
 use serde_json::json;
-
-use crate::client::CallError;
-use crate::operator::{Operator, block_on};
-use crate::output::Output;
 
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 

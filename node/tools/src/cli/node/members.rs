@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use api_contract::dto::cluster::MemberBody;
 use api_contract::dto::roles::NodeRole;
+use node_client::client::CallError;
+use node_client::operator::{Operator, OperatorClient, block_on};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-use crate::client::CallError;
-use crate::operator::{Operator, OperatorClient, block_on};
-use crate::output::Output;
 use crate::rollout::NodePoller;
 
 /// A change waits for a learner to catch up, thirty seconds at most.

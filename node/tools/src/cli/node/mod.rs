@@ -5,10 +5,9 @@ mod list;
 mod members;
 
 use clap::{Args, Subcommand};
+use node_client::operator::Operator;
+use node_client::output::Output;
 use node_setup::failure::Failure;
-
-use crate::operator::Operator;
-use crate::output::Output;
 
 /// Arguments of `rakit node`.
 #[derive(Debug, Args)]

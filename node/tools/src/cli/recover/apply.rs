@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use cluster::{Clock as _, SystemClock};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::settings::{self, Settings};
 use node_setup::tls::NodeTls;
@@ -24,7 +25,6 @@ use super::photos::take_along;
 use super::plan::{cost, majority_lives, none_is_sound};
 use super::{RecoveryAssessment, judge, known, shown};
 use crate::cli::restore::{count_lost_photos, lost_photos_line, member, sessions_line};
-use crate::output::Output;
 
 /// Arguments of `rakit recover apply`.
 #[derive(Debug, Args)]

@@ -11,12 +11,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use cluster::recovery::{KnownMembers, RecoveryPlan};
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::{data, text};
 use store::RocksDisk;
 use store::restore::{Survivor, SurvivorReport};
-
-use crate::output::Output;
 
 /// Arguments of `rakit recover`.
 #[derive(Debug, Args)]

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::{data, text};
 use serde_json::{Value, json};
@@ -11,7 +12,6 @@ use tally::ids::hex;
 
 use super::{RecoveryAssessment, judge, known, shown};
 use crate::cli::restore::lost_photos_line;
-use crate::output::Output;
 
 /// Runs the command. Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
 pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {

@@ -5,9 +5,8 @@ mod results;
 mod verdict;
 
 use clap::{Args, Subcommand};
+use node_client::output::Output;
 use node_setup::failure::Failure;
-
-use crate::output::Output;
 
 /// Arguments of `rakit verify`.
 #[derive(Debug, Args)]

@@ -7,8 +7,11 @@ use std::path::PathBuf;
 
 use api_contract::dto::text::time;
 use clap::Args;
+use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
+use node_verify::saved;
+use node_verify::signed::read_keys;
 use serde_json::{Value, json};
 use tally::ids::hex;
 use tally::log::Entry;
@@ -22,9 +25,6 @@ use transparency::receipt::{self, ReceiptProof};
 use transparency::totals::{self, ProvenTotals, Sums, TotalsProof};
 
 use super::verdict::keys_required;
-use crate::audit::saved;
-use crate::audit::signed::read_keys;
-use crate::output::Output;
 
 /// Arguments of `rakit verify receipt`.
 #[derive(Debug, Args)]

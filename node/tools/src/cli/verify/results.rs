@@ -8,27 +8,28 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use node_client::operator::block_on;
+use node_client::output::{Output, progress};
+use node_client::web::is_url;
+use node_publish::depth::Depth;
 use node_setup::failure::Failure;
 use node_setup::text;
+use node_verify::ballots::Ballots;
+use node_verify::check::{NOT_COMPARED, RECHECK_PAUSE, SiteCheck};
+use node_verify::compare::{is_outdated, region_logs};
+use node_verify::finding::{AuditError, FindingKind};
+use node_verify::pages::Page;
+use node_verify::replay::Replay;
+use node_verify::signed::{LogView, POLL_PAUSE, read_keys};
+use node_verify::site::Site;
+use node_verify::tiles::Tiles;
+use node_verify::walk::Selection;
 use tally::ids::{ContestId, hex};
 use tally::region::Level;
 use tokio::time::Instant;
 use transparency::keys::KeyList;
 
 use super::verdict::Report;
-use crate::audit::ballots::Ballots;
-use crate::audit::check::{NOT_COMPARED, RECHECK_PAUSE, SiteCheck};
-use crate::audit::compare::{is_outdated, region_logs};
-use crate::audit::finding::{AuditError, FindingKind};
-use crate::audit::pages::Page;
-use crate::audit::replay::Replay;
-use crate::audit::signed::{LogView, POLL_PAUSE, read_keys};
-use crate::audit::site::{Site, is_url};
-use crate::audit::tiles::Tiles;
-use crate::audit::walk::Selection;
-use crate::operator::block_on;
-use crate::output::{Output, progress};
-use crate::publish::depth::Depth;
 
 /// Arguments of `rakit verify results`.
 #[derive(Debug, Args)]

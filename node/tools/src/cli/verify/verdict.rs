@@ -4,9 +4,8 @@
 
 use node_setup::failure::Failure;
 use node_setup::text;
+use node_verify::finding::{Difference, Finding, FindingKind};
 use serde::Serialize;
-
-use crate::audit::finding::{Difference, Finding, FindingKind};
 
 /// Differences, and faults, that the text lists.
 const LINES_MAX: usize = 200;

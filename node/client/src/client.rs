@@ -1,0 +1,256 @@
+//! A cluster client that signs in and renews its session.
+//!
+//! Invariant: a call ends with the cluster's response, or after `patience` without one. An expired session is renewed
+//! once for all waiting calls.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api_contract::client::{Call, CallResponse, ClientError, ClientSettings};
+use api_contract::error::ProblemBody;
+use futures_util::future::BoxFuture;
+use http::Method;
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tally::units;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use crate::translations;
+use crate::transport::HttpTransport;
+
+/// Pause before a retry when the request key is in flight or the client is rate-limited.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Timeout of one attempt. A node answers a write within five seconds.
+const ATTEMPT_MAX: Duration = Duration::from_secs(7);
+/// Longest attempt with master data.
+const MASTER_DATA_ATTEMPT_MAX: Duration = Duration::from_secs(30);
+/// Minimum overall timeout, enough for one attempt.
+const PATIENCE_MIN: Duration = Duration::from_secs(1);
+/// Maximum backoff, in milliseconds.
+const BACKOFF_MS_MAX: u64 = 1_000;
+
+/// Sign-in credentials.
+#[derive(Clone, Debug)]
+pub struct Credentials {
+    /// User name.
+    pub username: String,
+    /// Password.
+    pub password: String,
+    /// Whether the password's file starts with a byte order mark. Releases before 0.3.0 stored it in the password.
+    pub marked: bool,
+}
+
+/// A client of the nodes behind some URLs.
+pub struct Client {
+    inner: api_contract::client::Client<HttpTransport>,
+    endpoints: Vec<String>,
+    credentials: Option<Credentials>,
+    signing_in: tokio::sync::Mutex<()>,
+    patience: Duration,
+}
+
+impl Client {
+    /// The first address it was given.
+    pub fn address(&self) -> String {
+        self.endpoints.first().cloned().unwrap_or_default()
+    }
+}
+
+impl std::fmt::Debug for Client {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Client").field("endpoints", &self.endpoints).finish_non_exhaustive()
+    }
+}
+
+/// Why a call failed.
+#[derive(Clone, Debug)]
+pub enum CallError {
+    /// The cluster refused the request.
+    Problem(Box<ProblemBody>),
+    /// The call timed out, or the response was malformed.
+    Failure(Failure),
+}
+
+impl From<ClientError> for CallError {
+    fn from(error: ClientError) -> Self {
+        match error {
+            ClientError::Refused(problem) => Self::Problem(problem),
+            ClientError::Unavailable { last, problem, .. } => {
+                let mut last = translations::unavailable(last, problem.as_deref());
+                if problem.is_none() {
+                    last += &text!("; periksa dengan `rakit health`", "; check with `rakit health`");
+                }
+                Self::Failure(Failure::unavailable(text!(
+                    "tidak ada simpul yang dapat melayani; terakhir: {last}",
+                    "no node could serve the request; last: {last}"
+                )))
+            }
+            ClientError::Malformed(fault) => Self::Failure(Failure::failed(text!(
+                "jawaban atau permintaan tidak sah: {fault}",
+                "an answer or a request makes no sense: {fault}"
+            ))),
+        }
+    }
+}
+
+impl From<CallError> for Failure {
+    fn from(error: CallError) -> Self {
+        let problem = match error {
+            CallError::Failure(failure) => return failure,
+            CallError::Problem(problem) => problem,
+        };
+        let places = translations::fields(problem.extra.errors.as_deref());
+        let (code, title, detail) = (&problem.code, &problem.title, translations::detail(&problem));
+        // The title says in Indonesian what the code says in English.
+        let text = text!("{code}: {title}. {detail} {places}", "{code}: {detail} {places}");
+        match problem.status {
+            503 => Self::unavailable(text.trim_end()),
+            409 | 412 => Self::precondition(text.trim_end()),
+            _ => Self::failed(text.trim_end()),
+        }
+    }
+}
+
+impl Client {
+    /// A client of the nodes at `endpoints` (URLs without path) that trusts the authority in `ca`. A call gives up
+    /// after `patience`, which is raised to at least one second.
+    pub fn new(
+        endpoints: Vec<String>,
+        ca: Option<&Path>,
+        credentials: Option<Credentials>,
+        patience: Duration,
+    ) -> Result<Self, Failure> {
+        Self::with_attempts(endpoints, ca, credentials, (patience, ATTEMPT_MAX))
+    }
+
+    /// Like [`Self::new`], with longer attempts: a node hashes master data or splits it into many commands before it
+    /// responds.
+    pub fn for_master_data(
+        endpoints: Vec<String>,
+        ca: Option<&Path>,
+        credentials: Option<Credentials>,
+        patience: Duration,
+    ) -> Result<Self, Failure> {
+        Self::with_attempts(endpoints, ca, credentials, (patience, MASTER_DATA_ATTEMPT_MAX))
+    }
+
+    fn with_attempts(
+        endpoints: Vec<String>,
+        ca: Option<&Path>,
+        credentials: Option<Credentials>,
+        times: (Duration, Duration),
+    ) -> Result<Self, Failure> {
+        Ok(Self::over(HttpTransport::new(ca)?, endpoints, credentials, times))
+    }
+
+    fn over(
+        transport: HttpTransport,
+        endpoints: Vec<String>,
+        credentials: Option<Credentials>,
+        (patience, attempt): (Duration, Duration),
+    ) -> Self {
+        let milliseconds = |duration: Duration| units::millis(duration);
+        let settings = ClientSettings {
+            deadline_ms: milliseconds(patience.max(PATIENCE_MIN)),
+            attempt_ms: milliseconds(attempt),
+            backoff_ms_max: BACKOFF_MS_MAX,
+            ..ClientSettings::new(endpoints.clone())
+        };
+        let inner = api_contract::client::Client::new(Arc::new(transport), settings);
+        Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience }
+    }
+
+    /// Sends a GET.
+    pub async fn get<V: DeserializeOwned>(&self, path: &str) -> Result<CallResponse<V>, CallError> {
+        self.call(&Call::new(Method::GET, path)).await
+    }
+
+    /// Sends a GET; `None` for a 404.
+    pub async fn find<V: DeserializeOwned>(&self, path: &str) -> Result<Option<CallResponse<V>>, CallError> {
+        match self.get(path).await {
+            Err(CallError::Problem(problem)) if problem.status == 404 => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
+
+    /// Sends a POST, with a new idempotency key if none is given. Reuse a key only with the same body.
+    pub async fn post<B: Serialize, V: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &B,
+        key: Option<Uuid>,
+    ) -> Result<CallResponse<V>, CallError> {
+        let key = key.unwrap_or_else(Uuid::new_v4);
+        let call = Call::new(Method::POST, path).with_json(body)?.with_key(key)?;
+        self.call(&call).await
+    }
+
+    /// Makes a call, signing in before it where there are credentials.
+    pub async fn call<V: DeserializeOwned>(&self, call: &Call) -> Result<CallResponse<V>, CallError> {
+        self.signed_in(|| Box::pin(self.inner.call(call))).await
+    }
+
+    /// Like [`Self::call`], for a response without a body.
+    pub async fn call_for_nothing(&self, call: &Call) -> Result<CallResponse<()>, CallError> {
+        self.signed_in(|| Box::pin(self.inner.call_for_nothing(call))).await
+    }
+
+    async fn signed_in<'c, V>(
+        &self,
+        ask: impl Fn() -> BoxFuture<'c, Result<CallResponse<V>, ClientError>>,
+    ) -> Result<CallResponse<V>, CallError> {
+        let began = Instant::now();
+        loop {
+            let token = self.inner.token();
+            if let (Some(credentials), None) = (&self.credentials, &token) {
+                self.sign_in(credentials, None).await?;
+            }
+            let problem = match ask().await {
+                Ok(answered) => return Ok(answered),
+                Err(ClientError::Refused(problem)) => problem,
+                Err(error) => return Err(error.into()),
+            };
+            let patient = began.elapsed() < self.patience;
+            match (problem.code.as_str(), &self.credentials) {
+                ("unauthenticated", Some(credentials)) if patient => {
+                    self.sign_in(credentials, token.as_deref()).await?;
+                }
+                ("too-many-requests", _) if patient => {
+                    tokio::time::sleep(PAUSE).await;
+                }
+                _ => return Err(CallError::Problem(problem)),
+            }
+        }
+    }
+
+    /// Opens a session in place of `ended`, unless another call has done so meanwhile.
+    async fn sign_in(&self, credentials: &Credentials, ended: Option<&str>) -> Result<(), CallError> {
+        let _turn = self.signing_in.lock().await;
+        if self.inner.token().as_deref() != ended {
+            return Ok(());
+        }
+        let Credentials { username, password, marked } = credentials;
+        let mut answer = self.inner.sign_in(username, password).await;
+        if *marked && matches!(&answer, Err(ClientError::Refused(problem)) if problem.status == 401) {
+            answer = self
+                .inner
+                .sign_in(username, &format!("{}{password}", crate::password::BYTE_ORDER_MARK))
+                .await;
+        }
+        match answer {
+            Ok(_) => Ok(()),
+            Err(ClientError::Refused(problem)) if problem.status == 401 => {
+                Err(CallError::Failure(Failure::failed(text!(
+                    "masuk sebagai \"{username}\" ditolak; periksa nama pengguna dan kata sandi",
+                    "signing in as \"{username}\" was refused; check user name and password"
+                ))))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+}

@@ -1,0 +1,357 @@
+//! Streams files from nodes to disk. The files may be larger than memory.
+//!
+//! Invariant: a returned file is complete. If a transfer breaks off, the partial file is discarded and the download
+//! restarts at the next node.
+
+use std::fs::Permissions;
+use std::io::{self, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use api_contract::error::ProblemBody;
+use bytes::Bytes;
+use flate2::write::GzDecoder;
+use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, IF_NONE_MATCH, RETRY_AFTER};
+use http::{HeaderMap, Request, StatusCode};
+use node_setup::failure::Failure;
+use node_setup::text;
+use tally::units;
+use tempfile::NamedTempFile;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::translations;
+use crate::transport::{HttpTransport, broken};
+
+/// Longest wait for the next piece of a file.
+const PIECE_MAX: Duration = Duration::from_secs(30);
+/// Pause between attempts, unless a node sends `Retry-After`.
+const PAUSE: Duration = Duration::from_secs(1);
+/// Upper limit for `Retry-After`.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// Limit for the body of an error response, in bytes.
+const REFUSAL_BYTES_MAX: usize = 64 * 1024;
+
+/// A download request.
+#[derive(Clone, Copy, Debug)]
+pub struct DownloadRequest<'w> {
+    /// Path and query.
+    pub address: &'w str,
+    /// `ETag` of the local copy.
+    pub tag: Option<&'w str>,
+    /// The folder in which the file is written.
+    pub folder: &'w Path,
+    /// Whether to keep the compressed bytes too.
+    pub packed_too: bool,
+    /// Overall timeout; a node needs long to generate some files. Each node is tried at least once.
+    pub patience: Duration,
+}
+
+/// A downloaded file.
+#[derive(Debug)]
+pub struct Download {
+    pub headers: HeaderMap,
+    pub file: NamedTempFile,
+    /// The gzip variant, if it was requested and the node sent it.
+    pub packed: Option<NamedTempFile>,
+}
+
+/// Why a download failed.
+#[derive(Debug)]
+pub enum DownloadError {
+    /// An error response that the other nodes gave too, or would give.
+    Answered { status: StatusCode, headers: HeaderMap, detail: String },
+    /// No node delivered the file in time. Holds the last error.
+    Late(String),
+    /// Writing to disk failed.
+    Failed(Failure),
+}
+
+/// Why an attempt failed.
+enum AttemptError {
+    /// Another attempt may succeed.
+    Lost(String),
+    /// The node asks for a retry after this delay.
+    Later(String, Duration),
+    /// This node failed; another may succeed.
+    Unable(DownloadError),
+    Missed(DownloadError),
+}
+
+impl AttemptError {
+    fn lost(why: impl std::fmt::Display) -> Self {
+        Self::Lost(why.to_string())
+    }
+
+    fn silent() -> Self {
+        Self::Lost(text!("tidak ada jawaban", "no answer"))
+    }
+
+    /// The response began, but its body is incomplete.
+    fn broke_off(why: impl std::fmt::Display) -> Self {
+        Self::Later(why.to_string(), PAUSE)
+    }
+}
+
+/// The failure for a file that cannot be written.
+pub fn unwritten(path: &Path, error: &io::Error) -> Failure {
+    let shown = path.display();
+    Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))
+}
+
+/// The nodes that files are fetched from.
+pub struct Downloads {
+    transport: HttpTransport,
+    endpoints: Vec<String>,
+    /// Position of the node that answered last.
+    preferred: AtomicUsize,
+    silence_max: Duration,
+}
+
+impl Downloads {
+    /// Downloads from these public listeners (URLs without path). A download fails after `silence_max` without any
+    /// response, even if its own timeout is longer.
+    pub fn new(transport: HttpTransport, endpoints: Vec<String>, silence_max: Duration) -> Self {
+        let endpoints = endpoints.into_iter().map(|base| base.trim_end_matches('/').to_owned()).collect();
+        Self { transport, endpoints, preferred: AtomicUsize::new(0), silence_max }
+    }
+
+    /// Tries the nodes in turn until one delivers the file. Calls `came` with the size of each chunk.
+    pub async fn fetch(
+        &self,
+        wanted: DownloadRequest<'_>,
+        came: impl Fn(u64),
+    ) -> Result<Download, DownloadError> {
+        let (began, mut answered) = (Instant::now(), Instant::now());
+        let first = self.preferred.load(Ordering::Relaxed);
+        // Per pass over the nodes: how many failed, and the longest delay that the others requested.
+        let (mut why, mut unable, mut longest) = (String::new(), 0_usize, Duration::ZERO);
+        let nodes = self.endpoints.iter().enumerate().cycle().skip(first);
+        for (tried, (position, base)) in (1_usize..).zip(nodes) {
+            let pause = match self.attempt(base, wanted, &came).await {
+                Ok(download) => {
+                    self.preferred.store(position, Ordering::Relaxed);
+                    return Ok(download);
+                }
+                Err(AttemptError::Missed(missed)) => {
+                    self.preferred.store(position, Ordering::Relaxed);
+                    return Err(missed);
+                }
+                Err(AttemptError::Unable(missed)) => {
+                    (answered, unable) = (Instant::now(), unable.saturating_add(1));
+                    if unable >= self.endpoints.len() {
+                        return Err(missed);
+                    }
+                    Duration::ZERO
+                }
+                Err(AttemptError::Lost(said)) => {
+                    // The node may hang, so later downloads start at the next one.
+                    let next = position.checked_add(1).filter(|next| *next < self.endpoints.len());
+                    self.preferred.store(next.unwrap_or(0), Ordering::Relaxed);
+                    why = format!("{base}: {said}");
+                    PAUSE
+                }
+                Err(AttemptError::Later(said, pause)) => {
+                    answered = Instant::now();
+                    why = format!("{base}: {said}");
+                    pause
+                }
+            };
+            longest = longest.max(pause);
+            if !tried.is_multiple_of(self.endpoints.len()) {
+                // A hung or overloaded node must not prevent trying the others.
+                continue;
+            }
+            let over = |since: Instant, most| since.elapsed().saturating_add(longest) >= most;
+            if over(answered, self.silence_max) || over(began, wanted.patience) {
+                break;
+            }
+            sleep(longest).await;
+            (unable, longest) = (0, Duration::ZERO);
+        }
+        Err(DownloadError::Late(why))
+    }
+
+    async fn attempt(
+        &self,
+        base: &str,
+        wanted: DownloadRequest<'_>,
+        came: &impl Fn(u64),
+    ) -> Result<Download, AttemptError> {
+        let address = format!("{base}{}", wanted.address);
+        let mut request = Request::get(&address).header(ACCEPT_ENCODING, "gzip");
+        if let Some(tag) = wanted.tag {
+            request = request.header(IF_NONE_MATCH, tag);
+        }
+        let request = request.body(Bytes::new()).map_err(|error| {
+            AttemptError::Missed(DownloadError::Failed(Failure::usage(format!("{address}: {error}"))))
+        })?;
+        let begun =
+            timeout(PIECE_MAX, self.transport.begin(request)).await.map_err(|_| AttemptError::silent())?;
+        let answer = begun.map_err(AttemptError::lost)?;
+        if answer.status() != StatusCode::OK {
+            return Err(refused(answer).await);
+        }
+        receive_body(answer, wanted, came).await
+    }
+}
+
+/// Creates a file with the permissions that the umask allows.
+fn begin(folder: &Path) -> io::Result<NamedTempFile> {
+    tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder)
+}
+
+async fn receive_body(
+    mut answer: reqwest::Response,
+    wanted: DownloadRequest<'_>,
+    came: &impl Fn(u64),
+) -> Result<Download, AttemptError> {
+    let unkept =
+        |error: io::Error| AttemptError::Missed(DownloadError::Failed(unwritten(wanted.folder, &error)));
+    let headers = answer.headers().clone();
+    let is_packed = headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding == "gzip");
+    let mut file = begin(wanted.folder).map_err(unkept)?;
+    let mut packed =
+        (is_packed && wanted.packed_too).then(|| begin(wanted.folder)).transpose().map_err(unkept)?;
+    let mut unpacked = GzDecoder::new(file.as_file_mut());
+    while let Some(piece) = timeout(PIECE_MAX, answer.chunk())
+        .await
+        .map_err(|_| AttemptError::broke_off(text!("tidak ada lanjutannya", "nothing more came")))?
+        .map_err(|error| AttemptError::broke_off(broken(&error)))?
+    {
+        let written =
+            if is_packed { unpacked.write_all(&piece) } else { unpacked.get_mut().write_all(&piece) };
+        written.map_err(unkept)?;
+        if let Some(packed) = &mut packed {
+            packed.write_all(&piece).map_err(unkept)?;
+        }
+        came(units::to_u64(piece.len()));
+    }
+    if is_packed {
+        unpacked.try_finish().map_err(AttemptError::broke_off)?;
+    }
+    drop(unpacked);
+    Ok(Download { headers, file, packed })
+}
+
+/// Classifies an error response.
+async fn refused(mut answer: reqwest::Response) -> AttemptError {
+    let (status, headers) = (answer.status(), answer.headers().clone());
+    let wait = headers.get(RETRY_AFTER).and_then(|wait| wait.to_str().ok()?.parse().ok());
+    let mut body = Vec::new();
+    while let Ok(Ok(Some(piece))) = timeout(PIECE_MAX, answer.chunk()).await {
+        body.extend_from_slice(&piece);
+        if body.len() > REFUSAL_BYTES_MAX {
+            break;
+        }
+    }
+    let problem = serde_json::from_slice::<ProblemBody>(&body).ok();
+    let detail = problem.map_or_else(
+        || status.to_string(),
+        |problem| format!("{}: {}", problem.code, translations::detail(&problem)),
+    );
+    if matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS) {
+        return AttemptError::Later(detail, wait.map_or(PAUSE, Duration::from_secs).min(PAUSE_MAX));
+    }
+    let missed = DownloadError::Answered { status, headers, detail };
+    if status.is_server_error() { AttemptError::Unable(missed) } else { AttemptError::Missed(missed) }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::AtomicU32;
+
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    /// A mock node that sends these responses and then repeats the last. Returns its URL and a request counter.
+    async fn node(answers: &'static [&'static str]) -> (String, Arc<AtomicU32>) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let (url, asked) = (format!("http://{}", listener.local_addr().expect("bound")), Arc::default());
+        let counted: Arc<AtomicU32> = Arc::clone(&asked);
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let before = counted.fetch_add(1, Ordering::Relaxed);
+                let mut request = [0; 4_096];
+                let length = stream.read(&mut request).await.expect("a request");
+                assert!(length > 0 && !request.starts_with(b"GET //"), "another address");
+                let place = usize::try_from(before).expect("small").min(answers.len().saturating_sub(1));
+                let answer = format!("HTTP/1.1 {}", answers[place]);
+                stream.write_all(answer.as_bytes()).await.expect("it reads the answer");
+            }
+        });
+        (url, asked)
+    }
+
+    async fn fetch(
+        downloads: &Downloads,
+        folder: &Path,
+        patience: Duration,
+    ) -> Result<String, DownloadError> {
+        let wanted = DownloadRequest { address: "/x", tag: None, folder, packed_too: true, patience };
+        let download = downloads.fetch(wanted, |_| ()).await?;
+        Ok(std::fs::read_to_string(download.file.path()).expect("a file"))
+    }
+
+    const LONG: Duration = Duration::from_secs(20);
+    const BUSY: &str =
+        "503 Service Unavailable\r\nRetry-After: 10\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    const FULL: &str = "507 Insufficient Storage\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    const FILE: &str = "200 OK\r\nContent-Length: 4\r\nConnection: close\r\n\r\nisi\n";
+    const NONE: &str = "404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+
+    #[tokio::test]
+    async fn what_one_node_cannot_give_another_gives() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let ((full, refused), (able, given)) = (node(&[FULL]).await, node(&[FILE]).await);
+        let transport = HttpTransport::new(None).expect("a transport");
+        let downloads = Downloads::new(transport, vec![full, format!("{able}/")], LONG);
+        for _ in 0..3 {
+            assert_eq!(fetch(&downloads, folder.path(), LONG).await.expect("a file"), "isi\n");
+        }
+        // The node that delivered a file is tried first from then on.
+        assert_eq!((refused.load(Ordering::Relaxed), given.load(Ordering::Relaxed)), (1, 3));
+    }
+
+    #[tokio::test]
+    async fn every_node_is_asked_however_little_patience_there_is() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let ((busy, _), (able, _)) = (node(&[BUSY]).await, node(&[FILE]).await);
+        let gone = TcpListener::bind("127.0.0.1:0").await.expect("a port").local_addr().expect("bound");
+        let transport = HttpTransport::new(None).expect("a transport");
+        let downloads = Downloads::new(transport, vec![format!("http://{gone}"), busy, able], LONG);
+        assert_eq!(fetch(&downloads, folder.path(), Duration::ZERO).await.expect("a file"), "isi\n");
+    }
+
+    #[tokio::test]
+    async fn what_all_refuse_is_refused_at_once() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let transport = HttpTransport::new(None).expect("a transport");
+        for (answer, status, asked) in [(&[FULL], 507, 2), (&[NONE], 404, 1)] {
+            let ((one, first), (other, second)) = (node(answer).await, node(answer).await);
+            let downloads = Downloads::new(transport.clone(), vec![one, other], LONG);
+            let missed = fetch(&downloads, folder.path(), LONG).await.expect_err("no file");
+            assert!(
+                matches!(missed, DownloadError::Answered { status: said, .. } if said == status),
+                "{missed:?}"
+            );
+            assert_eq!(first.load(Ordering::Relaxed) + second.load(Ordering::Relaxed), asked);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_file_that_breaks_off_is_no_file() {
+        const HALF: &str = "200 OK\r\nContent-Length: 9\r\nConnection: close\r\n\r\nisi\n";
+        let folder = tempfile::tempdir().expect("a folder");
+        let ((half, _), (whole, _)) = (node(&[HALF]).await, node(&[FILE]).await);
+        let transport = HttpTransport::new(None).expect("a transport");
+        let downloads = Downloads::new(transport, vec![half, whole], LONG);
+        assert_eq!(fetch(&downloads, folder.path(), LONG).await.expect("the other's"), "isi\n");
+        let left = std::fs::read_dir(folder.path()).expect("a folder").count();
+        assert_eq!(left, 0, "nothing half is left");
+    }
+}

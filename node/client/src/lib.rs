@@ -1,0 +1,17 @@
+//! What the tools share: finding a cluster, signing in and calling it, reading an operator's files, and output.
+//!
+//! Invariant: a running cluster is reached only through the HTTP contract.
+#![forbid(unsafe_code)]
+
+pub mod client;
+pub mod connection;
+pub mod download;
+pub mod operator;
+pub mod output;
+pub mod password;
+pub mod table_file;
+pub mod target;
+pub mod transfer;
+pub mod translations;
+pub mod transport;
+pub mod web;

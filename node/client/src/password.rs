@@ -1,0 +1,75 @@
+//! Where a password comes from: a file, the environment, or standard input; never the command line.
+
+use std::io::{BufRead, IsTerminal, Read};
+use std::path::Path;
+
+use node_setup::failure::Failure;
+use node_setup::text;
+use tally::units;
+
+/// Environment variable with the password of the account that a client command signs in with.
+pub(crate) const VARIABLE: &str = "RAKIT_PASSWORD";
+/// Longest password, in bytes.
+const BYTES_MAX: u64 = 1_024;
+const FILE_BYTES_MAX: u64 = 4 * BYTES_MAX;
+/// Editors put it at the start of a file.
+pub const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// Reads a password: from `file`, else from the environment where `variable` names one, else one line of standard
+/// input. Line ends and a byte order mark are not part of it.
+pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failure> {
+    if let Some(path) = file {
+        return checked(&crate::table_file::read_text(path, FILE_BYTES_MAX)?);
+    }
+    if let Some(password) = variable.and_then(|name| std::env::var(name).ok()) {
+        return checked(&password);
+    }
+    let input = std::io::stdin();
+    if input.is_terminal() {
+        node_setup::messages::complain(&text!(
+            "ketik kata sandi, lalu Enter:",
+            "type the password, then Enter:"
+        ));
+    }
+    let mut line = String::new();
+    let mut bounded = input.lock().take(BYTES_MAX.saturating_add(2));
+    bounded
+        .read_line(&mut line)
+        .map_err(|error| Failure::usage(text!("masukan standar: {error}", "standard input: {error}")))?;
+    checked(&line)
+}
+
+/// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored that as part of the password.
+pub(crate) fn is_marked(path: &Path) -> bool {
+    let mut start = [0; 3];
+    // A pipe can be read only once.
+    let read =
+        path.is_file() && std::fs::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
+    read && start == *b"\xef\xbb\xbf"
+}
+
+fn checked(text: &str) -> Result<String, Failure> {
+    let password = text.trim_start_matches(BYTE_ORDER_MARK).trim_end_matches(['\r', '\n']);
+    let bytes = units::to_u64(password.len());
+    if password.is_empty() || bytes > BYTES_MAX || password.contains(['\r', '\n']) {
+        return Err(Failure::usage(text!(
+            "kata sandi harus satu baris, 1 sampai 1.024 bita",
+            "a password is one line of 1 to 1,024 bytes"
+        )));
+    }
+    Ok(password.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_password_is_one_line() {
+        assert_eq!(checked("\u{feff}rahasia\r\n").as_deref(), Ok("rahasia"));
+        assert_eq!(checked(" spasi ").as_deref(), Ok(" spasi "));
+        assert!(checked("\n").is_err());
+        assert!(checked("satu\ndua").is_err());
+        assert!(checked(&"x".repeat(1_025)).is_err());
+    }
+}

@@ -1,0 +1,144 @@
+//! The options that name a cluster. Every verb that talks to one takes all of them, and uses those that it needs.
+//!
+//! Invariant: once a URL is given, no context is discovered. So a command never acts on another cluster than the named one.
+
+use std::path::{Path, PathBuf};
+
+use clap::{ArgGroup, Args};
+use node_setup::failure::Failure;
+use node_setup::text;
+
+use node_setup::context::{Context, ContextNode};
+
+/// A kind of listener.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Listener {
+    /// For readers.
+    Public,
+    /// For accounts.
+    Officer,
+    /// For operators.
+    Ops,
+}
+
+/// A cluster, as the command line names it.
+#[derive(Clone, Debug, Args)]
+#[command(group = ArgGroup::new("urls").multiple(true).conflicts_with("cluster"))]
+pub struct Target {
+    /// A context.json or cluster.json; default: found automatically
+    #[arg(long, value_name = "FILE", display_order = 900)]
+    cluster: Option<PathBuf>,
+    /// URL of a node's ops listener; may be repeated
+    #[arg(long, value_name = "URL", group = "urls", display_order = 901)]
+    ops: Vec<String>,
+    /// URL of a node's officer listener; may be repeated
+    #[arg(long = "officer", value_name = "URL", group = "urls", display_order = 902)]
+    officer_urls: Vec<String>,
+    /// URL of a node's public listener; may be repeated
+    #[arg(long = "public", value_name = "URL", group = "urls", display_order = 903)]
+    public_urls: Vec<String>,
+    // The older spelling: whichever listener the verb uses.
+    #[arg(long, value_name = "URL", group = "urls", hide = true)]
+    endpoint: Vec<String>,
+    /// Certificate of the authority to trust (PEM)
+    #[arg(long, value_name = "FILE", display_order = 904)]
+    ca: Option<PathBuf>,
+    /// Client certificate for the ops listener, issued by this cluster's authority (PEM)
+    #[arg(long, value_name = "FILE", requires = "key", display_order = 905)]
+    certificate: Option<PathBuf>,
+    /// Key of that certificate (PEM)
+    #[arg(long, value_name = "FILE", requires = "certificate", display_order = 906)]
+    key: Option<PathBuf>,
+    /// Account for the officer listener
+    #[arg(long, value_name = "NAME", display_order = 907)]
+    pub username: Option<String>,
+    /// Where the password is.
+    #[arg(
+        long,
+        value_name = "FILE",
+        help = "File with the password; default: RAKIT_PASSWORD, then standard input",
+        display_order = 908
+    )]
+    pub password_file: Option<PathBuf>,
+}
+
+impl Listener {
+    const fn flag(self) -> &'static str {
+        match self {
+            Self::Public => "--public URL",
+            Self::Officer => "--officer URL",
+            Self::Ops => "--ops URL",
+        }
+    }
+
+    fn url(self, node: &ContextNode) -> &String {
+        match self {
+            Self::Public => &node.public,
+            Self::Officer => &node.officer,
+            Self::Ops => &node.ops,
+        }
+    }
+}
+
+impl Target {
+    /// The nodes that have such a listener, and the files to reach them with.
+    pub(crate) fn context(&self, listener: Listener) -> Result<Context, Failure> {
+        let flag = listener.flag();
+        let mut context = match self.named_urls(listener) {
+            None => Context::find(self.cluster.as_deref(), flag)?,
+            Some(urls) => {
+                let node = |url: String| ContextNode {
+                    id: None,
+                    public: url.clone(),
+                    officer: url.clone(),
+                    ops: url,
+                };
+                Context { nodes: urls.into_iter().map(node).collect(), ..Context::default() }
+            }
+        };
+        context.nodes.retain(|node| !listener.url(node).is_empty());
+        if context.nodes.is_empty() {
+            return Err(Failure::usage(text!(
+                "perintah ini perlu {flag}, atau --cluster FILE",
+                "this command needs {flag}, or --cluster FILE"
+            )));
+        }
+        context.ca = self.ca.clone().or(context.ca);
+        if self.certificate.is_some() {
+            (context.certificate, context.key) = (self.certificate.clone(), self.key.clone());
+        }
+        Ok(context)
+    }
+
+    /// The URLs of one kind of listener, and the authority to trust.
+    pub fn endpoints(&self, listener: Listener) -> Result<(Vec<String>, Option<PathBuf>), Failure> {
+        let context = self.context(listener)?;
+        Ok((context.nodes.iter().map(|node| listener.url(node).clone()).collect(), context.ca))
+    }
+
+    /// The authority of `--ca`.
+    pub(crate) fn named_authority(&self) -> Option<&Path> {
+        self.ca.as_deref()
+    }
+
+    /// `None` if no URL of any kind is given, as a flag or, for operators' verbs, in `RAKIT_OPS`.
+    fn named_urls(&self, listener: Listener) -> Option<Vec<String>> {
+        let own = match listener {
+            Listener::Public => &self.public_urls,
+            Listener::Officer => &self.officer_urls,
+            Listener::Ops => &self.ops,
+        };
+        if [&self.ops, &self.officer_urls, &self.public_urls, &self.endpoint]
+            .iter()
+            .any(|urls| !urls.is_empty())
+        {
+            return Some(own.iter().chain(&self.endpoint).cloned().collect());
+        }
+        let listed = std::env::var("RAKIT_OPS")
+            .ok()
+            .filter(|_| listener == Listener::Ops && self.cluster.is_none())?;
+        let urls: Vec<String> =
+            listed.split([',', ' ']).filter(|url| !url.is_empty()).map(str::to_owned).collect();
+        Some(urls).filter(|urls| !urls.is_empty())
+    }
+}

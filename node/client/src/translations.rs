@@ -1,0 +1,120 @@
+//! Messages of a node, in the language of the command.
+//!
+//! A node sends each message as a text and as a code with values. The command shows the text only if it does not know
+//! the code, as with a node of another release.
+
+use api_contract::client::NO_ANSWER;
+use api_contract::dto::cluster::Cluster;
+use api_contract::dto::flags::Flag;
+use api_contract::error::{Cause, Code, FieldError, ProblemBody};
+use node_setup::messages::{Language, language};
+use node_setup::text;
+use serde_json::Value;
+
+fn translated(cause: Option<&Cause>) -> Option<String> {
+    Some(cause?.message()?.text(language()))
+}
+
+/// What is wrong with a field.
+pub fn field(error: &FieldError) -> String {
+    translated(error.cause.as_ref()).unwrap_or_else(|| error.detail.clone())
+}
+
+/// All field errors, each with its pointer.
+pub fn fields(errors: Option<&[FieldError]>) -> String {
+    let lines = errors.into_iter().flatten().map(|error| format!("{}: {}", error.pointer, field(error)));
+    lines.collect::<Vec<_>>().join("; ")
+}
+
+/// Why a node is not ready.
+pub fn not_ready(node: &Cluster) -> Vec<String> {
+    // The English lines also name the check.
+    let causes = node.not_ready_causes.iter().filter(|_| language() != Language::English);
+    let texts = causes.map(|cause| translated(cause.as_ref())).chain(std::iter::repeat(None));
+    node.not_ready.iter().zip(texts).map(|(line, text)| text.unwrap_or_else(|| line.clone())).collect()
+}
+
+/// Why no node served a call: the last response if there was one, or else the last error.
+pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
+    match problem {
+        Some(problem) => format!("{}: {}", problem.code, detail(problem)),
+        None if last == NO_ANSWER => text!("tidak ada jawaban pada waktunya", "no answer in time"),
+        None => last,
+    }
+}
+
+/// A rule that `form` breaks. A flag's code is its rule, and its values are the boxes that it points to.
+pub fn flag(flag: &Flag, form: &Value) -> String {
+    let english = match flag.rule.as_str() {
+        _ if language() != Language::English => None,
+        "R07" => Some("The votes of all options do not add up to the valid votes"),
+        "R08" => Some("Valid and invalid votes do not add up to the total"),
+        "R09" => Some("The total differs from the turnout"),
+        "R10" => Some("The total differs from the ballots used"),
+        "R11" => Some("The voters of DPT, DPTb and DPK do not add up to the turnout"),
+        "R12" => Some("Men and women do not add up to the total"),
+        "R13" => Some("Used, returned and unused ballots do not add up to those received"),
+        "R14" => Some("More voters of the DPT have voted than it lists"),
+        "R15" => Some("There are more votes than ballots"),
+        "R16" => Some("The form's DPT differs from the voter list"),
+        "R17" => Some("The numbers are too large for one station"),
+        _ => None,
+    };
+    let Some(english) = english else { return format!("{}: {}", flag.rule, flag.message) };
+    // A ballot may have 200 options, so their votes appear as one sum.
+    let (votes, boxes): (Vec<_>, Vec<_>) = flag.fields.iter().partition(|field| field.starts_with("/votes/"));
+    let count = |field: &str| form.pointer(field)?.as_u64();
+    let sum = (!votes.is_empty())
+        .then(|| format!("votes {}", votes.iter().filter_map(|field| count(field)).sum::<u64>()));
+    let boxes =
+        boxes.iter().filter_map(|field| Some(format!("{} {}", field.strip_prefix('/')?, count(field)?)));
+    format!("{}: {english} ({}).", flag.rule, sum.into_iter().chain(boxes).collect::<Vec<_>>().join(", "))
+}
+
+/// The detail of a problem. Its usual advice is for officers, so operators get their own.
+pub fn detail(problem: &ProblemBody) -> String {
+    translated(problem.extra.cause.as_ref()).unwrap_or_else(|| match Code::parse(&problem.code) {
+        Some(code) if code.advice() != problem.detail => problem.detail.clone(),
+        Some(Code::DiskFull) => disks_full(),
+        Some(code) if language() == Language::English => english_advice(code).to_owned(),
+        _ => problem.detail.clone(),
+    })
+}
+
+const fn english_advice(code: Code) -> &'static str {
+    match code {
+        Code::BadRequest | Code::InvalidForm => "The request is not valid.",
+        Code::Unauthenticated => "Sign in first.",
+        Code::Forbidden => "This account may not do that; use one with the right role and region.",
+        Code::NotFound | Code::MethodNotAllowed | Code::UnsupportedMediaType | Code::PreconditionRequired => {
+            "Check the name or code, and that the node's release has this call."
+        }
+        Code::InvalidState => "The state does not allow it; check it and ask again.",
+        Code::Gone => "The history was replaced; read it from the start.",
+        Code::StaleRevision => "The form has changed meanwhile; run it again.",
+        Code::TooLarge => "Split the request into smaller ones.",
+        Code::IdempotencyMismatch => "The key of this request was used for another one.",
+        Code::ConfirmationRequired => {
+            "Compare it with the paper; correct it, or confirm the rules that it breaks."
+        }
+        Code::Infected => "The scanner found malware; the file is not stored.",
+        Code::TooManyRequests => "Too many requests; wait a few minutes.",
+        Code::Overloaded => "The node is busy; run it again.",
+        Code::NoLeader => "There is no leader; `rakit health` shows which nodes to start.",
+        Code::Stale => "The node is behind; run it again, or ask another one.",
+        Code::ScannerUnavailable => {
+            "The node's virus scanner does not answer; check it, or ask another node."
+        }
+        Code::DiskFull => "The disks are nearly full.",
+        Code::Internal => "The node failed; see its log, and ask another one.",
+        Code::ComplaintsFull => "This form has as many complaints as can be stored.",
+    }
+}
+
+/// What to do when writes are refused for lack of disk space.
+pub fn disks_full() -> String {
+    text!(
+        "diska mayoritas simpul hampir penuh; lihat mana dengan `rakit status`, kosongkan tempat (docs/operating/full-disk.md), lalu jalankan lagi",
+        "the disks of a majority are nearly full; see which with `rakit status`, free some space (docs/operating/full-disk.md), then run it again"
+    )
+}

@@ -1,0 +1,50 @@
+//! Clients for URLs that need not belong to a cluster's context: a result site, a proxy, an SMS provider.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api_contract::client::{Client, ClientSettings};
+use node_setup::failure::Failure;
+use node_setup::text;
+use tally::units;
+
+use crate::transport::HttpTransport;
+
+/// Largest response: a log bundle with 256 items of the greatest length that it can frame.
+pub const BODY_BYTES_MAX: usize = 17 * 1024 * 1024;
+/// Timeout of one attempt.
+const ATTEMPT_MS: u64 = 20_000;
+/// Where Linux distributions keep the public certificate authorities.
+const SYSTEM_AUTHORITIES: [&str; 3] =
+    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
+
+/// Whether a text is an HTTP or HTTPS URL.
+pub fn is_url(text: &str) -> bool {
+    text.starts_with("http://") || text.starts_with("https://")
+}
+
+/// Settings for these equivalent URLs that retry for `patience`.
+pub fn settings(urls: &[String], patience: Duration) -> ClientSettings {
+    let deadline_ms = units::millis(patience);
+    let urls = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
+    ClientSettings { attempt_ms: ATTEMPT_MS.min(deadline_ms), deadline_ms, ..ClientSettings::new(urls) }
+}
+
+/// A client of these equivalent URLs that retries for `patience`.
+pub fn client(transport: HttpTransport, urls: &[String], patience: Duration) -> Client<HttpTransport> {
+    Client::new(Arc::new(transport), settings(urls, patience))
+}
+
+/// A transport for one URL. It trusts the authority in `ca`, or else the system's public authorities.
+pub fn transport(url: &str, ca: Option<&Path>) -> Result<HttpTransport, Failure> {
+    if !is_url(url) || url.parse::<http::Uri>().is_err() {
+        return Err(Failure::usage(text!(
+            "{url}: bukan URL; tulis seperti https://hasil.example",
+            "{url}: not a URL; write it like https://hasil.example"
+        )));
+    }
+    let system = SYSTEM_AUTHORITIES.into_iter().map(Path::new).find(|file| file.exists());
+    let ca = ca.or(system.filter(|_| url.starts_with("https://")));
+    Ok(HttpTransport::new(ca)?.with_body_max(BODY_BYTES_MAX))
+}

@@ -1,0 +1,66 @@
+//! The demo's terminal output.
+//!
+//! Invariant: lines go to standard output, complete and in order. The progress bar goes to standard error, and only on
+//! a terminal, so that a log holds only lines.
+
+use std::io::Write as _;
+
+use api_contract::dto::text::grouped;
+use indicatif::ProgressBar;
+use node_client::output::progress_with_figures;
+use node_setup::text;
+
+/// Lines and at most one bar.
+#[derive(Clone, Debug)]
+pub(super) struct Screen {
+    bar: ProgressBar,
+}
+
+impl Screen {
+    /// An empty screen: the bar appears with the first progress.
+    pub(super) fn new() -> Self {
+        let bar = progress_with_figures(Some(0), "{msg}");
+        bar.finish_and_clear();
+        Self { bar }
+    }
+
+    /// Prints a line above the bar.
+    pub(super) fn line(&self, text: &str) {
+        self.bar.suspend(|| {
+            let mut output = std::io::stdout().lock();
+            // A closed pipe must not stop the cluster.
+            drop(writeln!(output, "{text}"));
+            drop(output.flush());
+        });
+    }
+
+    /// Whether the progress bar is visible.
+    pub(super) fn moving(&self) -> bool {
+        !self.bar.is_hidden()
+    }
+
+    /// Shows progress on the bar, or as a line if there is no bar.
+    pub(super) fn progress(&self, done: u64, whole: u64, text: &str) {
+        if !self.moving() {
+            self.line(text);
+            return;
+        }
+        // A bar that was taken away is not drawn again until it is reset.
+        if self.bar.is_finished() {
+            self.bar.reset();
+        }
+        self.bar.set_length(whole);
+        self.bar.set_position(done);
+        self.bar.set_message(text.to_owned());
+    }
+
+    /// Takes the bar away.
+    pub(super) fn clear(&self) {
+        self.bar.finish_and_clear();
+    }
+}
+
+/// A figure with the thousands separator of the user's language.
+pub(super) fn figure(number: u64) -> String {
+    grouped(number).replace('.', &text!(".", ","))
+}

@@ -1,0 +1,149 @@
+//! Loads accounts.
+//!
+//! Passwords are sent unhashed, over TLS. Only the node can check whether a password is unchanged, which makes a
+//! repeated import a no-op.
+
+use api_contract::dto::accounts::Accounts;
+use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
+use api_contract::loading::Change;
+use api_contract::loading::accounts::{AccountList, AccountRow, shape};
+use node_client::client::Client;
+use node_client::table_file::TableFile;
+use node_setup::failure::Failure;
+use table::cause;
+use tally::units;
+
+use super::codes::CodeStore;
+use super::rejects::Rejects;
+
+/// Accounts with passwords sent in one call: each costs the node up to two hashes of tens of milliseconds.
+const PASSWORDS_MAX: usize = 50;
+/// Accounts with codes sent in one call.
+const CODES_MAX: usize = 5_000;
+
+/// Reads the whole file. Without `codes`, every account needs a password.
+pub fn read(file: &TableFile, codes: bool, rejects: &mut Rejects) -> Result<AccountList, Failure> {
+    let mut list = AccountList::default();
+    for row in file.table(&shape())? {
+        let row = row.map_err(|fault| file.failure(&fault))?;
+        let added = if codes || row.check().is_err() || !row.verbatim("password").is_empty() {
+            list.add(&row)
+        } else {
+            Err(row.fault(
+                "username",
+                cause!(
+                    "tidak punya kata sandi; isi kolom password, atau buat kode dengan --codes DIR",
+                    "has no password; fill in the column password, or make codes with --codes DIR"
+                ),
+            ))
+        };
+        added.or_else(|fault| rejects.add(&row, &fault))?;
+    }
+    Ok(list)
+}
+
+/// Compares a file with the stored accounts. Passwords cannot be compared without sending them.
+pub async fn preview(
+    client: &Client,
+    list: &AccountList,
+    changes: &mut Vec<Change>,
+) -> Result<Defined, Failure> {
+    let (mut defined, mut next) = (Defined::default(), Some(String::new()));
+    while let Some(after) = next {
+        let page = client.get::<Accounts>(&format!("/api/v1/accounts?limit=1000{after}")).await?.value;
+        for (stored, row) in
+            page.accounts.iter().filter_map(|stored| Some((stored, list.get(&stored.username)?)))
+        {
+            let (new, active) = (row.entry(), stored.active);
+            let mut note = |column, values: [&str; 2]| Change::note(changes, &row.username, column, values);
+            let differs = note("role", [&stored.role, &new.role])
+                | note("scope", [&stored.scope, &new.scope])
+                | note("active", [&active.to_string(), &new.active.unwrap_or(active).to_string()]);
+            defined.add(Defined {
+                changed: differs.into(),
+                unchanged: (!differs).into(),
+                ..Defined::default()
+            });
+        }
+        next = page.next.map(|name| format!("&next={name}"));
+    }
+    let rows = units::to_u64(list.rows.len());
+    Ok(Defined { created: rows.saturating_sub(defined.changed).saturating_sub(defined.unchanged), ..defined })
+}
+
+/// Splits the rows into requests. A new account without a password gets a code; with `reset` an existing one does too.
+pub fn bodies(
+    rows: &[AccountRow],
+    reset: bool,
+    issued: &mut CodeStore,
+) -> Result<Vec<AccountsBody>, Failure> {
+    let (mut with_passwords, mut with_codes) = (Vec::new(), Vec::new());
+    for row in rows {
+        if row.password.is_some() {
+            with_passwords.push(row.entry());
+            continue;
+        }
+        if reset {
+            // A code that the cluster already has would not reset the account.
+            issued.forget(&row.username);
+        }
+        let code_digest = Some(issued.digest_for(&row.username)?);
+        with_codes.push(AccountEntry { code_digest, reset: Some(reset), ..row.entry() });
+    }
+    let cut = |entries: Vec<AccountEntry>, most: usize| -> Vec<AccountsBody> {
+        entries.chunks(most).map(|chunk| AccountsBody { accounts: chunk.to_vec() }).collect()
+    };
+    let mut bodies = cut(with_passwords, PASSWORDS_MAX);
+    bodies.extend(cut(with_codes, CODES_MAX));
+    Ok(bodies)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The accounts, or the first fault.
+    fn read_text(rows: &str, codes: bool) -> Result<Vec<AccountRow>, String> {
+        let file = TableFile::embedded("akun", format!("username,password,role,scope\n{rows}\n").as_bytes())
+            .unwrap();
+        let mut rejects = Rejects::new("akun".as_ref(), None, true).unwrap();
+        let list = read(&file, codes, &mut rejects).unwrap();
+        rejects.finish().unwrap().0.first().map_or(Ok(list.rows), |reject| Err(reject.message.clone()))
+    }
+
+    #[test]
+    fn a_row_becomes_an_account_with_its_password_as_it_stands() {
+        let rows = read_text("kpps.1, rahasia sekali,Petugas KPPS,11.01.01.2001.001", false).expect("valid");
+        let bodies = bodies(&rows, false, &mut CodeStore::default()).expect("all with passwords");
+        let entry = &bodies[0].accounts[0];
+        assert_eq!((entry.role.as_str(), entry.scope.as_str()), ("officer", "1101012001001"));
+        assert_eq!(entry.password.as_deref(), Some(" rahasia sekali"));
+    }
+
+    #[test]
+    fn a_row_without_a_password_gets_a_code_where_codes_are_made() {
+        let rows = read_text("kpps.1,,officer,1101012001001", true).expect("valid");
+        assert!(read_text("kpps.1,,officer,11", false).unwrap_err().contains("--codes"));
+        let mut issued = CodeStore::default();
+        let first = bodies(&rows, false, &mut issued).expect("a code");
+        let digest = first[0].accounts[0].code_digest.clone().expect("a digest");
+        let code = issued.code("kpps.1").expect("kept");
+        let worked_out = api_contract::credentials::code::digest("kpps.1", code).expect("a code");
+        assert_eq!(digest, tally::ids::hex(&worked_out));
+        // Run again with the same codes nothing changes.
+        assert_eq!(bodies(&rows, false, &mut issued).expect("the same"), first);
+    }
+
+    #[test]
+    fn a_wrong_row_is_named_with_its_line_and_column() {
+        for (row, column) in [
+            ("KPPS,x,officer,11", "username"),
+            ("kpps,x,boss,11", "role"),
+            ("kpps,x,officer,111", "scope"),
+            ("baik,x,admin,11", "username"),
+        ] {
+            let message = read_text(&format!("baik,x,officer,11\n{row}"), false).expect_err("refused");
+            assert!(message.starts_with(&format!("line 3: column {column}")), "{message}");
+        }
+    }
+}

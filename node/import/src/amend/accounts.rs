@@ -1,0 +1,47 @@
+//! Updates the scopes of accounts after stations or regions have moved.
+
+use api_contract::client::Call;
+use api_contract::dto::accounts::{AccountEntry, AccountPatch, Accounts};
+use api_contract::dto::regions::RegionPage;
+use api_contract::dto::stations::StationPage;
+use api_contract::loading::Change;
+use http::Method;
+use node_client::client::CallError;
+use node_setup::failure::Failure;
+use tally::region::StationCode;
+use uuid::Uuid;
+
+use super::Amender;
+
+/// Gives the new code to each account whose scope lies within `from` and has moved. Returns the changes.
+pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Failure> {
+    let (mut changes, mut next) = (Vec::new(), String::new());
+    loop {
+        let page = amender.client.get::<Accounts>(&format!("/api/v1/accounts?limit=1000{next}")).await?.value;
+        for account in page.accounts.iter().filter(|account| account.scope.starts_with(from)) {
+            let Some(scope) = successor(amender, &account.scope).await? else { continue };
+            let patch = AccountPatch { role: None, scope: Some(scope.clone()), active: None };
+            let call = Call::new(Method::PATCH, format!("/api/v1/accounts/{}", account.username));
+            let call = call
+                .with_json(&patch)
+                .and_then(|call| call.with_key(Uuid::new_v4()))
+                .map_err(CallError::from)?;
+            amender.client.call::<AccountEntry>(&call).await?;
+            let (key, stored) = (account.username.clone(), account.scope.clone());
+            changes.push(Change { key, column: "scope".to_owned(), stored, new: scope });
+        }
+        let Some(after) = page.next else { return Ok(changes) };
+        next = format!("&next={after}");
+    }
+}
+
+/// The officers of a merged station stay where they are: the other station has its own.
+async fn successor(amender: &Amender<'_>, scope: &str) -> Result<Option<String>, Failure> {
+    let closure = if StationCode::parse(scope).is_some() {
+        let page = amender.find::<StationPage>(&format!("stations/{scope}")).await?;
+        page.and_then(|page| page.closure).filter(|closure| closure.cause == "moved")
+    } else {
+        amender.find::<RegionPage>(&format!("regions/{scope}")).await?.and_then(|page| page.closure)
+    };
+    Ok(closure.and_then(|closure| closure.successor))
+}

@@ -1,0 +1,54 @@
+//! Amends master data through the officers' listener.
+//!
+//! Invariant: each amendment is atomic in the log. An interrupted command with several amendments resumes when it is
+//! run again.
+
+pub mod accounts;
+pub mod regions;
+
+use api_contract::dto::amendments::{AmendmentEntry, AmendmentsBody};
+use api_contract::dto::master::Defined;
+use api_contract::dto::status::Status;
+use node_client::client::Client;
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::de::DeserializeOwned;
+use tally::amendment::AMENDMENTS_LEVEL;
+
+/// Sends amendments with one reason.
+pub struct Amender<'a> {
+    /// Client of the officer listener.
+    pub client: &'a Client,
+    reason: &'a str,
+}
+
+impl<'a> Amender<'a> {
+    /// Fails if the cluster's feature level has no amendments.
+    pub async fn new(client: &'a Client, reason: &'a str) -> Result<Self, Failure> {
+        Self::from_level(client, reason, AMENDMENTS_LEVEL).await
+    }
+
+    /// Fails if the cluster is below a feature level.
+    pub async fn from_level(client: &'a Client, reason: &'a str, needed: u32) -> Result<Self, Failure> {
+        let level = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.level;
+        if level < needed {
+            return Err(Failure::precondition(text!(
+                "perubahan data induk ini perlu tingkat fitur {needed}, klaster masih di {level}; naikkan dengan `rakit level raise`",
+                "this amendment needs feature level {needed}, and the cluster is at {level}; raise it with `rakit level raise`"
+            )));
+        }
+        Ok(Self { client, reason })
+    }
+
+    /// Sends one request.
+    pub async fn send(&self, amendments: Vec<AmendmentEntry>) -> Result<Defined, Failure> {
+        let body = AmendmentsBody { reason: self.reason.to_owned(), amendments };
+        Ok(self.client.post("/api/v1/master/amendments", &body, None).await?.value)
+    }
+
+    /// Reads a path below `/api/v1/`; the answer includes all earlier amendments. `None` for a 404.
+    pub async fn find<V: DeserializeOwned>(&self, path: &str) -> Result<Option<V>, Failure> {
+        let page = self.client.find(&format!("/api/v1/{path}?consistency=linearizable")).await?;
+        Ok(page.map(|page| page.value))
+    }
+}

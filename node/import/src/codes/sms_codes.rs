@@ -1,0 +1,61 @@
+//! The SMS codes of officers, for their cards and for `rakit accounts`.
+
+use std::collections::BTreeMap;
+
+use api_contract::credentials::code;
+use api_contract::dto::accounts::{AccountEntry, Accounts};
+use api_contract::dto::sms::OwnSms;
+use api_contract::loading::accounts::AccountRow;
+use node_client::client::Client;
+use node_setup::failure::Failure;
+use tally::account::Role;
+use tally::ids::AccountId;
+
+use super::CodeStore;
+
+/// What the cards need for SMS. Empty while SMS is off.
+#[derive(Debug, Default)]
+pub struct SmsCodes {
+    /// The gateways' phone numbers.
+    pub(super) numbers: Vec<String>,
+    /// The printed codes, by name of the account.
+    pub(super) codes: BTreeMap<String, String>,
+}
+
+/// The gateways' phone numbers; none while SMS is off, and on a release without SMS.
+pub async fn gateway_numbers(client: &Client) -> Result<Vec<String>, Failure> {
+    Ok(client.find::<OwnSms>("/api/v1/me/sms").await?.map(|own| own.value.numbers).unwrap_or_default())
+}
+
+/// The SMS code that belongs to a one-time code. `None` if the account cannot send with one.
+pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
+    let may_send = account.role == Role::Officer.name() && account.code != "none" && !account.second_factor;
+    let digest = code::digest(&account.username, one_time_code).filter(|_| may_send)?;
+    sms::secret::printed_code(AccountId(account.number), &digest)
+}
+
+impl SmsCodes {
+    /// Reads the officers' account numbers, 1,000 with each request. It skips the accounts between the file's names.
+    pub async fn read(client: &Client, rows: &[AccountRow], issued: &CodeStore) -> Result<Self, Failure> {
+        let (numbers, mut codes) = (gateway_numbers(client).await?, BTreeMap::new());
+        let officers = rows.iter().filter(|row| row.role == Role::Officer && !numbers.is_empty());
+        let mut names: Vec<&str> = officers.map(|row| row.username.as_str()).collect();
+        names.sort_unstable();
+        let mut after = String::new();
+        while let Some(name) = names.get(names.partition_point(|name| *name <= after.as_str())) {
+            // A page begins after its cursor, and a name sorts after its prefixes.
+            let prefix = name.get(..name.len().saturating_sub(1)).unwrap_or_default();
+            let cursor = prefix.max(after.as_str());
+            let next = if cursor.is_empty() { String::new() } else { format!("&next={cursor}") };
+            let path = format!("/api/v1/accounts?limit=1000{next}");
+            let page = client.get::<Accounts>(&path).await?.value;
+            codes.extend(page.accounts.into_iter().filter_map(|account| {
+                let code = sms_code(&account, issued.code(&account.username)?)?;
+                Some((account.username, code))
+            }));
+            let Some(next) = page.next else { break };
+            after = next;
+        }
+        Ok(Self { numbers, codes })
+    }
+}

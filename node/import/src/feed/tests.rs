@@ -1,0 +1,208 @@
+//! Tests with rows of the presidential count of 2024, as published by KPU.
+
+use super::*;
+
+const HEADER: &str = "kode_tps,suara_p1,suara_p2,suara_p3,dpt_j,dpt_l,dpt_p,\
+pengguna_dpt_j,pengguna_dpt_l,pengguna_dpt_p,pengguna_dptb_j,pengguna_dptb_l,pengguna_dptb_p,\
+pengguna_dpk_j,pengguna_dpk_l,pengguna_dpk_p,pengguna_total_j,pengguna_total_l,pengguna_total_p,\
+suara_sah,suara_tidak_sah,suara_total,ts_kpu,jumlah_foto";
+
+fn presidential() -> tally::contest::Contest {
+    let mut body: serde_json::Value =
+        serde_json::from_str(include_str!("../../../assets/contest-ppwp-2024.json")).unwrap();
+    body["contests"][0]["partial_forms"] = true.into();
+    api_contract::dto::contests::Contests::parse(&body).unwrap().remove(0)
+}
+
+fn contents(text: &str, mapping: Option<&str>) -> Result<Vec<Content>, Failure> {
+    let (file, contest) = (TableFile::embedded("feed", text.as_bytes())?, presidential());
+    let mapped =
+        mapping.map(|text| Layout::mapped(&contest, &toml::from_str(text).unwrap(), None)).transpose()?;
+    let layout = mapped.unwrap_or_else(|| Layout::own(&contest));
+    Feed::open(&file, &layout)?.map(|entry| Ok(entry?.content)).collect()
+}
+
+fn read(row: &str) -> Content {
+    contents(&format!("{HEADER}\n{row}\n"), None).unwrap().pop().unwrap()
+}
+
+fn form(row: &str) -> Form {
+    let read = read(row);
+    let Content::Form(_, form) = read else { panic!("expected a form, got {read:?}") };
+    form
+}
+
+const fn people(male: u32, female: u32, total: u32) -> People {
+    People { male, female, total }
+}
+
+#[test]
+fn a_whole_row_becomes_a_form_without_what_the_feed_lacks() {
+    let row = "1101012001001,144,19,2,284,139,145,236,110,126,1,0,1,2,2,0,239,112,127,165,1,166,t,3";
+    let expected = Form {
+        registered: Some(people(139, 145, 284)),
+        turnout: Some(Turnout {
+            dpt: people(110, 126, 236),
+            dptb: people(0, 1, 1),
+            dpk: people(2, 0, 2),
+            total: people(112, 127, 239),
+        }),
+        ballots: None,
+        disabled: None,
+        votes: vec![144, 19, 2],
+        valid: Some(165),
+        invalid: Some(1),
+        total: Some(166),
+    };
+    let station = StationCode::parse("1101012001001").expect("13 digits");
+    assert_eq!(read(row), Content::Form(station, expected));
+}
+
+#[test]
+fn a_row_without_votes_is_not_read_yet() {
+    assert_eq!(read("1101022019002,,,,,,,,,,,,,,,,,,,,,,t,3"), Content::WithoutVotes);
+    let row = "1101062011004,,,,260,120,140,242,108,734,0,0,0,2,1,1,244,109,135,240,4,244,t,2";
+    assert_eq!(read(row), Content::WithoutVotes);
+}
+
+#[test]
+fn empty_parts_are_unknown() {
+    let form = form("1101042002001,210,34,7,,,,,,,,,,,,,,,,,,,t,3");
+    assert_eq!(form.votes, [210, 34, 7]);
+    let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
+    assert_eq!(unknown, (None, None, None, None, None));
+}
+
+#[test]
+fn zeros_where_nothing_was_read_are_unknown() {
+    let form = form("1101042014001,197,22,1,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
+    let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
+    assert_eq!(unknown, (None, None, None, None, None));
+}
+
+#[test]
+fn sums_of_zero_are_unknown_beside_an_administration_that_is_known() {
+    let form = form("1101032003002,162,27,2,222,105,117,194,93,101,0,0,0,0,0,0,194,93,101,0,0,0,t,3");
+    assert_eq!(form.registered, Some(people(105, 117, 222)));
+    assert!(form.turnout.is_some());
+    assert_eq!((form.valid, form.invalid, form.total), (None, None, None));
+}
+
+#[test]
+fn an_administration_of_zeros_is_unknown_beside_sums_that_are_known() {
+    let form = form("1101112009001,229,30,2,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,261,1,262,t,3");
+    assert_eq!((form.registered, form.turnout), (None, None));
+    assert_eq!((form.valid, form.invalid, form.total), (Some(261), Some(1), Some(262)));
+}
+
+#[test]
+fn a_part_that_is_not_all_zeros_is_kept_as_it_is() {
+    let form = form("1101112009002,211,30,1,0,0,0,0,0,0,0,0,0,0,0,0,248,116,132,242,6,248,t,3");
+    assert_eq!(form.registered, None);
+    let turnout = form.turnout.expect("known");
+    assert_eq!((turnout.dpt, turnout.total), (people(0, 0, 0), people(116, 132, 248)));
+}
+
+#[test]
+fn one_missing_sum_does_not_hide_the_others() {
+    let form = form("1118012023002,83,128,8,224,109,115,224,109,115,0,0,0,0,0,0,219,104,115,219,0,,t,3");
+    assert_eq!((form.valid, form.invalid, form.total), (Some(219), Some(0), None));
+}
+
+#[test]
+fn sums_of_zero_beside_votes_of_zero_are_kept() {
+    let form = form("1101042014001,0,0,0,5,2,3,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
+    assert_eq!((form.valid, form.invalid, form.total), (Some(0), Some(0), Some(0)));
+}
+
+#[test]
+fn cells_that_are_no_counts_and_codes_that_are_no_stations_are_told_apart() {
+    for wrong in ["-1", "1.5", "1.234", "100000", "x", "", "N/A"] {
+        let read = read(&format!("1101012001001,{wrong},19,2,,,,,,,,,,,,,,,,,,,t,3"));
+        let Content::WrongCount(fault) = read else { panic!("{wrong}: {read:?}") };
+        assert_eq!(
+            (fault.line, fault.cell.map(|cell| *cell)),
+            (Some(2), Some(("suara_p1".into(), wrong.into())))
+        );
+    }
+    assert!(matches!(read("110101200100,1,19,2,,,,,,,,,,,,,,,,,,,t,3"), Content::WrongStation(_)));
+}
+
+#[test]
+fn a_station_gives_one_form() {
+    let text = "kode_tps,suara_p1,suara_p2,suara_p3\n1101012001001,1,2,3\n11.01.01.2001.001,1,2,3.0\n1101012001001,1,2,4";
+    let read = contents(text, None).unwrap();
+    let [Content::Form(..), Content::Repeated(_), Content::Malformed(fault)] = read.as_slice() else {
+        panic!("{read:?}")
+    };
+    assert!(fault.line == Some(4) && fault.cause.english.contains("line 2"), "{fault:?}");
+}
+
+#[test]
+fn a_header_that_would_lose_numbers_is_refused() {
+    for (more, named) in
+        [("suara_p4", "suara_p4"), ("dpt_l,dpt_p", "dpt_j"), ("suara_tidk_sah", "suara_tidak_sah")]
+    {
+        let failure = contents(&format!("kode_tps,suara_p1,suara_p2,suara_p3,{more}\n"), None).unwrap_err();
+        assert!(failure.text.contains(named), "{}", failure.text);
+    }
+}
+
+#[test]
+fn a_mapping_reads_a_row_for_each_box() {
+    let mapping = "station = 'tps'\nvillage = 'desa'\ncompute_sums = true\n[villages]\nTidung = '31.01.02.1001'\n\
+        [only]\njenis = 'presiden'\n[rows]\nkey = 'pilihan'\ncount = 'suara'\nabsent_is_zero = true\n\
+        [columns]\nsuara_p1 = 'A'\nsuara_p2 = 'B'\nsuara_p3 = 'C'\nsuara_tidak_sah = ['kosong', 'rusak']";
+    let text = "jenis;desa;tps;pilihan;suara\npresiden;TIDUNG;7;A;1.200\ndpr;Tidung;7;A;9\npresiden;TIDUNG;7;kosong;2\n\
+        presiden;TIDUNG;7;C;5\npresiden;TIDUNG;7;rusak;1\npresiden;Tidung;8;D;1\npresiden;Lain;1;A;1";
+    let read = contents(text, Some(mapping)).unwrap();
+    let [Content::Form(station, form), Content::WrongCount(_), Content::WrongStation(_)] = read.as_slice()
+    else {
+        panic!("{read:?}")
+    };
+    assert_eq!(station.to_string(), "3101021001007");
+    assert_eq!(
+        (form.votes.as_slice(), form.valid, form.invalid, form.total),
+        (&[1_200, 0, 5][..], Some(1_205), Some(3), Some(1_208))
+    );
+}
+
+#[test]
+fn numbered_columns_are_refused_where_position_and_ballot_number_differ() {
+    let votes = |numbers: [u32; 3], columns: &str, numbering| {
+        let mut contest = presidential();
+        contest.options.iter_mut().zip(numbers).for_each(|(option, number)| option.order = number);
+        let file =
+            TableFile::embedded("feed", format!("kode_tps,{columns}\n1101012001001,10,20,30\n").as_bytes())?;
+        let layout = Layout::numbered(&contest, numbering)?;
+        let Content::Form(_, form) = Feed::open(&file, &layout)?.next().unwrap()?.content else {
+            panic!("no form")
+        };
+        Ok::<_, Failure>(form.votes)
+    };
+    let (first, later) = ("suara_p1,suara_p2,suara_p3", "Suara P2,Suara P3,Suara P5");
+    for (numbers, columns) in [([2, 1, 3], first), ([5, 3, 2], first), ([2, 3, 5], later)] {
+        let text = votes(numbers, columns, None).unwrap_err().text;
+        assert!(
+            text.contains("--vote-columns number") && text.contains("votes.100025, votes.100026"),
+            "{text}"
+        );
+    }
+    for (numbers, columns, numbering, expected) in [
+        ([2, 3, 5], first, None, [10, 20, 30]),
+        ([2, 1, 3], "votes.100026,votes.100025,votes.100027", None, [20, 10, 30]),
+        ([2, 1, 3], first, Some(Numbering::Position), [10, 20, 30]),
+        ([2, 1, 3], first, Some(Numbering::Number), [20, 10, 30]),
+        ([5, 3, 2], later, Some(Numbering::Number), [30, 20, 10]),
+    ] {
+        assert_eq!(votes(numbers, columns, numbering).unwrap(), expected, "{numbers:?} {columns}");
+    }
+    let mut contest = presidential();
+    contest.options.swap(0, 1);
+    let joined = format!("kode_tps,votes.100026,votes.100025,votes.100027\nkode_tps,{first}\n");
+    let (file, layout) =
+        (TableFile::embedded("feed", joined.as_bytes()).unwrap(), Layout::numbered(&contest, None));
+    assert!(Feed::open(&file, &layout.unwrap()).unwrap().next().unwrap().is_err());
+    let mapping = toml::from_str("[columns]\nsuara_p1 = 'A'\nsuara_p2 = 'B'\nsuara_p3 = 'C'").unwrap();
+    assert!(Layout::mapped(&contest, &mapping, None).unwrap_err().text.contains("--vote-columns"));
+}

@@ -1,0 +1,24 @@
+//! Loading a cluster from files: regions, stations, contests, accounts and forms.
+//!
+//! Invariant: an import changes nothing when it is run again, and fails over when a node dies.
+#![forbid(unsafe_code)]
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
+
+pub mod abroad;
+pub mod accounts;
+pub mod amend;
+pub mod candidates;
+pub mod codes;
+pub mod constituencies;
+mod contest_corrections;
+pub mod contests;
+pub mod contests_file;
+pub mod earlier;
+pub mod feed;
+pub mod mapping;
+pub mod register;
+pub mod rejects;
+mod submission;
+pub mod summary;
+pub mod tallies;
+mod verdict;

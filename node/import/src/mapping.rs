@@ -1,0 +1,78 @@
+//! The `--columns` file, which maps another feed's columns to stations and boxes.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use node_client::table_file::read_text;
+use node_setup::failure::Failure;
+use serde::Deserialize;
+
+const FILE_BYTES_MAX: u64 = 32 << 20;
+/// Separates the cells of a key that has several columns.
+pub(super) const JOINT: &str = " / ";
+
+/// One name or several.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged)]
+pub enum Names {
+    /// `"a"`.
+    One(String),
+    /// `["a", "b"]`.
+    Several(Vec<String>),
+}
+
+impl Names {
+    /// All of them.
+    pub fn all(&self) -> &[String] {
+        match self {
+            Self::One(name) => std::slice::from_ref(name),
+            Self::Several(names) => names,
+        }
+    }
+}
+
+/// A column mapping. `docs/running/master-data.md` describes the format.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Mapping {
+    /// The column with the station's code or, if `village` is set, its number.
+    pub station: String,
+    /// The columns whose cells make the village's code, or a key of `villages`.
+    pub village: Option<Names>,
+    /// Codes of villages by their key in the feed.
+    pub villages: BTreeMap<String, String>,
+    /// More marks for a number that is not known.
+    pub unknown: Vec<String>,
+    /// Whether valid and total votes are added up where the feed lacks them.
+    pub compute_sums: bool,
+    /// Only rows with these cells are read.
+    pub only: BTreeMap<String, String>,
+    /// For a feed with a row for each box.
+    pub rows: Option<KeyedRows>,
+    /// For each of Rakit's columns: the feed's columns or, with `rows`, its keys. Several are added.
+    pub columns: BTreeMap<String, Names>,
+}
+
+/// A feed in which the rows of a station follow each other, each with one number.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KeyedRows {
+    /// The columns that say which number it is.
+    pub key: Names,
+    /// The column with the number.
+    pub count: String,
+    /// Keys that are not read. Any other unknown key refuses the form.
+    #[serde(default)]
+    pub ignore: Vec<String>,
+    /// Whether the feed leaves out the rows that are 0.
+    #[serde(default)]
+    pub absent_is_zero: bool,
+}
+
+impl Mapping {
+    /// Reads a TOML file.
+    pub fn read(path: &Path) -> Result<Self, Failure> {
+        let text = read_text(path, FILE_BYTES_MAX)?;
+        toml::from_str(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
+    }
+}

@@ -1,0 +1,116 @@
+//! Loads regions and stations: reads the file, compares it with the cluster, and sends the differences.
+
+use std::collections::BTreeMap;
+
+use api_contract::dto::master::Defined;
+use api_contract::dto::regions::{RegionChild, RegionPage};
+use api_contract::dto::status::Status;
+use api_contract::loading::Comparison;
+use api_contract::loading::register::{Register, check_station_count};
+use indicatif::ProgressBar;
+use node_client::client::Client;
+use node_client::table_file::TableFile;
+use node_setup::failure::Failure;
+use table::{Fault, Row, Shape};
+use tally::region::RegionCode;
+
+use super::rejects::Rejects;
+
+/// [`Register::add_region`] or [`Register::add_station`].
+pub type RowReader = fn(&mut Register, &Row) -> Result<(), Fault>;
+
+/// Reads the whole file. Faulty rows go to `rejects`.
+pub fn read(
+    file: &TableFile,
+    shape: &Shape,
+    add: RowReader,
+    rejects: &mut Rejects,
+) -> Result<Register, Failure> {
+    if shape.columns.iter().any(|column| column.names.iter().any(|name| name == "tps_maks")) {
+        check_station_count(file.table(shape)?.flatten()).map_err(|fault| file.failure(&fault))?;
+    }
+    let mut register = Register::default();
+    for row in file.table(shape)? {
+        let row = row.map_err(|fault| file.failure(&fault))?;
+        add(&mut register, &row).or_else(|fault| rejects.add(&row, &fault))?;
+    }
+    Ok(register)
+}
+
+/// Compares with the newest state of the cluster. `progress` counts the regions that are read.
+pub async fn compare(
+    client: &Client,
+    register: Register,
+    progress: &ProgressBar,
+) -> Result<Comparison, Failure> {
+    let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+    let index = status.index.unwrap_or_default();
+    let fetch = |code| async move {
+        let path = format!("/api/v1/regions/{code}?consistency=local&min_index={index}");
+        let page = client.find::<RegionPage>(&path).await;
+        progress.inc(1);
+        page.map(|page| page.map(|page| page.value)).map_err(Failure::from)
+    };
+    Comparison::of(register, fetch).await
+}
+
+/// Refuses the rows below a region that does not exist.
+pub fn reject_orphans(
+    file: &TableFile,
+    shape: &Shape,
+    comparison: &Comparison,
+    rejects: &mut Rejects,
+) -> Result<(), Failure> {
+    if comparison.orphans.is_empty() {
+        return Ok(());
+    }
+    for row in file.table(shape)?.flatten() {
+        if let Some(cause) = comparison.orphans.get(&row.line()) {
+            rejects.add(&row, &row.fault(0, cause.clone()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Sends the differences. `defined` counts what is stored, also when a later request fails.
+pub async fn send(
+    client: &Client,
+    comparison: Comparison,
+    defined: &mut Defined,
+    progress: &ProgressBar,
+) -> Result<(), Failure> {
+    defined.unchanged = comparison.counts.unchanged;
+    for body in comparison.bodies() {
+        defined.add(client.post("/api/v1/master/regions", &body, None).await?.value);
+        progress.inc(u64::try_from(body.regions.len().saturating_add(body.stations.len())).unwrap_or(0));
+    }
+    Ok(())
+}
+
+/// The first of some regions that the cluster does not know. Siblings follow each other, so each parent is read once.
+pub async fn first_unknown<'r, T>(
+    client: &Client,
+    regions: &'r BTreeMap<RegionCode, T>,
+) -> Result<Option<(&'r RegionCode, &'r T)>, Failure> {
+    let (mut listed, mut children) = (None, Vec::new());
+    for entry @ (region, _) in regions {
+        let Some(parent) = region.parent() else { continue };
+        if listed.replace(parent) != Some(parent) {
+            let page = client.find::<RegionPage>(&format!("/api/v1/regions/{parent}")).await?;
+            children = page.map(|page| child_codes(page.value)).unwrap_or_default();
+        }
+        if !children.contains(&region.to_string()) {
+            return Ok(Some(entry));
+        }
+    }
+    Ok(None)
+}
+
+/// Dissolved regions too: a contest keeps those in which it had forms.
+fn child_codes(page: RegionPage) -> Vec<String> {
+    let open = page
+        .children
+        .into_iter()
+        .filter_map(|child| if let RegionChild::Region(line) = child { Some(line.code) } else { None });
+    open.chain(page.closed_children.into_iter().map(|child| child.code)).collect()
+}

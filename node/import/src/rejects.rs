@@ -1,0 +1,155 @@
+//! Refused rows: for the terminal, for `--json`, and as a file that can be corrected and loaded.
+//!
+//! Invariant: the file has every refused row. Memory holds only the first ones.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use api_contract::loading::Change;
+use node_client::table_file::localised;
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Serialize;
+use table::{Fault, Row};
+
+/// Rows that are kept for `--json`.
+const LISTED_MAX: usize = 10_000;
+
+/// One refused row.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Reject {
+    /// Its line in the file.
+    pub line: u64,
+    /// Its station, region or account, as the file writes it.
+    pub key: String,
+    /// The column at fault, if one is.
+    pub column: Option<String>,
+    /// The cell there.
+    pub value: Option<String>,
+    /// The expected value or format.
+    pub expected: String,
+    /// Where the row differs from a stored form.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<Change>,
+    /// The whole fault as one sentence.
+    #[serde(skip)]
+    pub message: String,
+}
+
+impl Reject {
+    /// A row with its fault.
+    pub fn of(row: &Row, fault: &Fault) -> Self {
+        let (column, value) = fault.cell.as_deref().cloned().unzip();
+        let key: String = row.cell(0).chars().filter(|letter| !letter.is_control()).take(64).collect();
+        let message = localised(&fault.message()).to_owned();
+        let message = if key.is_empty() || value.as_ref() == Some(&key) {
+            message
+        } else {
+            format!("{message} [{key}]")
+        };
+        let expected = localised(&fault.cause).to_owned();
+        Self {
+            line: fault.line.unwrap_or(row.line()),
+            key,
+            column,
+            value,
+            expected,
+            differences: Vec::new(),
+            message,
+        }
+    }
+}
+
+/// The refused rows of one import.
+pub struct Rejects {
+    /// Paths for the file, best first. Empty: no file is written.
+    paths: Vec<PathBuf>,
+    file: Option<(PathBuf, csv::Writer<File>)>,
+    listed: Vec<Reject>,
+    count: u64,
+}
+
+fn unwritable(error: impl std::fmt::Display) -> Failure {
+    Failure::failed(text!(
+        "berkas baris yang ditolak tidak dapat ditulis: {error}; pilih tempatnya dengan --rejects",
+        "the file of rejects cannot be written: {error}; choose its place with --rejects"
+    ))
+}
+
+/// Readable by the owner only, because account rows contain passwords.
+fn create(path: &Path) -> io::Result<File> {
+    File::options().write(true).create(true).truncate(true).mode(0o600).open(path)
+}
+
+impl Rejects {
+    /// The file goes to `chosen`, else next to the table, else into the current directory. A dry run writes it only to
+    /// `chosen`.
+    pub fn new(table: &Path, chosen: Option<&Path>, dry_run: bool) -> Result<Self, Failure> {
+        if chosen
+            .and_then(|path| path.canonicalize().ok())
+            .is_some_and(|path| table.canonicalize().ok() == Some(path))
+        {
+            return Err(Failure::usage(text!(
+                "--rejects akan menimpa berkas yang dimuat; pilih nama lain",
+                "--rejects would overwrite the file to load; choose another name"
+            )));
+        }
+        let name = Path::new(table.file_name().unwrap_or_default()).with_extension("rejects.csv");
+        // The table may be a pipe, or on a read-only disk.
+        let sibling = (table.is_file() && !table.starts_with("/dev")).then(|| table.with_file_name(&name));
+        let paths = match chosen {
+            Some(path) => vec![path.to_owned()],
+            None if dry_run => Vec::new(),
+            None => sibling.into_iter().chain([name]).collect(),
+        };
+        Ok(Self { paths, file: None, listed: Vec::new(), count: 0 })
+    }
+
+    /// Refuses a row.
+    pub fn add(&mut self, row: &Row, fault: &Fault) -> Result<(), Failure> {
+        self.add_rows(std::slice::from_ref(row), Reject::of(row, fault))
+    }
+
+    /// Refuses the rows of one form.
+    pub fn add_rows(&mut self, rows: &[Row], reject: Reject) -> Result<(), Failure> {
+        if let (None, Some(row)) = (&self.file, rows.first()) {
+            self.file = self.begin(row).map_err(unwritable)?;
+        }
+        if let Some((_, writer)) = &mut self.file {
+            rows.iter()
+                .try_for_each(|row| writer.write_record(row.reject(&reject.message)))
+                .map_err(unwritable)?;
+        }
+        self.count = self.count.saturating_add(1);
+        if self.listed.len() < LISTED_MAX {
+            self.listed.push(reject);
+        }
+        Ok(())
+    }
+
+    fn begin(&self, row: &Row) -> io::Result<Option<(PathBuf, csv::Writer<File>)>> {
+        let mut attempts = self.paths.iter().map(|path| create(path).map(|file| (path.clone(), file)));
+        let Some(first) = attempts.next() else { return Ok(None) };
+        let (path, mut file) = first.or_else(|error| attempts.next().unwrap_or(Err(error)))?;
+        io::Write::write_all(&mut file, "\u{feff}".as_bytes())?;
+        // Keep the separator, because it determines the meaning of a dot in a number.
+        let mut writer =
+            csv::WriterBuilder::new().delimiter(row.header().separator).flexible(true).from_writer(file);
+        writer.write_record(row.reject_header())?;
+        Ok(Some((path, writer)))
+    }
+
+    /// The number of refused rows.
+    pub const fn count(&self) -> u64 {
+        self.count
+    }
+
+    /// The first rejects by line, and the file with all of them.
+    pub fn finish(mut self) -> Result<(Vec<Reject>, Option<PathBuf>), Failure> {
+        self.listed.sort_by_key(|reject| reject.line);
+        let path = self.file.map(|(path, mut writer)| writer.flush().map(|()| path)).transpose();
+        Ok((self.listed, path.map_err(unwritable)?))
+    }
+}

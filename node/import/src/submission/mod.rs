@@ -1,0 +1,368 @@
+//! One batch of forms, sent until each has an outcome: confirmed or corrected where the operator asked for it.
+//!
+//! Invariant: a form whose outcome is unknown is sent again with the same key.
+
+mod stored;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use api_contract::client::Call;
+use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS};
+use api_contract::dto::form::Form;
+use api_contract::dto::outcome::Moved;
+use api_contract::dto::steps::StepBody;
+use api_contract::loading::Change;
+use http::{Method, StatusCode};
+use node_client::client::{CallError, Client};
+use node_client::translations;
+use node_setup::failure::Failure;
+use node_setup::text;
+use table::{Fault, Row, cause};
+use tally::contest::Contest;
+use tally::digest::form_digest;
+use tally::ids::hex;
+use tally::region::StationCode;
+use tally::station::CountKind;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::feed::{Layout, marks};
+use super::rejects::Reject;
+use super::summary::Ending;
+use super::tallies::Plan;
+use super::verdict::{RowDecision, judge};
+
+/// The reason recorded with a confirmation.
+const CONFIRMATION_REASON: &str = "impor";
+/// The reason recorded with a release.
+const RELEASE_REASON: &str = "impor: dijumlahkan di sumbernya";
+/// Pause before forms with an unknown outcome are sent again.
+const UNKNOWN_PAUSE: Duration = Duration::from_millis(50);
+
+/// A form in flight.
+pub(super) struct Submission {
+    rows: Vec<Row>,
+    item: BatchItem,
+    digest: String,
+    /// Its key is random, so the cluster remembers no answer to it.
+    fresh: bool,
+    changes: Vec<Change>,
+}
+
+/// How a form ended.
+pub(super) struct Outcome {
+    pub(super) ending: Ending,
+    /// Its station, unless the form was refused.
+    pub(super) stored: Option<StationCode>,
+    pub(super) code: Option<String>,
+    pub(super) rules: Vec<String>,
+    pub(super) reject: Option<(Vec<Row>, Reject)>,
+    pub(super) changes: Vec<Change>,
+}
+
+enum Step {
+    Done(Outcome),
+    Again(Submission),
+}
+
+/// State shared by all batches of an import.
+pub(super) struct Sender<'s> {
+    pub(super) client: &'s Client,
+    pub(super) plan: &'s Plan,
+    pub(super) contest: &'s Contest,
+    pub(super) layout: &'s Layout,
+    /// Namespace of the keys.
+    pub(super) keys: Uuid,
+    /// Log index applied before the first form was sent.
+    pub(super) before: u64,
+}
+
+/// Tells the operator at once that the disks are full. The import waits for disk space up to its usual timeout.
+fn report_full_disks(patience: Duration) {
+    static REPORT: std::sync::Once = std::sync::Once::new();
+    let (cause, seconds) = (translations::disks_full(), patience.as_secs());
+    REPORT.call_once(|| {
+        node_setup::messages::complain(&text!(
+            "{cause}; menunggu {seconds} detik",
+            "{cause}; waiting {seconds} seconds"
+        ));
+    });
+}
+
+impl Submission {
+    /// The digest that shows this form to be stored. No digest covers the kind of count.
+    fn comparable_digest(&self) -> &str {
+        if self.irregular_kind().is_some() { "" } else { &self.digest }
+    }
+
+    fn irregular_kind(&self) -> Option<CountKind> {
+        self.item.count_kind.as_deref().and_then(CountKind::parse).filter(|kind| kind.is_irregular())
+    }
+
+    fn ended(self, ending: Ending, rules: Vec<String>) -> Outcome {
+        Outcome {
+            ending,
+            stored: StationCode::parse(&self.item.station),
+            code: None,
+            rules,
+            reject: None,
+            changes: self.changes,
+        }
+    }
+
+    fn refused(self, code: &str, rules: Vec<String>, fault: impl FnOnce(&Row) -> Fault) -> Outcome {
+        let reject = self.rows.first().map(|row| Reject {
+            key: self.item.station,
+            differences: self.changes,
+            ..Reject::of(row, &fault(row))
+        });
+        let reject = reject.map(|reject| (self.rows, reject));
+        Outcome {
+            ending: Ending::Refused,
+            stored: None,
+            code: Some(code.to_owned()),
+            rules,
+            reject,
+            changes: Vec::new(),
+        }
+    }
+
+    fn with_fresh_key(mut self) -> Self {
+        (self.item.key, self.fresh) = (Uuid::new_v4().to_string(), true);
+        self
+    }
+
+    fn without_station(self) -> Outcome {
+        self.refused("not-found", vec!["R01".to_owned()], |row| {
+            row.fault(
+                0,
+                cause!(
+                    "bukan TPS kontes ini; perbaiki kodenya, atau muat dengan `rakit import stations`",
+                    "is no station of this contest; correct the code, or load it with `rakit import stations`"
+                ),
+            )
+        })
+    }
+}
+
+impl Sender<'_> {
+    pub(super) fn submission(
+        &self,
+        rows: Vec<Row>,
+        station: StationCode,
+        form: &tally::form::Form,
+    ) -> Submission {
+        let own = rows.first().and_then(|row| marks::count_kind(row).ok()).filter(|kind| kind.is_irregular());
+        let kind = self.plan.rehearsal.then_some(CountKind::Rehearsal).or(own);
+        let item = BatchItem {
+            key: String::new(),
+            contest: self.plan.contest.clone(),
+            station: station.to_string(),
+            if_revision: 0,
+            form: Form::of(form, self.contest),
+            confirm: Vec::new(),
+            reason: None,
+            attachments: Vec::new(),
+            observed_at: None,
+            count_kind: kind.map(|kind| kind.name().to_owned()),
+        };
+        let digest = hex(&form_digest(form, self.contest).0);
+        self.keyed(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
+    }
+
+    /// Derives the key from the form, so that every run sends the same request. An import with corrections uses random
+    /// keys: the receipt of an earlier run would hide that the station has another form by now.
+    fn keyed(&self, mut submission: Submission) -> Submission {
+        if self.plan.correction_reason.is_some() {
+            return submission.with_fresh_key();
+        }
+        let BatchItem { contest, station, confirm, count_kind, .. } = &submission.item;
+        let kind = count_kind.as_deref().unwrap_or_default();
+        let name = format!("{contest}/{station}/{}{kind}/{}", submission.digest, confirm.join("+"));
+        (submission.item.key, submission.fresh) =
+            (Uuid::new_v5(&self.keys, name.as_bytes()).to_string(), false);
+        submission
+    }
+
+    /// The outcome of every form of a batch.
+    pub(super) async fn settle(&self, batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+        if self.plan.dry_run { self.preview(batch).await } else { self.send(batch).await }
+    }
+
+    /// Sends a batch until every form has an outcome.
+    async fn send(&self, mut batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+        let mut outcomes = Vec::with_capacity(batch.len());
+        let mut answered = Instant::now();
+        while !batch.is_empty() {
+            let body = BatchBody { items: batch.iter().map(|submission| submission.item.clone()).collect() };
+            let call = Call::new(Method::POST, "/api/v1/batches".to_owned()).with_json(&body);
+            let call =
+                call.and_then(|call| call.with_header(CHECK_REPLAYS, "true")).map_err(CallError::from)?;
+            let answer = self.client.call::<BatchResults>(&call).await?;
+            let mut results: BTreeMap<String, _> =
+                answer.value.results.into_iter().map(|result| (result.key.clone(), result)).collect();
+            let mut unknown = 0_usize;
+            let full = results.values().any(|result| result.status == StatusCode::INSUFFICIENT_STORAGE);
+            if full {
+                report_full_disks(self.plan.patience);
+            }
+            for submission in std::mem::take(&mut batch) {
+                let confirmed = !submission.item.confirm.is_empty();
+                let result = results.remove(&submission.item.key);
+                let verdict = result
+                    .as_ref()
+                    .map(|result| judge(result, confirmed, self.before, submission.comparable_digest()));
+                let step = match result.zip(verdict) {
+                    Some((result, verdict)) if verdict != RowDecision::Unknown => {
+                        self.step(submission, verdict, &result).await?
+                    }
+                    _ => {
+                        unknown = unknown.saturating_add(1);
+                        Step::Again(submission)
+                    }
+                };
+                match step {
+                    Step::Done(outcome) => outcomes.push(outcome),
+                    Step::Again(submission) => batch.push(submission),
+                }
+            }
+            if unknown == 0 {
+                answered = Instant::now();
+                continue;
+            }
+            if answered.elapsed() >= self.plan.patience {
+                if full {
+                    return Err(Failure::unavailable(translations::disks_full()));
+                }
+                let seconds = self.plan.patience.as_secs();
+                return Err(Failure::unavailable(text!(
+                    "{unknown} baris tanpa hasil yang pasti selama {seconds} detik; jalankan lagi impor ini",
+                    "{unknown} rows without a certain outcome for {seconds} seconds; run this import again"
+                )));
+            }
+            tokio::time::sleep(UNKNOWN_PAUSE).await;
+        }
+        Ok(outcomes)
+    }
+
+    /// Compares a batch with the stored forms without sending it. Rules are not checked.
+    async fn preview(&self, batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+        let mut outcomes = Vec::with_capacity(batch.len());
+        let freshness = format!("local&min_index={}", self.before);
+        for submission in batch {
+            outcomes.push(match self.compare(submission, &freshness).await? {
+                Step::Done(outcome) => outcome,
+                Step::Again(submission) if submission.item.if_revision > 0 => {
+                    submission.ended(Ending::Corrected, Vec::new())
+                }
+                Step::Again(submission) => submission.ended(Ending::Accepted, Vec::new()),
+            });
+        }
+        Ok(outcomes)
+    }
+
+    async fn step(
+        &self,
+        mut submission: Submission,
+        verdict: RowDecision,
+        result: &BatchResult,
+    ) -> Result<Step, Failure> {
+        let (code, rules) = match verdict {
+            RowDecision::Unknown => return Ok(Step::Again(submission)),
+            // The answer to an earlier run says nothing about the stored form. A new request does.
+            _ if result.superseded && !submission.fresh => {
+                return Ok(Step::Again(submission.with_fresh_key()));
+            }
+            RowDecision::Confirm(rules) if self.plan.confirm && !rules.is_empty() => {
+                submission.item.confirm = rules;
+                submission.item.reason.get_or_insert_with(|| CONFIRMATION_REASON.to_owned());
+                return Ok(Step::Again(self.keyed(submission)));
+            }
+            RowDecision::Confirm(rules) => ("confirmation-required".to_owned(), rules),
+            RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
+                return self.compare(submission, "linearizable").await;
+            }
+            // The cluster may remember a refusal from before regions, stations or accounts were corrected.
+            RowDecision::Ended { code: Some(_), .. } if !submission.fresh => {
+                return Ok(Step::Again(submission.with_fresh_key()));
+            }
+            RowDecision::Ended { code: Some(code), rules, .. } => (code, rules),
+            RowDecision::Ended { mut ending, code: None, rules } => {
+                if self.release(&submission, result).await? && ending == Ending::Held {
+                    ending = Ending::Confirmed;
+                }
+                let corrected =
+                    submission.item.if_revision > 0 && matches!(ending, Ending::Accepted | Ending::Confirmed);
+                return Ok(Step::Done(
+                    submission.ended(if corrected { Ending::Corrected } else { ending }, rules),
+                ));
+            }
+        };
+        if code == "not-found" {
+            return Ok(Step::Done(submission.without_station()));
+        }
+        let form = serde_json::json!(submission.item.form);
+        Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, &form, result))))
+    }
+
+    /// With `--confirm`, releases a form that a rule holds here but that was released at the export's source. The key
+    /// is derived from the receipt, so a later run does not release it again.
+    async fn release(&self, submission: &Submission, result: &BatchResult) -> Result<bool, Failure> {
+        let wanted = self.plan.confirm
+            && result.state.as_deref() == Some("held")
+            && submission.item.if_revision == 0
+            && submission.rows.first().is_some_and(marks::counted_at_source);
+        let Some(receipt) = result.receipt.as_ref().filter(|_| wanted) else { return Ok(false) };
+        let BatchItem { contest, station, .. } = &submission.item;
+        let key =
+            Uuid::new_v5(&self.keys, format!("release/{contest}/{station}/{}", receipt.index).as_bytes());
+        let call = Call::new(Method::POST, format!("/api/v1/tallies/{contest}/{station}/releases"))
+            .with_json(&StepBody { reason: RELEASE_REASON.to_owned(), level: None })
+            .and_then(|call| {
+                call.with_key(key)?.with_header("if-match", &format!("\"{}\"", receipt.revision))
+            })
+            .map_err(CallError::from)?;
+        match self.client.call::<Moved>(&call).await {
+            Ok(_) => Ok(true),
+            // The account may not release, or the form has changed: it stays held, and the summary says so.
+            Err(CallError::Problem(_)) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// The cluster's refusal message, attached to the first box that it names.
+    fn refusal(&self, row: &Row, form: &serde_json::Value, result: &BatchResult) -> Fault {
+        let problem = result.problem.as_ref();
+        let flags = problem.iter().flat_map(|problem| problem.extra.flags.iter().flatten());
+        let flags = flags.filter(|flag| flag.severity == "confirm");
+        let flags = flags.map(|flag| (flag.fields.first(), translations::flag(flag, form)));
+        let errors = problem.iter().flat_map(|problem| problem.extra.errors.iter().flatten());
+        let (places, mut words): (Vec<_>, Vec<_>) =
+            errors.map(|error| (Some(&error.pointer), translations::field(error))).chain(flags).unzip();
+        words.dedup();
+        words.extend(problem.filter(|_| words.is_empty()).map(translations::detail));
+        let words = words.join(" ");
+        let cause =
+            if problem.is_some_and(|problem| problem.code == "confirmation-required") && !self.plan.confirm {
+                cause!(
+                    "ditolak: {words} Perbaiki, atau pakai --confirm jika di kertas memang begitu",
+                    "is refused: {words} Correct it, or use --confirm if the paper says so"
+                )
+            } else {
+                cause!("ditolak: {words}", "is refused: {words}")
+            };
+        let place =
+            places.into_iter().flatten().next().map(|place| place.rsplit("/form").next().unwrap_or(place));
+        match self.layout.box_names().position(|name| Some(pointer(name).as_str()) == place) {
+            Some(position) => self.layout.fault(row, position, cause),
+            None => row.fault(0, cause),
+        }
+    }
+}
+
+/// `/votes/1.2` for `votes.1.2`: an option's identifier may have dots.
+fn pointer(name: &str) -> String {
+    name.strip_prefix("votes.")
+        .map_or_else(|| format!("/{}", name.replace('.', "/")), |id| format!("/votes/{id}"))
+}

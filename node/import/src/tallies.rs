@@ -1,0 +1,216 @@
+//! The forms of a table: checked to the end, then sent in batches, several at once.
+//!
+//! Invariant: every form read is counted exactly once in the summary, and every refused one is named.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use api_contract::dto::status::Status;
+use api_contract::loading::Change;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use indicatif::ProgressBar;
+use node_client::client::Client;
+use node_client::table_file::TableFile;
+use node_setup::failure::Failure;
+use tally::contest::Contest;
+use tally::region::StationCode;
+use tally::station::CountKind;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::feed::{Content, Entry, Feed, Layout, marks};
+use super::rejects::{Reject, Rejects};
+use super::submission::{Outcome, Sender, Submission};
+use super::summary::{Ending, Summary};
+
+/// Forms of one batch.
+const BATCH_FORMS_MAX: usize = 500;
+/// Boxes of one batch: 500 long ballots would be more than a request may have.
+const BATCH_BOXES_MAX: usize = 50_000;
+
+/// Options of a tally import.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The contest.
+    pub contest: String,
+    /// Whether to confirm what needs it.
+    pub confirm: bool,
+    /// With a reason, forms that differ from the stored ones are sent as corrections.
+    pub correction_reason: Option<String>,
+    /// Whether the forms are sent as those of a rehearsal. The cluster takes these only during one.
+    pub rehearsal: bool,
+    /// Whether to compare only.
+    pub dry_run: bool,
+    /// Concurrent batches.
+    pub in_flight: usize,
+    /// How long a form may stay without an outcome before the import gives up.
+    pub patience: Duration,
+}
+
+/// The result of a first pass over the file.
+#[derive(Debug, Default)]
+pub struct Survey {
+    /// The number of forms.
+    pub forms: u64,
+    /// Stations abroad that have a form.
+    pub abroad: BTreeSet<StationCode>,
+    /// Whether a row was exported during a rehearsal.
+    pub rehearsal: bool,
+    /// The first contest other than the target that a row was exported from.
+    pub other_contest: Option<String>,
+}
+
+/// Reads the whole file. Malformed rows go to `rejects`.
+pub fn survey(
+    feed: Feed<'_>,
+    contest: &str,
+    mut rejects: Option<&mut Rejects>,
+    progress: &ProgressBar,
+) -> Result<Survey, Failure> {
+    let mut survey = Survey::default();
+    for entry in feed {
+        let Entry { rows, content } = entry?;
+        survey.forms = survey.forms.saturating_add(1);
+        survey.rehearsal |=
+            rows.iter().any(|row| marks::count_kind(row).is_ok_and(|kind| kind == CountKind::Rehearsal));
+        let other =
+            rows.iter().filter_map(marks::exported_contest).find(|own| !own.eq_ignore_ascii_case(contest));
+        survey.other_contest = survey.other_contest.or_else(|| other.map(str::to_owned));
+        progress.inc(1);
+        if let Content::Form(station, _) = content {
+            survey.abroad.extend(station.abroad().then_some(station));
+        } else if let (Content::Malformed(fault), Some(row), Some(rejects)) =
+            (content, rows.first(), &mut rejects)
+        {
+            rejects.add_rows(&rows, Reject::of(row, &fault))?;
+        }
+    }
+    Ok(survey)
+}
+
+/// Collects the outcomes. They remain available if the import fails halfway.
+pub struct Import<'i> {
+    /// The counts.
+    pub summary: Summary,
+    /// The first corrected boxes.
+    pub changes: Vec<Change>,
+    rejects: &'i mut Rejects,
+    /// Counts the forms that have ended.
+    progress: &'i ProgressBar,
+    /// Stations whose form is stored as the file has it.
+    stored: BTreeSet<StationCode>,
+    /// Rows that repeat an earlier one. They are unchanged only if that one is stored.
+    repeated: Vec<StationCode>,
+}
+
+impl<'i> Import<'i> {
+    /// Begins with no outcome.
+    pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
+        let (summary, changes, stored, repeated) = Default::default();
+        Self { summary, changes, rejects, progress, stored, repeated }
+    }
+
+    /// Sends all forms of a file.
+    pub async fn run(
+        &mut self,
+        client: &Client,
+        plan: &Plan,
+        contest: &Contest,
+        (file, layout): (&TableFile, &Layout),
+    ) -> Result<(), Failure> {
+        let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+        let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());
+        let sender =
+            &Sender { client, plan, contest, layout, keys, before: status.index.unwrap_or_default() };
+        let size =
+            BATCH_BOXES_MAX.checked_div(layout.box_names().count()).unwrap_or(1).clamp(1, BATCH_FORMS_MAX);
+        let mut feed = Feed::open(file, layout)?;
+        let (mut batches, mut failure, mut ended) = (FuturesUnordered::new(), None, false);
+        let mut acknowledged = Instant::now();
+        loop {
+            while !ended && failure.is_none() && batches.len() < plan.in_flight {
+                let mut batch = Vec::with_capacity(size);
+                match self.fill(&mut feed, sender, &mut batch, size) {
+                    Ok(more) => ended = !more,
+                    Err(error) => failure = Some(error),
+                }
+                batches.push(sender.settle(batch));
+            }
+            // After a failure the batches in flight still finish, so that the summary includes them.
+            let Some(outcomes) = batches.next().await else {
+                self.count_repeated();
+                return failure.map_or(Ok(()), Err);
+            };
+            let gap = std::mem::replace(&mut acknowledged, Instant::now()).elapsed().as_millis();
+            self.summary.longest_gap_ms =
+                self.summary.longest_gap_ms.max(u64::try_from(gap).unwrap_or(u64::MAX));
+            let counted = outcomes
+                .and_then(|outcomes| outcomes.into_iter().try_for_each(|outcome| self.count(outcome)));
+            failure = failure.or(counted.err());
+        }
+    }
+
+    /// Reads forms into a batch, and counts the others. False at the end of the file.
+    fn fill(
+        &mut self,
+        feed: &mut Feed<'_>,
+        sender: &Sender<'_>,
+        batch: &mut Vec<Submission>,
+        size: usize,
+    ) -> Result<bool, Failure> {
+        while batch.len() < size {
+            let Some(Entry { rows, content }) = feed.next().transpose()? else { return Ok(false) };
+            let (ending, refusal) = match content {
+                Content::Form(station, form) => {
+                    batch.push(sender.submission(rows, station, &form));
+                    continue;
+                }
+                Content::WithoutVotes => (Ending::Skipped, None),
+                Content::Repeated(station) => {
+                    self.repeated.push(station);
+                    self.progress.inc(1);
+                    continue;
+                }
+                Content::WrongStation(fault) => (Ending::Refused, Some(("not-found", Some("R01"), fault))),
+                Content::WrongCount(fault) => (Ending::Refused, Some(("invalid-form", Some("R03"), fault))),
+                Content::Held(fault) => (Ending::Refused, Some(("held-at-source", None, fault))),
+                Content::Malformed(fault) => (Ending::Refused, Some(("bad-request", None, fault))),
+            };
+            let mut outcome = Outcome {
+                ending,
+                stored: None,
+                code: None,
+                rules: Vec::new(),
+                reject: None,
+                changes: Vec::new(),
+            };
+            if let Some((code, rule, fault)) = refusal {
+                let reject = rows.first().map(|row| Reject::of(row, &fault));
+                (outcome.code, outcome.reject) = (Some(code.to_owned()), reject.map(|reject| (rows, reject)));
+                outcome.rules.extend(rule.map(str::to_owned));
+            }
+            self.count(outcome)?;
+        }
+        Ok(true)
+    }
+
+    fn count_repeated(&mut self) {
+        for station in &self.repeated {
+            let ending = if self.stored.contains(station) { Ending::Unchanged } else { Ending::Skipped };
+            self.summary.count(ending, None, Vec::<String>::new());
+        }
+    }
+
+    fn count(
+        &mut self,
+        Outcome { ending, stored, code, rules, reject, changes }: Outcome,
+    ) -> Result<(), Failure> {
+        self.stored.extend(stored);
+        self.summary.count(ending, code.as_deref(), rules);
+        self.progress.inc(1);
+        for Change { key, column, stored, new } in changes {
+            Change::note(&mut self.changes, &key, &column, [&stored, &new]);
+        }
+        reject.map_or(Ok(()), |(rows, reject)| self.rejects.add_rows(&rows, reject))
+    }
+}

@@ -1,0 +1,267 @@
+//! Photos and downloads that remain to be fetched, kept between rounds.
+//!
+//! Invariant: files never delay pages for long. A file that was postponed or failed is retried in a later round, and
+//! its previous version stays until then.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use api_contract::limits::ORDERS_PER_ADDRESS_MAX;
+use futures_util::stream::{self, StreamExt as _};
+use node_setup::failure::Failure;
+use tally::region::Level;
+use tokio::time::Instant;
+
+use super::address::SitePath;
+use super::draft::Draft;
+use super::files::{Outcome, Photo, fetch_region, outdated};
+use super::source::Source;
+use super::walk::Plan;
+
+/// Interval for retrying failed files, and for refreshing downloads while forms arrive: some downloads make a node read
+/// the whole country. A round that finds nothing new refreshes outdated ones at once.
+const PAUSE: Duration = Duration::from_mins(10);
+/// Time that a single run may spend on failed fetches.
+const IN_VAIN_MAX: Duration = Duration::from_mins(5);
+
+/// A round's time budget for files. Its pages are published only afterwards.
+pub(super) struct FetchBudget {
+    /// No fetch starts after this.
+    ends: Option<Instant>,
+    /// Remaining budget for failed fetches.
+    in_vain: Cell<Duration>,
+}
+
+impl FetchBudget {
+    /// `most` is set if another round follows and fetches the remaining files.
+    pub(super) fn new(most: Option<Duration>) -> Self {
+        let ends = most.and_then(|most| Instant::now().checked_add(most));
+        // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
+        Self { ends, in_vain: Cell::new(most.map_or(IN_VAIN_MAX, |most| most.saturating_mul(2))) }
+    }
+
+    /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
+    pub(super) fn next(&self, most: Duration) -> Option<Duration> {
+        let over = self.ends.is_some_and(|ends| ends <= Instant::now());
+        (!over).then(|| most.min(self.in_vain.get()))
+    }
+
+    /// Charges the duration of a failed fetch to the budget.
+    pub(super) fn spend(&self, took: Duration) {
+        self.in_vain.set(self.in_vain.get().saturating_sub(took));
+    }
+}
+
+/// The photos and downloads that remain to be fetched.
+#[derive(Default)]
+pub(super) struct Backlog {
+    /// Photos to fetch, each with the log index at which a form referenced it.
+    pub(super) photos: BTreeMap<String, u64>,
+    /// Paths whose fetch failed.
+    missed: BTreeSet<String>,
+    /// Paths of downloads postponed for lack of time.
+    put_off: BTreeSet<String>,
+    /// The last fetch error.
+    why: String,
+    /// When all files were last requested.
+    asked: Option<Instant>,
+}
+
+impl Backlog {
+    /// The number of missing files, and the last fetch error.
+    pub(super) fn missing(&self) -> (usize, &str) {
+        let photos = self.photos.keys().filter(|sha256| !self.missed.contains(&Photo::address(sha256)));
+        (self.missed.len().saturating_add(self.put_off.len()).saturating_add(photos.count()), &self.why)
+    }
+
+    /// Fetches missing files within the time budget. `every` requests all files, for a draft that began empty.
+    pub(super) async fn fetch(
+        &mut self,
+        source: &Source,
+        draft: &mut Draft<'_>,
+        plan: &Plan,
+        every: bool,
+    ) -> Result<(), Failure> {
+        let everything = every || self.asked.is_none_or(|last| last.elapsed() >= PAUSE);
+        if everything {
+            self.missed.clear();
+            self.why.clear();
+        }
+        let (quiet, patience) = (draft.fresh() == 0, FetchBudget::new(plan.files_max));
+        self.fetch_photos((source, draft), plan.in_flight, &patience).await?;
+        if let Some(lowest) = plan.downloads.filter(|_| everything || quiet || !self.put_off.is_empty()) {
+            self.fetch_downloads((source, draft), lowest, &patience).await?;
+        }
+        if everything {
+            self.asked = Some(Instant::now());
+        }
+        Ok(())
+    }
+
+    async fn fetch_photos(
+        &mut self,
+        (source, draft): (&Source, &mut Draft<'_>),
+        in_flight: usize,
+        patience: &FetchBudget,
+    ) -> Result<(), Failure> {
+        let (missed, wanted) = std::mem::take(&mut self.photos)
+            .into_iter()
+            .partition::<BTreeMap<_, _>, _>(|(sha256, _)| self.missed.contains(&Photo::address(sha256)));
+        self.photos = missed;
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        let folder = draft.folder()?;
+        let photos: Vec<Photo> =
+            wanted.into_iter().map(|(sha256, floor)| Photo::new(draft, sha256, floor)).collect();
+        let fetching = photos.into_iter().map(|photo| photo.fetch(source, &folder, patience));
+        let mut fetching = stream::iter(fetching).buffer_unordered(in_flight);
+        while let Some(fetched) = fetching.next().await {
+            let (sha256, floor, outcome) = fetched?;
+            if matches!(outcome, Outcome::Late { .. } | Outcome::PutOff(_)) {
+                self.photos.insert(sha256, floor);
+            }
+            self.settle(draft, outcome)?;
+        }
+        Ok(())
+    }
+
+    /// Fetches the missing downloads of the regions down to a level.
+    async fn fetch_downloads(
+        &mut self,
+        (source, draft): (&Source, &mut Draft<'_>),
+        lowest: Level,
+        patience: &FetchBudget,
+    ) -> Result<(), Failure> {
+        let due = std::mem::take(&mut self.put_off);
+        let regions = outdated(draft, lowest, (&due, &self.missed));
+        if regions.is_empty() {
+            return Ok(());
+        }
+        let folder = draft.folder()?;
+        let fetching = regions.into_iter().map(|region| fetch_region(source, region, &folder, patience));
+        let mut fetching = stream::iter(fetching).buffer_unordered(ORDERS_PER_ADDRESS_MAX);
+        while let Some(fetched) = fetching.next().await {
+            let (files, shown) = fetched?;
+            for file in files {
+                if let Outcome::PutOff(Some(path)) = &file {
+                    self.put_off.insert(path.to_string());
+                }
+                if let Some(path) = self.settle(draft, file)? {
+                    draft.mark(&path, shown);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies a fetch outcome to the draft. Returns the path if the fetch succeeded.
+    fn settle(&mut self, draft: &mut Draft<'_>, outcome: Outcome) -> Result<Option<SitePath>, Failure> {
+        match outcome {
+            Outcome::File { path, sight, landed } => {
+                match landed {
+                    Some(landed) => draft.adopt(&path, landed, &sight)?,
+                    None => draft.keep(&path, &sight),
+                }
+                return Ok(Some(path));
+            }
+            Outcome::Nowhere(here) => {
+                if let Some(path) = here {
+                    draft.forget(&path);
+                }
+            }
+            Outcome::Late { address, here, why } => {
+                if let Some(path) = here {
+                    draft.hold(&path);
+                }
+                self.why = format!("{address}: {why}");
+                self.missed.insert(address);
+            }
+            Outcome::PutOff(here) => {
+                if let Some(path) = here {
+                    draft.hold(&path);
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::depth::Depth;
+    use crate::directory::Directory;
+
+    const BROKEN: &str = "500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    const PHOTO: &str = "200 OK\r\nContent-Length: 4\r\nConnection: close\r\nContent-Type: image/png\r\n\
+                         ETag: \"a\"\r\nRakit-Index: 7\r\nRakit-Leader-Age-Ms: 0\r\n\r\nisi\n";
+    /// Hash of the test file's contents.
+    const SHA256: &str = "8e00a429e99e48f2cbd487612d8249888f208cfa6a5504d8cc998584bc01cfea";
+
+    /// A mock node that fails once and then serves the photo. Returns its URL and a request counter.
+    async fn flaky_node() -> (String, Arc<AtomicU32>) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("bound"));
+        let requests = Arc::new(AtomicU32::new(0));
+        let counter = Arc::clone(&requests);
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let response = if counter.fetch_add(1, Ordering::Relaxed) == 0 { BROKEN } else { PHOTO };
+                let mut request = [0; 4_096];
+                let length = stream.read(&mut request).await.expect("a request");
+                assert!(length > 0 && !request.starts_with(b"GET //"), "another address");
+                stream.write_all(format!("HTTP/1.1 {response}").as_bytes()).await.expect("written");
+            }
+        });
+        (url, requests)
+    }
+
+    #[test]
+    fn time_is_spent_on_files_that_come_and_hardly_on_others() {
+        let (second, minute) = (Duration::from_secs(1), Duration::from_mins(1));
+        assert_eq!(FetchBudget::new(Some(minute)).next(IN_VAIN_MAX), Some(minute * 2));
+        let patience = FetchBudget::new(None);
+        assert_eq!(patience.next(minute), Some(minute));
+        patience.spend(IN_VAIN_MAX.saturating_sub(second));
+        assert_eq!(patience.next(minute), Some(second));
+        patience.spend(minute);
+        assert_eq!(patience.next(minute), Some(Duration::ZERO), "each node is asked once");
+        assert_eq!(FetchBudget::new(Some(Duration::ZERO)).next(minute), None, "the round is over");
+    }
+
+    #[tokio::test]
+    async fn a_photo_that_did_not_come_is_asked_for_again_later() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let directory = Directory::open(folder.path()).expect("opens");
+        let (url, asked) = flaky_node().await;
+        let source = Source::new(vec![url], None, Duration::from_secs(20)).expect("a source");
+        let plan = Plan {
+            depth: Depth::Station,
+            sirekap: false,
+            photos: true,
+            downloads: None,
+            keep: 1,
+            in_flight: 1,
+            recheck: Duration::from_hours(1),
+            files_max: None,
+        };
+        let mut draft = Draft::new(&directory, None, false).expect("a draft");
+        let mut backlog = Backlog::default();
+        backlog.photos.insert(SHA256.to_owned(), 7);
+        let mut rounds = Vec::new();
+        // At first, in the next round, and once every file is asked for.
+        for every in [false, false, true] {
+            backlog.fetch(&source, &mut draft, &plan, every).await.expect("a round");
+            rounds.push((backlog.missing().0, asked.load(Ordering::Relaxed), Photo::is_in(&draft, SHA256)));
+        }
+        assert_eq!(rounds, [(1, 1, false), (1, 1, false), (0, 2, true)]);
+    }
+}

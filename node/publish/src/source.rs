@@ -1,0 +1,245 @@
+//! Fetches pages from the nodes.
+//!
+//! Invariant: a response from any node has at least the requested index, stays within the size limit, and has the
+//! expected media type.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use api_contract::client::{Call, Client, ClientSettings};
+use api_contract::dto::status::Status;
+use api_contract::limits::LEADER_AGE_MS_MAX;
+use bytes::Bytes;
+use http::{HeaderMap, Method, Response, StatusCode};
+use node_client::client::CallError;
+use node_client::download::{Download, DownloadError, DownloadRequest, Downloads};
+use node_client::transport::HttpTransport;
+use node_setup::failure::Failure;
+use node_setup::text;
+use node_verify::site::Site;
+use tally::units;
+
+use super::draft::ResponseMetadata;
+use super::media::Media;
+
+/// Largest page: a general election's list of contests has 50 MB.
+const PAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Timeout of one attempt. A node renders an uncached page on request.
+const ATTEMPT_MS: u64 = 7_000;
+/// Attempts, and the pause between them, while nodes are behind the published version. Pages follow the log within two
+/// refreshes of 250 ms. If a node stays behind, another is tried.
+const BEHIND_RETRIES_MAX: u32 = 40;
+const BEHIND_PAUSE: Duration = Duration::from_millis(250);
+
+/// A node's response for a page.
+#[derive(Clone, Debug)]
+pub struct PageResponse {
+    /// Its metadata.
+    pub sight: ResponseMetadata,
+    /// Its body; `None` if the `ETag` matched.
+    pub body: Option<Bytes>,
+}
+
+/// The outcome of fetching a file that may not fit into memory.
+#[derive(Debug)]
+pub(super) enum FileResponse {
+    /// The file exists.
+    File {
+        sight: ResponseMetadata,
+        /// The media type that the node sent.
+        media_type: String,
+        /// The file; `None` if the `ETag` matched.
+        download: Option<Download>,
+    },
+    /// The file does not exist.
+    Nowhere,
+    /// The fetch failed for this reason.
+    Late(String),
+}
+
+/// A client of the public listeners that pages are fetched from.
+pub struct Source {
+    client: Client<HttpTransport>,
+    downloads: Downloads,
+    /// The same listeners, for the files of the transparency log.
+    pub(super) log: Site,
+    nodes: usize,
+    turn: AtomicUsize,
+}
+
+fn failure(error: api_contract::client::ClientError) -> Failure {
+    Failure::from(CallError::from(error))
+}
+
+fn header<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    headers.get(name).and_then(|value| value.to_str().ok())
+}
+
+impl Source {
+    /// A source for these URLs (without path) that trusts the authority in `ca` for TLS. A request fails after
+    /// `patience` without a response.
+    pub fn new(endpoints: Vec<String>, ca: Option<&Path>, patience: Duration) -> Result<Self, Failure> {
+        let deadline_ms = units::millis(patience);
+        let nodes = endpoints.len();
+        let transport = HttpTransport::new(ca)?.with_body_max(PAGE_BYTES_MAX);
+        let downloads = Downloads::new(transport.clone(), endpoints.clone(), patience);
+        let log = Site::web(&transport, &endpoints, patience);
+        let settings =
+            ClientSettings { deadline_ms, attempt_ms: ATTEMPT_MS, ..ClientSettings::new(endpoints) };
+        let client = Client::new(Arc::new(transport), settings);
+        Ok(Self { client, downloads, log, nodes, turn: AtomicUsize::new(0) })
+    }
+
+    /// Downloads a file into a folder unless its `ETag` is unchanged. The response has at least log index `floor`.
+    pub(super) async fn fetch(
+        &self,
+        address: &str,
+        (tag, floor): (Option<&str>, u64),
+        folder: &Path,
+        patience: Duration,
+    ) -> Result<FileResponse, Failure> {
+        let asked = format!("{address}?consistency=local&min_index={floor}");
+        let wanted = DownloadRequest { address: &asked, tag, folder, packed_too: true, patience };
+        let (status, headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
+            Ok(download) => (StatusCode::OK, download.headers.clone(), Some(download)),
+            Err(DownloadError::Answered { status: StatusCode::NOT_MODIFIED, headers, .. }) => {
+                (StatusCode::NOT_MODIFIED, headers, None)
+            }
+            // No form references the file any more, the scanner flagged it, or it would exceed its format's size limit.
+            Err(DownloadError::Answered {
+                status: StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::PAYLOAD_TOO_LARGE,
+                ..
+            }) => return Ok(FileResponse::Nowhere),
+            Err(DownloadError::Answered { detail: why, .. } | DownloadError::Late(why)) => {
+                return Ok(FileResponse::Late(why));
+            }
+            Err(DownloadError::Failed(failure)) => return Err(failure),
+        };
+        let (index, _) = moment(address, &headers)?;
+        let tag = if status == StatusCode::OK { header(&headers, "etag") } else { tag };
+        // Only pages show the staleness notice; files never do.
+        let sight = ResponseMetadata { index, late: false, etag: tag.map(str::to_owned) };
+        let media_type = header(&headers, "content-type").unwrap_or_default().to_owned();
+        Ok(FileResponse::File { sight, media_type, download })
+    }
+
+    /// The cluster's status.
+    pub async fn status(&self) -> Result<Status, Failure> {
+        Ok(self.client.status().await.map_err(failure)?.value)
+    }
+
+    /// Fetches a page, without the body if its `ETag` is unchanged; `None` if it does not exist. The response has at
+    /// least log index `floor`.
+    pub async fn fetch_changed(
+        &self,
+        address: &str,
+        media: Media,
+        (tag, floor): (Option<&str>, u64),
+    ) -> Result<Option<PageResponse>, Failure> {
+        let mut call = Call::new(Method::GET, address);
+        if let Some(tag) = tag {
+            call = call.with_header("if-none-match", tag).map_err(failure)?;
+        }
+        for _ in 0..BEHIND_RETRIES_MAX {
+            let (response, _) = self.client.send_for_any(&call).await.map_err(failure)?;
+            let (seen, index) = read(address, media, tag, response)?;
+            if index >= floor {
+                return Ok(seen);
+            }
+            // Another node may be further ahead.
+            let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+            self.client.begin_at(turn.checked_rem(self.nodes).unwrap_or(0));
+            tokio::time::sleep(BEHIND_PAUSE).await;
+        }
+        Err(Failure::unavailable(text!(
+            "{address}: semua simpul masih di belakang indeks {floor} yang sudah diterbitkan; ulangi nanti",
+            "{address}: all nodes are behind index {floor}, which is published already; try again later"
+        )))
+    }
+}
+
+/// A response's log index, and whether the node had been without leader contact for long.
+fn moment(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
+    let number = |name: &str| header(headers, name).and_then(|text| text.parse::<i64>().ok());
+    let index = number("rakit-index").and_then(|index| u64::try_from(index).ok());
+    let (Some(index), Some(age_ms)) = (index, number("rakit-leader-age-ms")) else {
+        return Err(Failure::failed(text!(
+            "{address}: jawabannya bukan dari simpul Rakit; sebut listener publik sebuah simpul",
+            "{address}: the answer is not one of a Rakit node; name the public listener of one"
+        )));
+    };
+    Ok((index, !(0..=LEADER_AGE_MS_MAX).contains(&age_ms)))
+}
+
+fn unexpected(address: &str, status: StatusCode, said: &str) -> Failure {
+    Failure::failed(text!(
+        "{address}: jawaban tak terduga: {status} {said}",
+        "{address}: an unexpected answer: {status} {said}"
+    ))
+}
+
+/// Parses a response and its log index.
+fn read(
+    address: &str,
+    media: Media,
+    tag: Option<&str>,
+    response: Response<Bytes>,
+) -> Result<(Option<PageResponse>, u64), Failure> {
+    let (parts, body) = response.into_parts();
+    let (index, late) = moment(address, &parts.headers)?;
+    let said = header(&parts.headers, "content-type").unwrap_or_default();
+    let etag = header(&parts.headers, "etag").map(str::to_owned);
+    let seen = match parts.status {
+        StatusCode::OK if media.is_said_by(said) => {
+            Some(PageResponse { sight: ResponseMetadata { index, late, etag }, body: Some(body) })
+        }
+        StatusCode::NOT_MODIFIED if tag.is_some() => Some(PageResponse {
+            sight: ResponseMetadata { index, late, etag: tag.map(str::to_owned) },
+            body: None,
+        }),
+        StatusCode::NOT_FOUND => None,
+        status => return Err(unexpected(address, status, said)),
+    };
+    Ok((seen, index))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(status: u16, headers: &[(&str, &str)]) -> Response<Bytes> {
+        let response = Response::builder().status(status);
+        let response =
+            headers.iter().fold(response, |response, (name, value)| response.header(*name, *value));
+        response.body(Bytes::from_static(b"x")).expect("a response")
+    }
+
+    #[test]
+    fn an_answer_says_of_when_it_is_and_whether_that_is_certain() {
+        let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "-1"), ("content-type", "text/html")];
+        let (seen, index) = read("/", Media::Html, None, answer(200, &common)).expect("an answer");
+        let seen = seen.expect("a page");
+        assert_eq!((index, seen.sight.index, seen.sight.late), (7, 7, true));
+        let (seen, _) = read("/", Media::Html, Some("\"t\""), answer(304, &common)).expect("an answer");
+        let seen = seen.expect("a page");
+        assert_eq!((seen.body, seen.sight.etag.as_deref()), (None, Some("\"t\"")));
+        let (seen, _) = read("/", Media::Html, None, answer(404, &common)).expect("an answer");
+        assert!(seen.is_none());
+    }
+
+    #[test]
+    fn what_is_of_another_kind_or_of_another_server_is_no_answer() {
+        let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "5"), ("content-type", "text/html")];
+        for (media, response) in [
+            (Media::Json, answer(200, &common)),
+            (Media::Html, answer(304, &common)),
+            (Media::Html, answer(301, &common)),
+            (Media::Html, answer(200, &[("content-type", "text/html")])),
+            (Media::Html, answer(200, &[("rakit-index", "-7"), ("rakit-leader-age-ms", "5")])),
+        ] {
+            assert!(read("/", media, None, response).is_err());
+        }
+    }
+}

@@ -1,0 +1,275 @@
+//! Creates the certificates, settings and data directories of all nodes of a new cluster.
+//!
+//! ```text
+//! DIR/ca/                       the certificate authority
+//! DIR/context.json              where commands find the cluster
+//! DIR/node-N/rakit.toml         settings of the node with number N
+//! DIR/node-N/tls/               its certificates
+//! DIR/node-N/data/              its data
+//! ```
+//!
+//! Invariant: a node's directory can be moved to another machine as a whole: its settings name no path outside it.
+
+use std::path::{Path, PathBuf};
+
+use crate::ca::{self, Authority};
+use crate::durable::{self, Access};
+use crate::failure::Failure;
+use crate::founding::{Administrator, Founding, FoundingMember};
+use crate::settings::{Listener, Listeners, Node, Peer, ProxiedListener, Settings, Tls};
+use crate::tls::identity::NodeName;
+use crate::{data, file_system, text};
+use tally::ids::NodeId;
+
+use crate::context::{Context, ContextAccount, ContextNode};
+
+/// Port offset between consecutive nodes.
+const PORTS_PER_NODE: u16 = 10;
+/// Port offset between the tunnels to the ops listeners of different machines.
+const PORTS_PER_TUNNEL: u16 = 100;
+/// Maximum number of voters.
+const NODES_MAX: usize = 9;
+
+/// Description of the cluster to create.
+#[derive(Clone, Debug)]
+pub struct Blueprint {
+    /// Directory for the authority and all nodes.
+    pub directory: PathBuf,
+    /// Name of the cluster.
+    pub name: String,
+    /// Number of nodes.
+    pub nodes: usize,
+    /// Hosts of the nodes in their order; a single one means all on that machine.
+    pub hosts: Vec<String>,
+    /// First port; on one machine node `i` takes `base_port + 10 i` and the three after it.
+    pub base_port: u16,
+    /// Settings to take over, except for names, addresses and the files of the authority; without any, the defaults.
+    pub model: Option<Settings>,
+    /// Names nodes by their position from 0 instead of their id, as releases before 0.3.0 did.
+    pub names_from_zero: bool,
+}
+
+/// A node that has certificates and settings, but no data yet.
+#[derive(Clone, Debug)]
+pub struct PlannedNode {
+    /// Its identity.
+    pub name: NodeName,
+    /// Its data directory.
+    pub data: PathBuf,
+    /// Its settings.
+    pub settings: Settings,
+    /// Path of the settings file.
+    file: PathBuf,
+}
+
+/// A node that was made.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct NodeEndpoints {
+    /// Its number.
+    pub id: u64,
+    /// Its settings file.
+    pub settings: PathBuf,
+    /// Public URL.
+    pub public: String,
+    /// Officers' URL.
+    pub officer: String,
+    /// Operators' URL.
+    pub ops: String,
+}
+
+impl Blueprint {
+    /// Creates a new cluster's authority, nodes and founding plan. Refuses a directory that has an authority. After a
+    /// failure the files stay for inspection, and the operator must remove them.
+    pub fn make(&self, username: &str, password: &str, level: u32) -> Result<Vec<NodeEndpoints>, Failure> {
+        let administrator = administrator(username, password)?;
+        let planned = self.plan(1)?;
+        let mut members = Vec::new();
+        for node in &planned {
+            let incarnation = data::create(&node.data, node.name)?;
+            members.push(FoundingMember::of(node.name.node.0, &incarnation, &node.settings.listeners));
+        }
+        // The node with the lowest id founds the cluster. Only its directory holds the plan, which is written last.
+        if let Some(founder) = planned.first() {
+            Founding { name: self.name.clone(), members, administrator, level }.save(&founder.data)?;
+        }
+        Ok(planned.iter().map(PlannedNode::made).collect())
+    }
+
+    /// Creates everything except the data: the authority, and certificates and settings of nodes numbered from `first`.
+    pub fn plan(&self, first: u64) -> Result<Vec<PlannedNode>, Failure> {
+        if self.nodes == 0 || self.nodes > NODES_MAX {
+            return Err(Failure::usage(text!(
+                "banyaknya simpul harus 1 sampai {NODES_MAX}",
+                "the number of nodes must be 1 to {NODES_MAX}"
+            )));
+        }
+        if self.hosts.len() != 1 && self.hosts.len() != self.nodes {
+            return Err(Failure::usage(text!(
+                "beri satu --host, atau satu untuk setiap simpul",
+                "give one --host, or one for each node"
+            )));
+        }
+        // Settings first: a port beyond the range must not leave an authority behind.
+        let settings = (0..self.nodes).map(|place| self.settings(place)).collect::<Result<Vec<_>, _>>()?;
+        file_system::check(&self.directory)?;
+        Authority::check_hosts(&self.hosts)?;
+        let ca_directory = self.directory.join("ca");
+        let mut authority = Authority::create(&ca_directory, &self.name)?;
+        authority.permit(&ca_directory, &self.hosts)?;
+        let mut planned = Vec::new();
+        for (place, mut settings) in settings.into_iter().enumerate() {
+            let id = u64::try_from(place).ok().and_then(|place| first.checked_add(place));
+            let id =
+                id.ok_or_else(|| Failure::failed(text!("nomor simpul habis", "no node number is left")))?;
+            settings.node.name =
+                if self.names_from_zero { format!("node-{place}") } else { format!("node-{id}") };
+            let directory = self.directory.join(&settings.node.name);
+            let name = NodeName { cluster: authority.cluster, node: NodeId(id), edge: false };
+            authority.issue(name, &self.names(place), &directory.join("tls"))?;
+            let content = settings.to_file()?;
+            let file = directory.join("rakit.toml");
+            durable::write(&file, content.as_bytes(), Access::Everyone).map_err(|error| {
+                let shown = file.display();
+                Failure::failed(format!("{shown}: {error}"))
+            })?;
+            let data = directory.join(&settings.node.data);
+            planned.push(PlannedNode { name, data, settings, file });
+        }
+        Ok(planned)
+    }
+
+    /// The context of these nodes, and the commands that open the tunnels it needs: on several machines, each ops
+    /// listener is on its own loopback.
+    pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
+        let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
+        let port = self.base_port.saturating_add(3);
+        for (place, node) in (0_u16..).zip(made) {
+            let mut ops = node.ops.clone();
+            if self.hosts.len() > 1 {
+                let here = port.saturating_add(place.saturating_mul(PORTS_PER_TUNNEL));
+                tunnels.push(format!(
+                    "ssh -fN -L {here}:127.0.0.1:{port} root@{}",
+                    self.host(usize::from(place))
+                ));
+                ops = format!("http://127.0.0.1:{here}");
+            }
+            nodes.push(ContextNode {
+                id: Some(node.id),
+                public: node.public.clone(),
+                officer: node.officer.clone(),
+                ops,
+            });
+        }
+        let ca = Some(Path::new("ca").join(ca::AUTHORITY_CERTIFICATE));
+        (Context { ca, admin, nodes, ..Context::default() }, tunnels)
+    }
+
+    fn host(&self, place: usize) -> &str {
+        self.hosts.get(place).or_else(|| self.hosts.first()).map_or("127.0.0.1", String::as_str)
+    }
+
+    /// Host names for a node's server certificate.
+    fn names(&self, place: usize) -> Vec<String> {
+        let mut names = vec![self.host(place).to_owned()];
+        for local in ["localhost", "127.0.0.1"] {
+            if !names.iter().any(|name| name == local) {
+                names.push(local.to_owned());
+            }
+        }
+        names
+    }
+
+    fn settings(&self, place: usize) -> Result<Settings, Failure> {
+        let host = self.host(place);
+        let shown = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+        let any = match host.parse::<std::net::IpAddr>() {
+            Ok(address) if address.is_loopback() => shown.as_str(),
+            Ok(address) if address.is_ipv6() => "[::]",
+            Ok(_) | Err(_) => "0.0.0.0",
+        };
+        let shift = if self.hosts.len() > 1 { Some(0) } else { u16::try_from(place).ok() };
+        let first = shift
+            .and_then(|shift| shift.checked_mul(PORTS_PER_NODE))
+            .and_then(|shift| self.base_port.checked_add(shift));
+        let port = |more: u16| {
+            first.and_then(|first| first.checked_add(more)).filter(|port| *port > 3).ok_or_else(|| {
+                let base = self.base_port;
+                Failure::usage(text!(
+                    "--base-port {base}: porta semua simpul harus antara 1 dan 65535",
+                    "--base-port {base}: the ports of all nodes must be from 1 to 65535"
+                ))
+            })
+        };
+        let (public, officer, peer, ops) = (port(0)?, port(1)?, port(2)?, port(3)?);
+        let address = |ip: &str, port: u16| {
+            format!("{ip}:{port}").parse().map_err(|_| {
+                Failure::usage(text!("--host {host}: bukan alamat", "--host {host}: not an address"))
+            })
+        };
+        let file = |name: &str| Path::new("tls").join(name);
+        let fronted = |address, url, model: Option<&ProxiedListener>| ProxiedListener {
+            address,
+            url,
+            proxies: model.map(|model| model.proxies.clone()).unwrap_or_default(),
+            proxy_protocol: model.is_some_and(|model| model.proxy_protocol),
+        };
+        let (listeners, tls) = self.model.as_ref().map(|model| (&model.listeners, &model.tls)).unzip();
+        let is_public_tls = tls.is_some_and(|tls| tls.public);
+        let public_url = format!("{}://{shown}:{public}", if is_public_tls { "https" } else { "http" });
+        let officer_url = format!("https://{shown}:{officer}");
+        let node = Node { name: String::new(), data: PathBuf::from("data") };
+        let listeners = Listeners {
+            public: fronted(address(any, public)?, public_url, listeners.map(|model| &model.public)),
+            officer: Some(fronted(
+                address(any, officer)?,
+                officer_url,
+                listeners.and_then(|model| model.officer.as_ref()),
+            )),
+            peer: Peer { address: address(any, peer)?, advertised: format!("{shown}:{peer}") },
+            ops: Listener { address: address("127.0.0.1", ops)?, url: format!("http://127.0.0.1:{ops}") },
+        };
+        let tls = Tls {
+            ca: file(ca::AUTHORITY_CERTIFICATE),
+            peer_certificate: file(ca::PEER_CERTIFICATE),
+            peer_key: file(ca::PEER_KEY),
+            server_certificate: file(ca::SERVER_CERTIFICATE),
+            server_key: file(ca::SERVER_KEY),
+            public: is_public_tls,
+            crl: None,
+            common_url: tls.and_then(|tls| tls.common_url.clone()),
+            common_certificate: tls.and_then(|tls| tls.common_certificate.clone()),
+            common_key: tls.and_then(|tls| tls.common_key.clone()),
+        };
+        Ok(match self.model.clone() {
+            Some(model) => Settings { node, listeners, tls, ..model },
+            None => Settings::with_defaults(node, listeners, tls),
+        })
+    }
+}
+
+impl PlannedNode {
+    /// The node's id, settings file and URLs, for the command's output.
+    pub fn made(&self) -> NodeEndpoints {
+        let listeners = &self.settings.listeners;
+        NodeEndpoints {
+            id: self.name.node.0,
+            settings: self.file.clone(),
+            public: listeners.public.url.clone(),
+            officer: listeners.officer_url(),
+            ops: listeners.ops.url.clone(),
+        }
+    }
+}
+
+/// The first administrator: checks the name, hashes the password.
+pub fn administrator(username: &str, password: &str) -> Result<Administrator, Failure> {
+    if !tally::account::username_allowed(username) {
+        return Err(Failure::usage(text!(
+            "nama pengguna \"{username}\" hanya boleh a-z, 0-9, titik, - dan _",
+            "user name \"{username}\" may only have a-z, 0-9, dots, - and _"
+        )));
+    }
+    let password_hash = api_contract::credentials::password::hash(password)
+        .map_err(|error| Failure::failed(error.to_string()))?;
+    Ok(Administrator { username: username.to_owned(), password_hash })
+}

@@ -1,0 +1,214 @@
+//! Finds the cluster when no flag names one.
+//!
+//! In this order: `RAKIT_CLUSTER`, the user's default context, the node on this machine, the demo. The `cluster.json`
+//! of a demo is a context too.
+//!
+//! Invariant: a command that discovers its cluster prints the source on standard error.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Once;
+
+use crate::durable::{self, Access};
+use crate::failure::Failure;
+use crate::messages::complain;
+use crate::settings::{self, Settings};
+use crate::text;
+use serde::{Deserialize, Serialize};
+
+/// Name of the file that `rakit init` writes.
+pub const CONTEXT_FILE: &str = "context.json";
+/// The format that this release writes and reads.
+const FORMAT: u32 = 1;
+const VARIABLE: &str = "RAKIT_CLUSTER";
+/// Where the package and the container image keep a node's settings.
+const NODE_SETTINGS: [&str; 2] = ["/etc/rakit/rakit.toml", "/var/lib/rakit/rakit.toml"];
+/// The ops listener of the packaged units.
+const PACKAGED_OPS: &str = "http://127.0.0.1:8083";
+
+/// A cluster's addresses and the credentials for it.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Context {
+    /// With a format, paths are relative to the file. A demo's `cluster.json` has none.
+    #[serde(default)]
+    pub format: Option<u32>,
+    /// Certificate of the authority.
+    pub ca: Option<PathBuf>,
+    /// An operator's certificate, for ops listeners on a network.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate: Option<PathBuf>,
+    /// Its key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<PathBuf>,
+    /// The account that signs in at the officer listeners.
+    #[serde(default)]
+    pub admin: ContextAccount,
+    /// The nodes.
+    pub nodes: Vec<ContextNode>,
+}
+
+/// The account of a context.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct ContextAccount {
+    /// User name.
+    pub username: Option<String>,
+    /// The password itself. Only a demo stores it here.
+    #[serde(default, skip_serializing)]
+    pub password: Option<String>,
+    /// File with the password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_file: Option<PathBuf>,
+}
+
+/// The listeners of a node; empty where one is not known.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct ContextNode {
+    /// Its number.
+    pub id: Option<u64>,
+    /// Public URL.
+    pub public: String,
+    /// URL for officers.
+    pub officer: String,
+    /// URL for operators.
+    pub ops: String,
+}
+
+fn variable(name: &str) -> Option<PathBuf> {
+    std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
+}
+
+/// `$XDG_CONFIG_HOME/rakit/context.json`, else below the home directory.
+fn default_path() -> Option<PathBuf> {
+    let base = variable("XDG_CONFIG_HOME").filter(|path| path.is_absolute());
+    Some(base.or_else(|| Some(variable("HOME")?.join(".config")))?.join("rakit").join(CONTEXT_FILE))
+}
+
+impl Context {
+    /// The context of `--cluster`, or else the discovered one. `flags` lists the alternatives for the error message.
+    pub fn find(named: Option<&Path>, flags: &str) -> Result<Self, Failure> {
+        static NOTE: Once = Once::new();
+        if let Some(path) = named.map(Path::to_owned).or_else(|| variable(VARIABLE)) {
+            return Self::read(&path);
+        }
+        let default = default_path().and_then(|path| path.canonicalize().ok());
+        let demo =
+            || demo_directory().ok().map(|path| path.join("cluster.json")).filter(|path| path.exists());
+        let found = default.map(|path| (Self::read(&path), path)).or_else(Self::of_this_machine);
+        let (context, source) = found.or_else(|| demo().map(|path| (Self::read(&path), path))).ok_or_else(|| {
+            Failure::usage(text!(
+                "tidak ada klaster yang ditemukan; sebutkan --cluster FILE atau {flags}, atau atur {VARIABLE}",
+                "no cluster was found; name --cluster FILE or {flags}, or set {VARIABLE}"
+            ))
+        })?;
+        let shown = source.display();
+        NOTE.call_once(|| complain(&text!("memakai klaster dari {shown}", "using the cluster of {shown}")));
+        context
+    }
+
+    /// Reads a context or a `cluster.json`.
+    pub fn read(path: &Path) -> Result<Self, Failure> {
+        let shown = path.display();
+        let bytes = std::fs::read(path).map_err(|error| {
+            Failure::usage(text!("{shown}: tidak terbaca: {error}", "{shown}: cannot be read: {error}"))
+        })?;
+        let wrong = |error: String| {
+            Failure::usage(text!(
+                "{shown}: bukan context.json atau cluster.json: {error}",
+                "{shown}: not a context.json or cluster.json: {error}"
+            ))
+        };
+        // Operators edit this file, some with Notepad.
+        let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
+        let mut context: Self = serde_json::from_slice(bytes).map_err(|error| wrong(error.to_string()))?;
+        match context.format {
+            None => return Ok(context),
+            Some(FORMAT) => {}
+            Some(format) => return Err(wrong(format!("format {format}"))),
+        }
+        let file = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let Self { ca, certificate, key, admin, .. } = &mut context;
+        for relative in [ca, certificate, key, &mut admin.password_file].into_iter().flatten() {
+            *relative = file.parent().unwrap_or(Path::new("")).join(&*relative);
+        }
+        Ok(context)
+    }
+
+    fn of_this_machine() -> Option<(Result<Self, Failure>, PathBuf)> {
+        NODE_SETTINGS.into_iter().map(PathBuf::from).find_map(|path| {
+            let context = match std::fs::File::open(&path) {
+                Ok(_) => settings::load(&path, &[]).map(|settings| Self::of_node(&settings)),
+                // Only root and the node's account read its settings.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    let node = ContextNode { ops: PACKAGED_OPS.to_owned(), ..ContextNode::default() };
+                    Ok(Self { nodes: vec![node], ..Self::default() })
+                }
+                Err(_) => return None,
+            };
+            Some((context, path))
+        })
+    }
+
+    /// One node, from its own settings.
+    pub fn of_node(Settings { listeners, tls, .. }: &Settings) -> Self {
+        let (public, officer, ops) =
+            (listeners.public.url.clone(), listeners.officer_url(), listeners.ops.url.clone());
+        let own = |path: &PathBuf| ops.starts_with("https:").then(|| path.clone());
+        let (certificate, key) = (own(&tls.peer_certificate), own(&tls.peer_key));
+        let nodes = vec![ContextNode { id: None, public, officer, ops }];
+        Self { ca: Some(tls.ca.clone()), certificate, key, nodes, ..Self::default() }
+    }
+
+    /// Writes it into a directory, and returns the path.
+    pub fn save(self, directory: &Path) -> Result<PathBuf, Failure> {
+        let path = directory.join(CONTEXT_FILE);
+        let failed = |error: String| Failure::failed(format!("{}: {error}", path.display()));
+        let text = serde_json::to_string_pretty(&Self { format: Some(FORMAT), ..self });
+        let text = text.map_err(|error| failed(error.to_string()))? + "\n";
+        durable::write(&path, text.as_bytes(), Access::Everyone)
+            .map_err(|error| failed(error.to_string()))?;
+        Ok(path)
+    }
+}
+
+/// Makes a context the user's default unless there is one. Returns whether it is the default.
+pub fn make_default(context: &Path) -> bool {
+    let Some((link, target)) = default_path().zip(context.canonicalize().ok()) else { return false };
+    if let Ok(present) = link.canonicalize() {
+        return present == target;
+    }
+    // A link to a cluster that was deleted is replaced.
+    let cleared =
+        link.parent().map_or(Ok(()), durable::create_directory).and_then(|()| durable::remove(&link));
+    cleared.and_then(|()| std::os::unix::fs::symlink(target, link)).is_ok()
+}
+
+/// Where the demo lives when no directory is named: `$XDG_DATA_HOME/rakit/demo`, else below the home directory.
+pub fn demo_directory() -> Result<PathBuf, Failure> {
+    let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let data = variable("XDG_DATA_HOME")
+        .filter(|path| path.is_absolute())
+        .or_else(|| variable("HOME").map(|home| home.join(".local/share")));
+    data.map(|data| data.join("rakit/demo")).ok_or_else(|| {
+        Failure::usage(text!(
+            "HOME tidak diketahui; sebutkan direktori dengan --dir",
+            "HOME is not known; name a directory with --dir"
+        ))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GOLDEN: &str = r#"{"format":1,"ca":"ca/ca.pem","admin":{"username":"admin","password_file":"sandi"},"nodes":[{"id":1,"public":"http://a:8080","officer":"https://a:8081","ops":"http://127.0.0.1:8083"}]}"#;
+
+    #[test]
+    fn format_1_keeps_its_bytes_and_its_paths_follow_the_file() {
+        let context: Context = serde_json::from_str(GOLDEN).unwrap();
+        assert_eq!(serde_json::to_string(&context).unwrap(), GOLDEN);
+        let directory = tempfile::tempdir().unwrap();
+        let read = Context::read(&context.save(directory.path()).unwrap()).unwrap();
+        assert_eq!(read.ca, Some(directory.path().canonicalize().unwrap().join("ca/ca.pem")));
+    }
+}

@@ -1,0 +1,49 @@
+//! The SMS gateway: it carries texts from a modem or provider to the cluster, and the answers back.
+//!
+//! Invariant: a message is in the journal before its source learns that it arrived, and an answer is marked there
+//! before it leaves through a modem or a response. The gateway holds no officer's secret and decides nothing about a
+//! form.
+//!
+//! One thread, the `engine`, owns all state and all files. `messages` decides, `state` holds the rows that `journal`
+//! stores, and `lanes` chooses what goes out next. `inbox` and `outbox` are gammu's folders. `listener`, `nodes` and
+//! `send_url` speak HTTP on another thread.
+#![forbid(unsafe_code)]
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
+
+mod backlog;
+pub mod engine;
+mod inbox;
+mod journal;
+mod lanes;
+pub mod listener;
+mod log;
+mod messages;
+pub mod nodes;
+mod outbox;
+mod posts;
+mod responses;
+pub mod send_url;
+mod sender;
+mod state;
+#[cfg(test)]
+mod tests;
+
+use std::fmt::Display;
+use std::path::Path;
+
+use node_setup::failure::Failure;
+
+/// A file or directory that the gateway cannot use.
+fn unusable(path: &Path, fault: &dyn Display) -> Failure {
+    Failure::precondition(format!("{}: {fault}", path.display()))
+}
+
+/// Decodes UTF-16. A last odd byte is left out.
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
+    String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
+}
+
+/// Wall time, in milliseconds since 1970.
+fn now_ms() -> u64 {
+    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0)
+}

@@ -1,0 +1,242 @@
+//! The gateway's calls to the cluster.
+//!
+//! Invariant: all calls share one session, and an ended session is renewed once for all of them. Only a 200, or a
+//! refusal of the request's own body, ends a submission.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api_contract::client::{Call, Client, ClientError};
+use api_contract::dto::sms::{GatewayReport, OwnSms, SmsBody, SmsResult};
+use api_contract::dto::text::time;
+use api_contract::error::ProblemBody;
+use bytes::Bytes;
+use http::header::RETRY_AFTER;
+use http::{Method, Response, StatusCode};
+use node_client::client::CallError;
+use node_client::transport::HttpTransport;
+use node_client::web;
+use node_setup::failure::{Exit, Failure};
+use node_setup::messages::complain;
+use node_setup::text;
+use tally::account::Role;
+use tally::ids::{LogTime, hex};
+use tokio::sync::{Mutex, watch};
+
+use super::lanes::Attempt;
+use super::log::Warnings;
+use super::now_ms;
+use super::state::{Route, Submission};
+
+/// The time for a submission or a sign-in at all nodes: several attempts of 7 s.
+const PATIENCE: Duration = Duration::from_secs(15);
+const ATTEMPT_MS: u64 = 7_000;
+/// How long the start waits for the cluster. After that the gateway stores messages until the cluster answers.
+const START_PATIENCE: Duration = Duration::from_secs(5);
+/// The pause after a failed sign-in. A node allows five wrong passwords in ten minutes.
+const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
+const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
+/// An unchanged report is repeated this often. That saves traffic, and a restarted node still gets it soon.
+const REPORT_REPEAT: Duration = Duration::from_secs(10);
+
+/// The last sign-in: its token or failure.
+type Session = Option<(Instant, Result<String, Failure>)>;
+
+/// The nodes of a cluster, and the gateway's account there.
+pub struct Nodes {
+    /// Fails over between all nodes.
+    any: Client<HttpTransport>,
+    /// Each node with its URL.
+    each: Vec<(String, Client<HttpTransport>)>,
+    /// Only signs in, because that clears a client's token.
+    entrance: Client<HttpTransport>,
+    username: String,
+    password: String,
+    session: Mutex<Session>,
+}
+
+fn failure(error: ClientError) -> Failure {
+    CallError::from(error).into()
+}
+
+fn refusal(response: &Response<Bytes>) -> String {
+    let problem = serde_json::from_slice::<Box<ProblemBody>>(response.body());
+    match problem {
+        Ok(_) if response.status() == StatusCode::CONFLICT => switched_off(),
+        Ok(problem) => Failure::from(CallError::Problem(problem)).text,
+        Err(_) => format!("HTTP {}", response.status()),
+    }
+}
+
+fn switched_off() -> String {
+    text!(
+        "SMS belum aktif di klaster; isi sms.numbers di tiap simpul (docs/operating/sms.md)",
+        "SMS is off in the cluster; set sms.numbers on each node (docs/operating/sms.md)"
+    )
+}
+
+impl Nodes {
+    pub fn new(
+        urls: &[String],
+        ca: Option<&Path>,
+        username: &str,
+        password: String,
+    ) -> Result<Self, Failure> {
+        let transports = urls.iter().map(|url| web::transport(url, ca)).collect::<Result<Vec<_>, _>>()?;
+        let shared = transports.first().ok_or_else(|| Failure::usage("--officer"))?;
+        let client = |urls: &[String]| web::client(shared.clone(), urls, PATIENCE);
+        let each = urls.iter().map(|url| (url.clone(), client(std::slice::from_ref(url)))).collect();
+        let (username, session) = (username.to_owned(), Mutex::new(None));
+        Ok(Self { any: client(urls), each, entrance: client(urls), username, password, session })
+    }
+
+    /// Fails with [`Exit::Usage`] if the account is wrong.
+    async fn sign_in(&self) -> Result<String, Failure> {
+        let username = &self.username;
+        match self.entrance.sign_in(username, &self.password).await.map(|response| response.value) {
+            Ok(session) if session.account.role == Role::SmsGateway.name() => Ok(session.token),
+            Ok(session) => {
+                let role = session.account.role;
+                drop(self.entrance.sign_out(uuid::Uuid::new_v4()).await);
+                Err(Failure::usage(text!(
+                    "akun {username} berperan {role}; gerbang perlu akun berperan sms_gateway",
+                    "the account {username} has the role {role}; a gateway needs one with the role sms_gateway"
+                )))
+            }
+            Err(ClientError::Refused(problem)) if problem.status == 401 => Err(Failure::usage(text!(
+                "klaster menolak akun {username}; periksa --username, --password-file, dan apakah akunnya aktif",
+                "the cluster refuses the account {username}; check --username, --password-file, and that it is active"
+            ))),
+            Err(error) => Err(failure(error)),
+        }
+    }
+
+    /// The session's token. Signs in if there is none, or if it is `ended`.
+    async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
+        let mut session = self.session.lock().await;
+        let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
+            Ok(token) => Some(token.as_str()) != ended || at.elapsed() < SIGN_IN_PAUSE,
+            Err(failure) if failure.exit == Exit::Usage => at.elapsed() < REFUSED_SIGN_IN_PAUSE,
+            Err(_) => at.elapsed() < SIGN_IN_PAUSE,
+        };
+        if let Some((_, result)) = session.as_ref().filter(is_current) {
+            return result.clone();
+        }
+        let result = self.sign_in().await;
+        *session = Some((Instant::now(), result.clone()));
+        result
+    }
+
+    /// Sends a call in the session, and once more in a new one after a 401.
+    async fn send(&self, client: &Client<HttpTransport>, call: &Call) -> Result<Response<Bytes>, Failure> {
+        let send = async |token: &str| {
+            let call = call
+                .clone()
+                .with_attempt_ms(ATTEMPT_MS)
+                .with_header("authorization", &format!("Bearer {token}"))?;
+            client.send_for_any(&call).await.map(|(response, _)| response)
+        };
+        let token = self.token(None).await?;
+        let response = send(&token).await.map_err(failure)?;
+        if response.status() != StatusCode::UNAUTHORIZED {
+            return Ok(response);
+        }
+        send(&self.token(Some(&token)).await?).await.map_err(failure)
+    }
+
+    /// Fails if the account is wrong. Only warns if the cluster is down, or has SMS off.
+    pub async fn check(&self) -> Result<(), Failure> {
+        let call = Call::new(Method::GET, "/api/v1/me/sms");
+        let fault = match tokio::time::timeout(START_PATIENCE, self.send(&self.any, &call)).await {
+            Ok(Err(failure)) if failure.exit == Exit::Usage => return Err(failure),
+            Ok(Err(failure)) => failure.text,
+            Ok(Ok(response)) => match serde_json::from_slice::<OwnSms>(response.body()) {
+                Ok(own) if own.numbers.is_empty() => switched_off(),
+                Ok(_) => return Ok(()),
+                Err(_) => refusal(&response),
+            },
+            Err(_) => text!("tidak ada --officer yang menjawab", "no --officer answers"),
+        };
+        complain(&text!(
+            "{fault}; pesan disimpan sampai bisa dikirim",
+            "{fault}; messages are stored until they can be sent"
+        ));
+        Ok(())
+    }
+
+    async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
+        // A message may wait here until a rehearsal has ended. The node gets the length of that wait and not a time of
+        // this machine, whose date may be wrong. Only a provider's time is sent as it is.
+        let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
+        let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
+        let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
+        let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
+        // Not in the body, where nodes of 0.3.0 would refuse it. A sender's name may hold any character.
+        let call =
+            call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
+        let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
+        let is_off = |response: &Response<Bytes>| matches!(response.status().as_u16(), 404 | 409);
+        let response = self.send(&self.any, &call).await?;
+        if is_off(&response) && self.each.len() > 1 {
+            // During a rollout of the setting, another node may have SMS on.
+            for (position, (_, client)) in self.each.iter().enumerate() {
+                if let Some(response) =
+                    self.send(client, &call).await.ok().filter(|response| !is_off(response))
+                {
+                    self.any.begin_at(position);
+                    return Ok(response);
+                }
+            }
+        }
+        Ok(response)
+    }
+
+    pub(super) async fn submit(&self, submission: Submission) -> Attempt<SmsResult> {
+        let response = match self.post(submission).await {
+            Ok(response) => response,
+            Err(failure) => return Attempt::Failed(failure.text),
+        };
+        match (response.status().as_u16(), serde_json::from_slice::<ProblemBody>(response.body())) {
+            (200, _) => serde_json::from_slice(response.body())
+                .map_or_else(|error| Attempt::Failed(format!("POST /api/v1/sms: {error}")), Attempt::Done),
+            (429, _) => {
+                let seconds =
+                    response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+                Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
+            }
+            // Without a problem's body the refusal comes from a proxy, which an operator can fix.
+            (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
+            _ => Attempt::Failed(refusal(&response)),
+        }
+    }
+
+    /// Starts one task for each node, which sends it the newest report until the channel closes.
+    pub(super) fn spawn_reporters(self: &Arc<Self>, reports: &watch::Receiver<GatewayReport>) {
+        for position in 0..self.each.len() {
+            tokio::spawn(Arc::clone(self).report(position, reports.clone()));
+        }
+    }
+
+    async fn report(self: Arc<Self>, position: usize, mut reports: watch::Receiver<GatewayReport>) {
+        let Some((url, client)) = self.each.get(position) else { return };
+        let mut warnings = Warnings::default();
+        loop {
+            let call = Call::new(Method::PUT, "/api/v1/sms/gateway").with_json(&*reports.borrow_and_update());
+            let Ok(call) = call else { return };
+            let fault = match self.send(client, &call).await {
+                Ok(response) => (!response.status().is_success()).then(|| refusal(&response)),
+                Err(failure) => Some(failure.text),
+            };
+            if let Some(fault) = fault {
+                warnings.warn(
+                    "report",
+                    &text!("laporan ke {url} gagal: {fault}", "cannot report to {url}: {fault}"),
+                );
+            }
+            if let Ok(Err(_)) = tokio::time::timeout(REPORT_REPEAT, reports.changed()).await {
+                return;
+            }
+        }
+    }
+}

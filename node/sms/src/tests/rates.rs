@@ -1,0 +1,68 @@
+//! Senders, their order and their rates.
+
+use super::OFFICER;
+use crate::lanes::{Attempt, Lanes};
+use crate::sender::Sender;
+
+fn started(lanes: &mut Lanes, now: u64) -> Vec<u64> {
+    std::iter::from_fn(|| lanes.start(now)).map(|(_, number)| number).collect()
+}
+
+/// Items 1 to 3 of the first sender, and item 4 of the second.
+fn filled(rate: usize, in_flight_max: usize) -> (Lanes, Sender, Sender) {
+    let (mut lanes, one, other) = (Lanes::new(rate, in_flight_max), Sender::parse("a"), Sender::parse("b"));
+    for (number, sender) in (1..).zip([&one, &one, &one, &other]) {
+        lanes.push(sender, number);
+    }
+    (lanes, one, other)
+}
+
+#[test]
+fn a_number_has_one_spelling() {
+    for text in [OFFICER, "081234567890", "6281234567890", "006281234567890", " 62 812-3456-7890"] {
+        assert_eq!(Sender::parse(text).as_str(), OFFICER);
+    }
+    for (text, name) in [("+3636", "3636"), ("../a_b\n", "ab"), ("+62812345678x", "62812345678x"), ("", "")] {
+        let sender = Sender::parse(text);
+        assert_eq!((sender.as_str(), sender.is_phone()), (name, false));
+    }
+}
+
+#[test]
+fn a_sender_keeps_its_order_and_its_rate() {
+    let (mut lanes, one, _) = filled(2, 8);
+    assert_eq!(started(&mut lanes, 0), [1, 4]);
+    lanes.finish(&one, &Attempt::Done(()), 0);
+    assert_eq!(started(&mut lanes, 0), [2]);
+    lanes.finish(&one, &Attempt::Done(()), 5);
+    lanes.expire(599_999);
+    assert!(started(&mut lanes, 599_999).is_empty());
+    assert_eq!(started(&mut lanes, 600_000), [3]);
+}
+
+#[test]
+fn a_throttled_sender_delays_no_other() {
+    let (mut lanes, one, other) = filled(60, 1);
+    assert_eq!(started(&mut lanes, 0), [1]);
+    lanes.finish(&one, &Attempt::<()>::Throttled(9_000), 0);
+    assert_eq!(started(&mut lanes, 0), [4]);
+    lanes.finish(&other, &Attempt::Done(()), 0);
+    assert!(started(&mut lanes, 8_999).is_empty());
+    assert_eq!(started(&mut lanes, 9_000), [1]);
+}
+
+#[test]
+fn failures_pause_all_senders_and_take_turns() {
+    let (mut lanes, ..) = filled(60, 1);
+    let (mut now, mut attempts) = (0, Vec::new());
+    while attempts.len() < 8 {
+        if let Some((sender, number)) = lanes.start(now) {
+            lanes.finish(&sender, &Attempt::<()>::Failed(String::new()), now);
+            attempts.push((now, number));
+        }
+        now += 50;
+    }
+    let expected =
+        [0, 250, 750, 1_750, 3_750, 7_750, 12_750, 17_750].into_iter().zip([1, 4].into_iter().cycle());
+    assert_eq!(attempts, expected.collect::<Vec<_>>());
+}

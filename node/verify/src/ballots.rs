@@ -1,0 +1,165 @@
+//! The contests and elections that a site publishes totals for.
+//!
+//! Invariant: the list is not signed. It gives the names, the party of each option, and disqualifications. The log
+//! says which contests must be in it.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use api_contract::dto::catalog::{ContestPage, default_rank};
+use api_contract::dto::contests::{DisqualifiedOption, parse_one};
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use tally::contest::Contest;
+use tally::disqualification::DISQUALIFIED_MAX;
+use tally::election::{Catalog, Election, Kind};
+use tally::ids::ContestId;
+use tally::region::RegionCode;
+
+use super::encoding::Encoding;
+use super::finding::{AuditError, Finding, FindingKind};
+use super::json;
+use super::site::{Presence, Site, SiteResponse};
+
+pub(crate) const CONTESTS: &str = "/api/v1/contests";
+
+/// Contests stay unparsed here, so that only one at a time is a tree of values.
+#[derive(Deserialize)]
+struct ContestList<'j> {
+    #[serde(borrow)]
+    contests: Vec<&'j RawValue>,
+    #[serde(default)]
+    disqualified: Vec<DisqualifiedOption>,
+}
+
+/// A site's contests.
+#[derive(Default)]
+pub struct Ballots {
+    etag: Option<String>,
+    pub catalog: Catalog,
+    pub listed: BTreeMap<ContestId, Arc<Contest>>,
+    /// Contests that the site describes outside its list: retired ones, and those that are newer than the list.
+    unlisted: BTreeMap<ContestId, Contest>,
+}
+
+/// The election in an identifier such as `pdpr-3201`.
+pub(crate) fn election_in(contest: ContestId) -> Option<&'static Kind> {
+    let (kind, code) = contest.as_str().split_once('-')?;
+    Kind::of(kind).filter(|_| code.parse::<u64>().is_ok())
+}
+
+fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contest>>, AuditError> {
+    let malformed = || {
+        Failure::failed(text!(
+            "{name}: {CONTESTS} bukan daftar pemilihan; periksa alamat situsnya",
+            "{name}: {CONTESTS} is not a list of contests; check the site's address"
+        ))
+    };
+    let ambiguous = || {
+        let text =
+            text!("{CONTESTS} mengulang kunci atau pemilihan", "{CONTESTS} repeats a key or a contest");
+        Finding::new(FindingKind::Ambiguous, name, text)
+    };
+    let mut listed = BTreeMap::new();
+    let list: ContestList<'_> = serde_json::from_slice(bytes).map_err(|_| malformed())?;
+    for raw in list.contests {
+        let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
+        let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
+        // Of two contests that overlap, the earlier one is the constituency. The list does not say which that is.
+        contest.index = election_in(contest.id).is_none().into();
+        if listed.insert(contest.id, Arc::new(contest)).is_some() {
+            return Err(ambiguous().into());
+        }
+    }
+    for mark in list.disqualified {
+        let contest = ContestId::parse(&mark.contest).and_then(|id| listed.get_mut(&id));
+        let marks = &mut Arc::make_mut(contest.ok_or_else(malformed)?).status.disqualified;
+        marks.push(mark.into_mark());
+        if marks.len() > DISQUALIFIED_MAX {
+            return Err(malformed().into());
+        }
+    }
+    Ok(listed)
+}
+
+fn parse_description(bytes: &[u8]) -> Option<Contest> {
+    let page: ContestPage = serde_json::from_value(json::parse(bytes)?).ok()?;
+    let mut contest = parse_one(&serde_json::to_value(page.contest).ok()?, "").ok()?;
+    contest.status.retired = page.retired;
+    let marks = page.disqualified.into_iter().take(DISQUALIFIED_MAX);
+    contest.status.disqualified = marks.map(DisqualifiedOption::into_mark).collect();
+    Some(contest)
+}
+
+impl Ballots {
+    /// Fetches the list, and returns whether it has changed. A site without one has no contests.
+    pub(crate) async fn refresh(&mut self, site: &Site) -> Result<bool, AuditError> {
+        self.unlisted.clear();
+        let (listed, etag) = match site.get_list(CONTESTS, self.etag.as_deref()).await? {
+            SiteResponse::Unchanged => return Ok(false),
+            SiteResponse::Missing => (BTreeMap::new(), None),
+            SiteResponse::Body { bytes, etag, .. } => {
+                site.check_variants(CONTESTS, &bytes)?;
+                (parse_list(&bytes, site.name())?, etag)
+            }
+        };
+        let (is_changed, mut catalog) = (listed != self.listed, Catalog::default());
+        let Ok(()) = catalog.add(listed.values().cloned().collect(), |_| Ok::<_, Infallible>(None));
+        (self.etag, self.catalog, self.listed) = (etag, catalog, listed);
+        Ok(is_changed)
+    }
+
+    /// Fetches the description of a contest, unless there is one already.
+    pub(crate) async fn describe(
+        &mut self,
+        site: &Site,
+        id: ContestId,
+        presence: Presence,
+    ) -> Result<(), AuditError> {
+        if self.contest(id).is_none() {
+            let bytes = site.page(&format!("{CONTESTS}/{id}"), Encoding::Identity, presence).await?;
+            let contest =
+                bytes.and_then(|bytes| parse_description(&bytes)).filter(|contest| contest.id == id);
+            self.unlisted.extend(contest.map(|contest| (id, contest)));
+        }
+        Ok(())
+    }
+
+    /// A contest, or the summary of an election.
+    pub(crate) fn contest(&self, id: ContestId) -> Option<&Contest> {
+        let summary = self.catalog.election(&id).map(Election::summary);
+        summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
+    }
+
+    /// The contest that a region's HTML page shows. An election without parties shows its only constituency there.
+    pub(crate) fn shown_at(&self, id: ContestId, region: RegionCode) -> ContestId {
+        let election = self.catalog.election(&id).filter(|election| election.summary().options.is_empty());
+        election.and_then(|election| election.only_contest_in(region)).map_or(id, |contest| contest.id)
+    }
+
+    /// The contest or election that the home page shows, with its top region.
+    pub(crate) fn home(&self) -> Option<(ContestId, RegionCode)> {
+        let contests = self.catalog.contests_in(RegionCode::NATION).into_iter();
+        let first = contests.min_by_key(|contest| default_rank(contest.region(), &contest.kind))?;
+        let election = self.catalog.election_of(&first.id);
+        let election = election.filter(|election| election.only_contest_in(RegionCode::NATION).is_none());
+        Some(election.map_or((first.id, first.region()), |of| (of.summary().id, RegionCode::NATION)))
+    }
+
+    /// Each election, and each contest outside one, with its top region.
+    pub(crate) fn headlines(&self) -> Vec<(ContestId, RegionCode)> {
+        let singles = self.catalog.singles().map(|contest| (contest.id, contest.region()));
+        let elections = self.catalog.elections().map(|election| (election.summary().id, RegionCode::NATION));
+        singles.chain(elections).collect()
+    }
+
+    /// Each constituency of an election, with its top region.
+    pub(crate) fn constituencies(&self) -> Vec<(ContestId, RegionCode)> {
+        let parts =
+            self.catalog.elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
+        parts.map(|part| (part.contest.id, part.contest.region())).collect()
+    }
+}

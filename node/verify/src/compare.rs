@@ -1,0 +1,170 @@
+//! Compares one published page with the recount.
+//!
+//! Invariant: the caller's recount holds exactly the entries below the page's region up to the page's log index.
+
+use std::collections::BTreeSet;
+
+use node_setup::text;
+use tally::contest::Contest;
+use tally::election::{Catalog, Kind};
+use tally::ids::ContestId;
+use tally::region::RegionCode;
+
+use super::ballots::Ballots;
+use super::finding::{Difference, FindingKind, Findings};
+use super::html;
+use super::pages::{Content, Numbers, Page, RowPlace, Rows};
+use super::replay::{RegionLog, Replay};
+
+const COUNTED: &str = "counted_votes.";
+
+/// What the log says about a region, for each contest whose forms a page adds up there.
+pub fn region_logs(
+    replay: &Replay,
+    catalog: &Catalog,
+    (contest, region): (ContestId, RegionCode),
+) -> Vec<RegionLog> {
+    let Some(election) = catalog.election(&contest) else { return vec![replay.region(contest, region)] };
+    election.constituencies_in(region).iter().map(|part| replay.region(part.contest.id, region)).collect()
+}
+
+/// Whether the recount has an entry below the page's region after the page's index.
+pub fn is_outdated(page: &Page, catalog: &Catalog, replay: &Replay) -> bool {
+    region_logs(replay, catalog, (page.contest, page.region)).iter().any(|log| log.index > page.index)
+}
+
+/// The numbers of a row. An election has the votes of its parties.
+fn recounted(replay: &mut Replay, ballots: &Ballots, contest: ContestId, place: RowPlace) -> Numbers {
+    let counted = |contest: &Contest, votes: &[u64]| contest.counted_votes(votes.iter().copied());
+    let Some(election) = ballots.catalog.election(&contest) else {
+        let numbers = replay.numbers(contest, place);
+        let marked = ballots.contest(contest).filter(|contest| contest.has_disqualified());
+        return Numbers { counted: marked.map(|contest| counted(contest, &numbers.votes)), ..numbers };
+    };
+    let region = match place {
+        RowPlace::Region(region) => region,
+        RowPlace::Station(station) => station.village(),
+    };
+    let (parts, zeros) = (election.constituencies_in(region), vec![0; election.summary().options.len()]);
+    let is_marked = parts.iter().any(|part| part.contest.has_disqualified());
+    let mut sums = Numbers { counted: is_marked.then(|| zeros.clone()), votes: zeros, ..Numbers::default() };
+    for part in parts {
+        let Numbers { fields, votes, shares, .. } = replay.numbers(part.contest.id, place);
+        let counted = sums.counted.iter_mut().flatten().zip(part.by_party(counted(&part.contest, &votes)));
+        let parties = sums.votes.iter_mut().zip(part.by_party(votes));
+        for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties).chain(counted) {
+            *sum += number;
+        }
+        sums.shares.add(shares);
+    }
+    sums
+}
+
+/// Each option with its votes. Parties are named and ordered by ballot number, because the suffix of a party's identifier
+/// depends on the order in which contests were defined, which is not public.
+fn named<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
+    let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
+    let votes = votes.iter().copied().chain(std::iter::repeat(0));
+    let mut named: Vec<_> = options.iter().copied().map(name).zip(votes).collect();
+    if by_party {
+        named.sort_unstable();
+    }
+    named
+}
+
+fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay, findings: &mut Findings) {
+    let catalog = &ballots.catalog;
+    let is_election_id = Kind::of(page.contest.as_str()).is_some();
+    let shown: Vec<&str> = rows.options.iter().map(String::as_str).collect();
+    let summary = catalog.election(&page.contest).map(|election| &election.summary().options);
+    let parties: Option<Vec<&str>> = summary.map(|parties| parties.iter().map(|of| of.id.as_str()).collect());
+    let has_same_options = match &parties {
+        Some(parties) => {
+            shown.len() == parties.len() && shown.iter().collect::<BTreeSet<_>>() == parties.iter().collect()
+        }
+        // Options can change until a contest has a form.
+        None => {
+            replay.region(page.contest, RegionCode::NATION).index == 0
+                || replay.options(page.contest) == &*rows.options
+        }
+    };
+    if !has_same_options {
+        let text =
+            text!("pilihannya bukan pilihan pemilihan ini", "its options are not those of its contest");
+        findings.fault(&page.path(), (FindingKind::Ambiguous, text));
+    }
+    for (place, published) in rows.decode(page.region) {
+        let recounted = recounted(replay, ballots, page.contest, place);
+        let mut record = |prefix: &str, name: &str, (published, recounted): (u64, u64)| {
+            if published == recounted {
+                return;
+            }
+            let region = match place {
+                RowPlace::Region(region) => region.to_string(),
+                RowPlace::Station(station) => station.to_string(),
+            };
+            let field = format!("{prefix}{name}").replace(char::is_control, " ");
+            let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
+            findings.differ(Difference { contest, region, page, index, field, published, recounted });
+            // The sums of an election, and the votes that count, depend on the list of contests.
+            findings.is_certain |= !is_election_id && prefix != COUNTED;
+        };
+        for (field, numbers) in
+            place.fields().into_iter().zip(published.fields.into_iter().zip(recounted.fields))
+        {
+            record("", field, numbers);
+        }
+        let is_marked = published.counted.is_some() || recounted.counted.is_some();
+        let counted = is_marked.then(|| (COUNTED, published.counted(), recounted.counted()));
+        let lists =
+            [("votes.", published.votes.as_slice(), recounted.votes.as_slice())].into_iter().chain(counted);
+        for (prefix, published, recounted) in lists.filter(|_| has_same_options) {
+            let recounted = named(parties.as_ref().unwrap_or(&shown), recounted, parties.is_some());
+            for ((name, published), (_, recounted)) in
+                named(&shown, published, parties.is_some()).into_iter().zip(recounted)
+            {
+                record(prefix, name, (published, recounted));
+            }
+        }
+    }
+}
+
+/// Compares a page, and records what differs. `is_rehearsal` describes the log.
+pub(crate) fn compare(
+    page: &Page,
+    ballots: &Ballots,
+    (replay, is_rehearsal): (&mut Replay, bool),
+    findings: &mut Findings,
+) {
+    if page.is_rehearsal != is_rehearsal && page.index > 0 {
+        let path = page.path();
+        if page.is_rehearsal {
+            // A cache keeps it for a while, and the rehearsal's log is gone.
+            findings.unsettled =
+                Some(text!("{path} masih menampilkan gladi", "{path} still shows a rehearsal"));
+        } else {
+            let text = text!("angka gladi tidak ditandai", "the numbers of a rehearsal are not marked");
+            findings.fault(&path, (FindingKind::Total, text));
+        }
+        return;
+    }
+    let catalog = &ballots.catalog;
+    match &page.content {
+        Content::Json(rows) => compare_json(page, rows, ballots, replay, findings),
+        Content::Html { path, text } => {
+            let numbers = |region| recounted(replay, ballots, page.contest, RowPlace::Region(region));
+            let result = match ballots.contest(page.contest) {
+                Some(contest) => {
+                    html::compare(text, (contest, catalog.election(&page.contest)), page.region, numbers)
+                }
+                None => Err((
+                    FindingKind::Missing,
+                    text!("situs tidak menjelaskan pemilihan ini", "the site does not describe this contest"),
+                )),
+            };
+            if let Err(mismatch) = result {
+                findings.fault(path, mismatch);
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! The results of failed checks.
+//!
+//! Invariant: the words of [`FindingKind`] are stable, because scripts read them.
+
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde::Serialize;
+
+/// Most differences, and most faults, that are listed. All differences are counted.
+const LISTED_MAX: usize = 10_000;
+const NOTICES_MAX: usize = 100;
+const EXCERPT_CHARS_MAX: usize = 80;
+
+/// The check that a finding belongs to. `docs/operating/witness.md` describes each.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FindingKind {
+    Signature,
+    Keys,
+    Fork,
+    SplitView,
+    WentBack,
+    Tile,
+    Form,
+    TotalsRoot,
+    Total,
+    Missing,
+    Ambiguous,
+    NewLog,
+    Stale,
+    Unreachable,
+    KeysChanged,
+    NoResults,
+    Excluded,
+    UnknownField,
+    Depth,
+}
+
+/// A fault or a notice.
+#[derive(Clone, Debug, Serialize)]
+pub struct Finding {
+    pub kind: FindingKind,
+    /// The URL or directory that it concerns.
+    pub(crate) url: String,
+    pub(crate) text: String,
+    /// The signed notes that show it.
+    #[serde(skip)]
+    pub(crate) notes: Vec<String>,
+}
+
+impl Finding {
+    pub(crate) fn new(kind: FindingKind, url: &str, text: String) -> Self {
+        Self { kind, url: url.to_owned(), text, notes: Vec::new() }
+    }
+
+    pub(crate) fn with_note(mut self, note: &impl ToString) -> Self {
+        self.notes.push(note.to_string());
+        self
+    }
+
+    /// One line for people, with the stable word first.
+    pub fn line(&self) -> String {
+        let word = serde_json::to_value(self.kind).unwrap_or_default();
+        // The text may quote a site, which must not control the terminal.
+        let text = self.text.replace(char::is_control, " ");
+        format!("[{}] {}: {text}", word.as_str().unwrap_or_default(), self.url)
+    }
+}
+
+/// The start of a text from a site, in quotes.
+pub(crate) fn excerpt(text: &str) -> String {
+    format!("\"{}\"", text.trim().chars().take(EXCERPT_CHARS_MAX).collect::<String>())
+}
+
+/// One published number that is not the recount's.
+#[derive(Clone, Debug, Serialize)]
+pub struct Difference {
+    pub(super) contest: String,
+    /// The region or station of the number.
+    pub(super) region: String,
+    /// The region whose page shows it.
+    pub(super) page: String,
+    pub(super) index: u64,
+    pub(super) field: String,
+    pub(super) published: u64,
+    pub(super) recounted: u64,
+}
+
+impl Difference {
+    pub fn line(&self) -> String {
+        let Self { contest, region, page, index, field, published, recounted } = self;
+        text!(
+            "{contest}, wilayah {region}, {field}: diumumkan {published}, hitung ulang {recounted} (halaman {page}, indeks {index})",
+            "{contest}, region {region}, {field}: published {published}, recounted {recounted} (page {page}, index {index})"
+        )
+    }
+}
+
+/// The findings about the pages of one site.
+#[derive(Debug, Default)]
+pub struct Findings {
+    url: String,
+    pub differences: Vec<Difference>,
+    pub difference_count: u64,
+    pub faults: Vec<Finding>,
+    /// What the log neither confirms nor refutes.
+    pub notices: Vec<Finding>,
+    /// Whether a page contradicts the log, whatever the list of contests says and however old the page is.
+    pub(crate) is_certain: bool,
+    /// Why the site's files may be of different moments, so that the check must be repeated later.
+    pub(crate) unsettled: Option<String>,
+}
+
+impl Findings {
+    pub(super) fn new(url: &str) -> Self {
+        Self { url: url.to_owned(), ..Self::default() }
+    }
+
+    pub(super) fn differ(&mut self, difference: Difference) {
+        self.difference_count = self.difference_count.saturating_add(1);
+        if self.differences.len() < LISTED_MAX {
+            self.differences.push(difference);
+        }
+    }
+
+    /// Records a fault of the file at a URL path.
+    pub(super) fn fault(&mut self, path: &str, (kind, text): (FindingKind, String)) {
+        if self.faults.len() < LISTED_MAX {
+            self.faults.push(Finding::new(kind, &self.url, format!("{path}: {text}")));
+        }
+    }
+
+    /// Records a notice, once.
+    pub fn notice(&mut self, kind: FindingKind, text: String) {
+        if self.notices.len() < NOTICES_MAX && self.notices.iter().all(|notice| notice.text != text) {
+            self.notices.push(Finding::new(kind, &self.url, text));
+        }
+    }
+
+    pub(super) const fn has_faults(&self) -> bool {
+        self.difference_count > 0 || !self.faults.is_empty()
+    }
+
+    /// Drops the faults and differences of a site whose files may be of different moments.
+    pub(super) fn withdraw_if_unsettled(&mut self) {
+        if self.unsettled.is_some() {
+            (self.differences, self.difference_count, self.faults) = (Vec::new(), 0, Vec::new());
+        }
+    }
+
+    /// The failure of a check that must be repeated later.
+    pub fn unsettled_failure(&self) -> Option<Failure> {
+        let (url, cause) = (&self.url, self.unsettled.as_ref()?);
+        Some(Failure::unavailable(text!("{url}: {cause}; ulangi nanti", "{url}: {cause}; try again later")))
+    }
+}
+
+/// Why a check did not pass.
+#[derive(Debug)]
+pub enum AuditError {
+    /// The files contradict each other or their signatures.
+    Fault(Finding),
+    /// The check could not be made.
+    Incomplete(Failure),
+}
+
+impl From<Finding> for AuditError {
+    fn from(finding: Finding) -> Self {
+        Self::Fault(finding)
+    }
+}
+
+impl From<Failure> for AuditError {
+    fn from(failure: Failure) -> Self {
+        Self::Incomplete(failure)
+    }
+}
+
+impl From<AuditError> for Failure {
+    fn from(error: AuditError) -> Self {
+        match error {
+            AuditError::Fault(finding) => Self::unhealthy(finding.line()),
+            AuditError::Incomplete(failure) => failure,
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! A page with the ballot that it must show, and the ways in which pages write numbers.
+
+use api_contract::ballot::Choice;
+use api_contract::dto::text::grouped;
+use api_contract::labels::OptionLabel;
+use node_setup::text;
+use tally::contest::{Contest, ContestOption, same_name};
+use tally::election::Election;
+
+use crate::finding::{FindingKind, excerpt};
+use crate::markup::{CELL, PageText, ROW};
+use crate::pages::Numbers;
+
+/// Most options that have a column each.
+pub(super) const COLUMNS_MAX: usize = 6;
+/// The code of the votes abroad, which are no province.
+pub(super) const ABROAD: u64 = 99;
+/// Hundredths of a percent in a whole.
+pub(super) const WHOLE: u128 = 10_000;
+
+pub(super) type Mismatch = (FindingKind, String);
+pub(super) type Line<'c> = Choice<'c, ContestOption>;
+
+macro_rules! strings {
+    ($($text:expr),* $(,)?) => { Vec::from([$(String::from($text)),*]) };
+}
+pub(super) use strings;
+
+/// In hundredths of a percent, rounded half up.
+pub(super) fn share(part: u64, whole: u64) -> Option<u128> {
+    (u128::from(part) * WHOLE * 2 + u128::from(whole)).checked_div(u128::from(whole) * 2)
+}
+
+/// A share that is 0 only before the first form, and whole only after the last.
+pub(super) fn progress(reported: u64, stations: u64) -> Option<u128> {
+    let most = if reported < stations { WHOLE - 1 } else { u128::MAX };
+    share(reported, stations).map(|share| share.min(most).max((reported > 0).into()))
+}
+
+pub(super) fn percent(share: Option<u128>) -> String {
+    share.map_or_else(|| "\u{2013}".to_owned(), |share| format!("{},{:02}%", share / 100, share % 100))
+}
+
+pub(super) fn width(share: Option<u128>) -> String {
+    let share = share.map(|share| share.min(WHOLE));
+    share.map_or_else(|| "0%".to_owned(), |share| format!("{}.{:02}%", share / 100, share % 100))
+}
+
+pub(super) fn marks<const N: usize>(counts: [(u64, &str); N]) -> impl Iterator<Item = String> {
+    counts
+        .into_iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, words)| format!("{} {words}", grouped(count)))
+}
+
+/// The counts of stations and of flagged forms that these texts show.
+pub(super) fn unlogged_counts(texts: &[String]) -> (u64, u64) {
+    let count = |text: &str| text.split(' ').next()?.replace('.', "").parse::<u64>().ok();
+    let stations = texts.iter().rev().find_map(|text| count(text.split_once(" dari ")?.1));
+    let flagged = texts.iter().rev().find_map(|text| count(text.split_once(" ditandai")?.0));
+    (stations.unwrap_or(0), flagged.unwrap_or(0))
+}
+
+pub(super) fn text_at(texts: &[String], position: usize) -> &str {
+    texts.get(position).map_or("", String::as_str)
+}
+
+/// Constituencies may differ in how they write a party's name. In a number, punctuation matters.
+pub(super) fn same_text(shown: &str, expected: &str) -> bool {
+    shown.eq_ignore_ascii_case(expected)
+        || (!expected.contains(|letter: char| letter.is_numeric() || letter == '\n')
+            && same_name(shown, expected))
+}
+
+pub(super) fn same(block: &str, shown: &[String], expected: &[String]) -> Result<(), Mismatch> {
+    let trimmed = expected
+        .iter()
+        .map(|text| if text == ROW || text == CELL { text.as_str() } else { text.trim_ascii() });
+    let expected: Vec<&str> = trimmed.filter(|text| !text.is_empty()).collect();
+    let equal =
+        shown.iter().zip(&expected).take_while(|(shown, expected)| same_text(shown, expected)).count();
+    if equal == shown.len() && equal == expected.len() {
+        return Ok(());
+    }
+    let (shown, expected) = (excerpt(text_at(shown, equal)), excerpt(expected.get(equal).unwrap_or(&"")));
+    let text = text!(
+        "bagian {block} menampilkan {shown}, seharusnya {expected}",
+        "part {block} shows {shown} in place of {expected}"
+    );
+    Err((FindingKind::Total, text))
+}
+
+/// A party's line and then its candidates, or an option that stands alone.
+#[derive(Clone, Copy)]
+pub(super) struct List<'l> {
+    pub(super) head: &'l Line<'l>,
+    pub(super) candidates: &'l [Line<'l>],
+}
+
+impl List<'_> {
+    pub(super) fn votes(self, numbers: &Numbers) -> u64 {
+        let lines = self.candidates.iter().chain([self.head]);
+        lines.map(|line| numbers.counted_at(line.position)).fold(0, u64::saturating_add)
+    }
+
+    pub(super) fn votes_on_forms(self, numbers: &Numbers) -> u64 {
+        self.candidates.iter().chain([self.head]).map(|line| numbers.votes_at(line.position)).sum()
+    }
+}
+
+/// The note on a line that has fewer votes than the forms give it; empty without one.
+pub(super) fn disqualified(on_forms: u64, counted: u64) -> String {
+    let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
+    if counted < on_forms {
+        format!("{word}; di formulir {} suara", grouped(on_forms))
+    } else {
+        String::new()
+    }
+}
+
+pub(super) fn lists<'l>(mut lines: &'l [Line<'l>]) -> Vec<List<'l>> {
+    let mut lists = Vec::new();
+    while let Some((head, rest)) = lines.split_first() {
+        let is_candidate = |line: &&Line<'_>| {
+            head.option.is_party() && !line.option.is_party() && line.option.party == head.option.party
+        };
+        let (candidates, rest) = rest.split_at(rest.iter().take_while(is_candidate).count());
+        lists.push(List { head, candidates });
+        lines = rest;
+    }
+    lists
+}
+
+/// A page, and the ballot that it must show.
+pub(super) struct Layout<'l> {
+    pub(super) page: &'l PageText,
+    pub(super) contest: &'l Contest,
+    pub(super) election: Option<&'l Election>,
+    /// In ballot order.
+    pub(super) lines: &'l [Line<'l>],
+    pub(super) lists: Vec<List<'l>>,
+    pub(super) labels: Vec<OptionLabel>,
+}
+
+impl<'l> Layout<'l> {
+    pub(super) fn block(&self, name: &str, expected: &[String]) -> Result<(), Mismatch> {
+        same(name, self.page.block(name), expected)
+    }
+
+    /// Release 0.3.0 has no short names.
+    pub(super) fn name(&self, line: &Line<'_>) -> String {
+        let label = self.labels.get(line.position).filter(|_| self.page.has_headline);
+        label.map_or(&line.option.name, |label| &label.short_name).clone()
+    }
+
+    /// The lists with exactly this many votes.
+    pub(super) fn with_votes(&self, numbers: &Numbers, votes: u64) -> Vec<List<'l>> {
+        self.lists.iter().copied().filter(|list| list.votes(numbers) == votes).collect()
+    }
+
+    /// The most votes, and the lists that have them. None before the first vote.
+    pub(super) fn leaders(&self, numbers: &Numbers) -> (u64, Vec<List<'l>>) {
+        let most = self.lists.iter().map(|list| list.votes(numbers)).max().unwrap_or(0);
+        (most, if most == 0 { Vec::new() } else { self.with_votes(numbers, most) })
+    }
+}
+
+/// A region below the page's own.
+pub(super) struct Child {
+    pub(super) code: u64,
+    pub(super) link: String,
+    pub(super) stations: u64,
+    pub(super) numbers: Numbers,
+}

@@ -1,0 +1,262 @@
+//! A published page of results, kept until the recount reaches its log index.
+//!
+//! Invariant: a page's rows are distinct children of its region, and their forms add up to its own. So if every row
+//! matches the recount, no row with a form is missing. Numbers are kept as varints, because the pages of a general
+//! election have millions of rows.
+
+use std::sync::Arc;
+
+use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
+use node_setup::text;
+use tally::contest::OPTIONS_MAX;
+use tally::ids::ContestId;
+use tally::region::{Level, RegionCode, StationCode};
+use tally::shares::Shares;
+use tally::station::TallyState;
+
+/// A code adds at most four digits to its parent's.
+const ROWS_MAX: usize = 10_000;
+use super::finding::FindingKind;
+use super::markup::PageText;
+
+const FIELD_COUNT: usize = 9;
+
+/// The subject of a row.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) enum RowPlace {
+    Region(RegionCode),
+    Station(StationCode),
+}
+
+impl RowPlace {
+    /// The names of [`Numbers::fields`]. A state has the number that it has in an entry, and 0 without a form.
+    pub(crate) const fn fields(self) -> [&'static str; FIELD_COUNT] {
+        let [third, fourth] = match self {
+            Self::Region(_) => ["certified", "partial"],
+            Self::Station(_) => ["state", "revision"],
+        };
+        ["reported", "held", third, fourth, "valid", "invalid", "total", "registered", "turnout"]
+    }
+}
+
+/// The numbers of a row that the log determines.
+#[derive(Default)]
+pub(crate) struct Numbers {
+    pub(crate) fields: [u64; FIELD_COUNT],
+    /// By the position of the option. Missing ones are 0.
+    pub(crate) votes: Vec<u64>,
+    /// The votes that count, where an option is disqualified.
+    pub(crate) counted: Option<Vec<u64>>,
+    pub(crate) shares: Shares,
+}
+
+impl Numbers {
+    pub(crate) fn votes_at(&self, position: usize) -> u64 {
+        self.votes.get(position).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn counted(&self) -> &[u64] {
+        self.counted.as_ref().unwrap_or(&self.votes)
+    }
+
+    pub(crate) fn counted_at(&self, position: usize) -> u64 {
+        self.counted().get(position).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn counted_sum(&self) -> u64 {
+        self.counted().iter().copied().fold(0, u64::saturating_add)
+    }
+}
+
+/// One page of results.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Page {
+    /// A contest or an election.
+    pub contest: ContestId,
+    pub region: RegionCode,
+    /// The log index that the page names.
+    pub index: u64,
+    /// Whether it is the home page, or the top page of an election or single contest.
+    pub(crate) is_top: bool,
+    /// Whether it is marked as a rehearsal's.
+    pub(crate) is_rehearsal: bool,
+    pub(crate) content: Content,
+}
+
+/// What a page shows.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Content {
+    Json(Rows),
+    Html { path: String, text: Box<PageText> },
+}
+
+impl Page {
+    /// Its URL path.
+    pub fn path(&self) -> String {
+        match &self.content {
+            Content::Json(_) => json_path(self.contest, self.region),
+            Content::Html { path, .. } => path.clone(),
+        }
+    }
+
+    pub const fn is_json(&self) -> bool {
+        matches!(self.content, Content::Json(_))
+    }
+}
+
+/// The URL path of a region's results as JSON.
+pub(crate) fn json_path(contest: ContestId, region: RegionCode) -> String {
+    format!("/api/v1/results/{contest}/{region}")
+}
+
+/// The forms, stations, flagged forms and registered voters of a row.
+pub(crate) type Counts = [u64; 4];
+
+/// Checks that the rows have rising codes and add up to the page's counts.
+pub(crate) fn check_rows(own: Counts, rows: &[(u64, Counts)]) -> Result<(), (FindingKind, String)> {
+    if !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
+        let text = text!("barisnya berulang atau tidak urut", "its rows are repeated or out of order");
+        return Err((FindingKind::Ambiguous, text));
+    }
+    let mut sums = Counts::default();
+    for (_, counts) in rows {
+        for (sum, count) in sums.iter_mut().zip(counts) {
+            *sum = sum.saturating_add(*count);
+        }
+    }
+    let ([forms, ..], [listed, ..]) = (own, sums);
+    if listed < forms {
+        let text = text!(
+            "barisnya hanya memuat {listed} dari {forms} formulir",
+            "its rows have only {listed} of its {forms} forms"
+        );
+        return Err((FindingKind::Missing, text));
+    }
+    if sums != own
+        || rows.iter().any(|(_, [forms, stations, flagged, _])| forms > stations || flagged > forms)
+    {
+        let text = text!("progresnya tidak cocok dengan barisnya", "its progress does not match its rows");
+        return Err((FindingKind::Total, text));
+    }
+    Ok(())
+}
+
+fn counts(progress: &Progress) -> Counts {
+    [progress.reported, progress.stations, progress.flagged, progress.registered.unwrap_or(0)]
+}
+
+/// Checks a JSON page against its own rows. Its rows must have passed [`Rows::of`].
+pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), (FindingKind, String)> {
+    let row = |child: &ResultChild| match child {
+        ResultChild::Region(line) => (line.code.parse().unwrap_or(0), counts(&line.progress)),
+        ResultChild::Station(line) => {
+            let is_flagged = line.flags > 0 || line.state == TallyState::Disputed.name();
+            (line.code.parse().unwrap_or(0), [(line.state != "absent").into(), 1, is_flagged.into(), 0])
+        }
+    };
+    let [reported, stations, flagged, registered] = counts(&page.progress);
+    // The row of a station does not show its register.
+    let registered = if region.level() == Level::Village { 0 } else { registered };
+    check_rows([reported, stations, flagged, registered], &page.children.iter().map(row).collect::<Vec<_>>())
+}
+
+/// The numbers of a JSON page.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Rows {
+    pub(crate) options: Arc<[String]>,
+    /// For the region and then each child: its code, its fields, and the votes of each option.
+    varints: Box<[u8]>,
+    /// Whether the votes that count follow those of each row.
+    has_counted: bool,
+}
+
+fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
+    while number >= 0x80 {
+        let [low, ..] = number.to_le_bytes();
+        bytes.push(low | 0x80);
+        number >>= 7;
+    }
+    let [low, ..] = number.to_le_bytes();
+    bytes.push(low);
+}
+
+fn push_row(
+    rows: &mut Vec<u8>,
+    start: [u64; 5],
+    totals: Option<&Totals>,
+    (options, has_counted): (&[String], bool),
+) -> Option<()> {
+    let numbers = totals.map_or([0; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout]);
+    start.into_iter().chain(numbers).for_each(|number| push_varint(rows, number));
+    let counted = has_counted.then(|| totals.map(Totals::counted));
+    for votes in [totals.map(|totals| &totals.votes)].into_iter().chain(counted) {
+        votes.is_none_or(|votes| votes.0.iter().map(|(option, _)| option).eq(options)).then_some(())?;
+        (0..options.len()).for_each(|place| push_varint(rows, votes.map_or(0, |votes| votes.at(place))));
+    }
+    Some(())
+}
+
+impl Rows {
+    /// The rows of a page and its child regions; `None` if a row is not of a child, or has other options.
+    pub(crate) fn of(
+        page: &ResultsPage,
+        region: RegionCode,
+        options: Arc<[String]>,
+    ) -> Option<(Self, Vec<RegionCode>)> {
+        // A row without totals takes a byte for each option here, and none on the page.
+        (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
+        let (mut rows, mut children) = (Vec::new(), Vec::new());
+        let below = page.children.iter().filter_map(|child| match child {
+            ResultChild::Region(line) => Some(&line.totals),
+            ResultChild::Station(line) => line.totals.as_ref(),
+        });
+        let has_counted = below.chain([&page.totals]).any(|totals| totals.counted_votes.is_some());
+        let start =
+            |code: RegionCode, of: &Progress| [code.number(), of.reported, of.held, of.certified, of.partial];
+        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), (&options, has_counted))?;
+        for child in &page.children {
+            match child {
+                ResultChild::Region(line) => {
+                    let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region))?;
+                    push_row(
+                        &mut rows,
+                        start(code, &line.progress),
+                        Some(&line.totals),
+                        (&options, has_counted),
+                    )?;
+                    children.push(code);
+                }
+                ResultChild::Station(line) => {
+                    let code = StationCode::parse(&line.code).filter(|code| code.village() == region)?;
+                    let state = TallyState::ALL.into_iter().find(|state| state.name() == line.state);
+                    (state.is_some() || line.state == "absent").then_some(())?;
+                    let (reported, held) = (state.is_some().into(), (state == Some(TallyState::Held)).into());
+                    let state = state.map_or(0, TallyState::number).into();
+                    let start = [code.number(), reported, held, state, line.revision.into()];
+                    push_row(&mut rows, start, line.totals.as_ref(), (&options, has_counted))?;
+                }
+            }
+        }
+        Some((Self { options, varints: rows.into(), has_counted }, children))
+    }
+
+    /// Each row of the page of `region`, the region's own first.
+    pub(crate) fn decode(&self, region: RegionCode) -> Vec<(RowPlace, Numbers)> {
+        let varint = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
+        let numbers: Vec<u64> = self.varints.split_inclusive(|byte| *byte < 0x80).map(varint).collect();
+        let width = self.options.len() * (1 + usize::from(self.has_counted)) + FIELD_COUNT + 1;
+        let row = |(position, row): (usize, &[u64])| {
+            let (code, numbers) = row.split_first()?;
+            let (fields, votes) = numbers.split_first_chunk()?;
+            let place = match region.child_level() {
+                _ if position == 0 => RowPlace::Region(region),
+                Some(level) => RowPlace::Region(RegionCode::new(level, *code)?),
+                None => RowPlace::Station(StationCode::new(*code)?),
+            };
+            let (votes, counted) = votes.split_at_checked(self.options.len())?;
+            let counted = self.has_counted.then(|| counted.to_vec());
+            Some((place, Numbers { fields: *fields, votes: votes.to_vec(), counted, ..Numbers::default() }))
+        };
+        numbers.chunks(width).enumerate().filter_map(row).collect()
+    }
+}

@@ -1,0 +1,325 @@
+//! Downloads the log's entries and forms in order, and feeds them to a recount.
+//!
+//! Invariant: after [`Replay::advance`] has succeeded, the recount's entries, the site's hash tiles and the totals all
+//! match the signed checkpoint. After a fault the replay holds unverified entries and must be dropped.
+
+use std::collections::{BTreeMap, btree_map};
+
+use bytes::Bytes;
+use futures_util::{StreamExt as _, stream};
+use node_setup::failure::Failure;
+use node_setup::text;
+use tally::aggregate::Totals;
+use tally::ids::{ContestId, LogTime};
+use tally::log::Entry;
+use tally::region::{RegionCode, StationCode};
+use tally::shares::Shares;
+use tally::station::{EventKind, TallyState};
+use tlog::tile::{self, FULL_WIDTH, Tile, TileKind};
+use tlog::tree::{Frontier, Hash, leaf_hash};
+use transparency::forms::Options;
+use transparency::recount::{CheckedEntry, Recount, RecountError};
+use transparency::totals::Sums;
+
+use super::finding::{AuditError, Finding, FindingKind};
+use super::pages::{Numbers, RowPlace};
+use super::signed::SignedCheckpoint;
+use super::site::{IN_FLIGHT_MAX, Site};
+use super::tiles::{TileFile, Tiles};
+
+const TILE_WIDTH: usize = 256;
+/// The first byte of a form whose parts are all known.
+const ALL_PARTS: u8 = 0x7f;
+
+/// What the log says about one region in one contest.
+#[derive(Clone, Copy, Default)]
+pub struct RegionLog {
+    /// The log index and time of its last entry; 0 without any.
+    pub(crate) index: u64,
+    pub(crate) at: LogTime,
+    /// The log index of its last entry up to [`Replay::deadline`].
+    pub due_index: u64,
+    /// Its stations with a form.
+    pub(crate) forms: u64,
+    certified: u64,
+    partial: u64,
+    shares: Shares,
+}
+
+/// A station's form after its last entry.
+#[derive(Clone, Copy, Default)]
+struct StationLog {
+    /// `None` without a form.
+    state: Option<TallyState>,
+    revision: u32,
+    is_partial: bool,
+}
+
+impl StationLog {
+    /// Its part in a region's forms, certified forms and partial forms.
+    fn counts(self) -> [u64; 3] {
+        let has_form = self.state.is_some();
+        [has_form, self.state == Some(TallyState::Certified), has_form && self.is_partial].map(u64::from)
+    }
+}
+
+/// What the log says about one contest.
+struct LoggedContest {
+    options: Options,
+    ids: Vec<String>,
+    regions: BTreeMap<RegionCode, RegionLog>,
+    stations: BTreeMap<StationCode, StationLog>,
+}
+
+/// An entry bundle with its forms and its hash tile.
+struct Bundle {
+    tile: Tile,
+    entries: Bytes,
+    forms: Bytes,
+    hashes: Bytes,
+}
+
+/// The recount of one log.
+#[derive(Default)]
+pub struct Replay {
+    /// The log time up to which a site's pages are expected to include the entries.
+    pub deadline: LogTime,
+    recount: Recount,
+    contests: BTreeMap<ContestId, LoggedContest>,
+    /// The root of each full bundle: the hashes of tile level 1.
+    bundle_roots: Vec<Hash>,
+    /// The tiles of level 1 before this one are verified.
+    verified_tiles: u64,
+}
+
+fn root(hashes: &[Hash]) -> Hash {
+    hashes.iter().copied().collect::<Frontier>().head().root
+}
+
+fn tile_fault(site: &Site, tile: Tile) -> Finding {
+    let path = TileFile::Tile(tile).path();
+    let text = text!("{path} tidak cocok dengan entri log", "{path} does not match the log's entries");
+    Finding::new(FindingKind::Tile, site.name(), text)
+}
+
+fn form_fault(site: &Site, position: u64, entry: &Entry, error: RecountError) -> Finding {
+    let Entry { contest, station, revision, .. } = entry;
+    let cause = match error {
+        RecountError::MalformedForm => text!("formulirnya rusak", "its form is malformed"),
+        RecountError::Digest => text!(
+            "formulir yang disajikan bukan formulir yang dicatat log",
+            "the served form is not the one that the log names"
+        ),
+        RecountError::History => text!("tidak melanjutkan riwayatnya", "it does not continue its history"),
+    };
+    let text = text!(
+        "entri {position} ({contest}, TPS {station}, revisi {revision}): {cause}",
+        "entry {position} ({contest}, station {station}, revision {revision}): {cause}"
+    );
+    Finding::new(FindingKind::Form, site.name(), text)
+}
+
+async fn download(tiles: &Tiles<'_>, tile: Tile) -> Result<Bundle, AuditError> {
+    Ok(Bundle {
+        tile,
+        entries: tiles.get(TileFile::Tile(tile)).await?,
+        forms: tiles.get(TileFile::Forms(tile)).await?,
+        hashes: tiles.get(TileFile::Tile(Tile { kind: TileKind::Hashes(0), ..tile })).await?,
+    })
+}
+
+async fn logged_contest(site: &Site, contest: ContestId) -> Result<LoggedContest, AuditError> {
+    let (name, path) = (site.name(), format!("/log/contests/{contest}"));
+    let bytes = site.get(&path).await?;
+    let text = text!("{name}: {path} tidak ada atau rusak", "{name}: {path} is missing or malformed");
+    if bytes.is_none() && site.is_live() {
+        return Err(Failure::unavailable(text).into());
+    }
+    let options = bytes.and_then(|bytes| Options::parse(contest, std::str::from_utf8(&bytes).ok()?));
+    let options = options.ok_or_else(|| Finding::new(FindingKind::Form, name, text))?;
+    let ids = options.ids().map(str::to_owned).collect();
+    Ok(LoggedContest { options, ids, regions: BTreeMap::new(), stations: BTreeMap::new() })
+}
+
+impl Replay {
+    /// The number of entries so far.
+    pub const fn size(&self) -> u64 {
+        self.recount.size()
+    }
+
+    /// The number of forms that stations have.
+    pub fn forms(&self) -> usize {
+        self.recount.stations().count()
+    }
+
+    /// The contests that have an entry.
+    pub fn contests(&self) -> impl Iterator<Item = ContestId> {
+        self.contests.keys().copied()
+    }
+
+    /// A contest's option identifiers, in the order of its votes.
+    pub(crate) fn options(&self, contest: ContestId) -> &[String] {
+        self.contests.get(&contest).map_or(&[], |logged| &logged.ids)
+    }
+
+    /// What the entries so far say about a region.
+    pub(crate) fn region(&self, contest: ContestId, region: RegionCode) -> RegionLog {
+        self.contests
+            .get(&contest)
+            .and_then(|logged| logged.regions.get(&region))
+            .copied()
+            .unwrap_or_default()
+    }
+
+    /// The numbers of a row. All are 0 for a place without a form.
+    pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Numbers {
+        let (sums, [third, fourth], shares) = match place {
+            RowPlace::Region(region) => {
+                let log = self.region(contest, region);
+                (self.recount.sums(contest, region), [log.certified, log.partial], log.shares)
+            }
+            RowPlace::Station(station) => {
+                let log = self.contests.get(&contest).and_then(|logged| logged.stations.get(&station));
+                let StationLog { state, revision, .. } = log.copied().unwrap_or_default();
+                let sums = self.recount.station(contest, station).map(|row| row.sums);
+                (sums, [state.map_or(0, TallyState::number).into(), revision.into()], Shares::default())
+            }
+        };
+        let Some(Sums { reported, held, totals }) = sums else { return Numbers::default() };
+        let Totals { votes, valid, invalid, total, registered, turnout } = totals;
+        Numbers {
+            fields: [reported, held, third, fourth, valid, invalid, total, registered, turnout],
+            votes,
+            counted: None,
+            shares,
+        }
+    }
+
+    /// Counts up to a checkpoint that `tiles` contain, and checks its root and totals. `reached` is called with a log
+    /// index whenever the recount holds every entry up to it, and no later one.
+    pub async fn advance(
+        &mut self,
+        tiles: &Tiles<'_>,
+        checkpoint: &SignedCheckpoint,
+        reached: &mut impl FnMut(u64, &mut Self),
+    ) -> Result<(), AuditError> {
+        let (statement, name) = (&checkpoint.statement, tiles.site.name());
+        let size = statement.head.size;
+        let fault = |kind, text| AuditError::from(Finding::new(kind, name, text).with_note(&checkpoint.note));
+        let indexes = self.size() / 256..size.div_ceil(256);
+        let bundles = indexes.filter_map(|index| Tile::in_tree(TileKind::Entries, index, tiles.head.size));
+        let mut downloads = stream::iter(bundles).map(|tile| download(tiles, tile)).buffered(IN_FLIGHT_MAX);
+        while let Some(bundle) = downloads.next().await {
+            self.count(tiles.site, &bundle?, size, reached).await.map_err(|error| match error {
+                AuditError::Fault(finding) => finding.with_note(&checkpoint.note).into(),
+                AuditError::Incomplete(_) => error,
+            })?;
+            // Lets downloads and signals proceed between two bundles.
+            tokio::task::yield_now().await;
+        }
+        if self.recount.head() != statement.head || self.recount.index() > statement.index {
+            let text = text!(
+                "{size} entri yang disajikan bukan entri yang ditandatangani checkpoint",
+                "the {size} served entries are not those that the checkpoint signs"
+            );
+            return Err(fault(FindingKind::Tile, text));
+        }
+        self.check_upper_tiles(tiles).await?;
+        if statement.totals.is_some_and(|signed| signed != self.recount.totals().root()) {
+            let text = text!(
+                "total yang ditandatangani bukan jumlah formulir dari {size} entri itu",
+                "the signed totals are not the sums of the forms of those {size} entries"
+            );
+            return Err(fault(FindingKind::TotalsRoot, text));
+        }
+        reached(statement.index, self);
+        Ok(())
+    }
+
+    /// Counts the bundle's entries that are new and below position `end`.
+    async fn count(
+        &mut self,
+        site: &Site,
+        bundle: &Bundle,
+        end: u64,
+        reached: &mut impl FnMut(u64, &mut Self),
+    ) -> Result<(), AuditError> {
+        let Bundle { tile, entries, forms, hashes } = bundle;
+        let entries = tile::entries(entries, tile.width).ok_or_else(|| tile_fault(site, *tile))?;
+        let forms = tile::entries(forms, tile.width).ok_or_else(|| tile_fault(site, *tile))?;
+        let leaves: Vec<Hash> = entries.iter().map(|entry| leaf_hash(entry)).collect();
+        if leaves.as_flattened() != hashes.as_ref() {
+            return Err(tile_fault(site, Tile { kind: TileKind::Hashes(0), ..*tile }).into());
+        }
+        let (counted, positions) = (self.size(), tile.index.saturating_mul(FULL_WIDTH.into())..end);
+        for (position, (entry, form)) in positions.zip(entries.into_iter().zip(forms)) {
+            if position < counted {
+                continue;
+            }
+            let entry = Entry::decode(entry).ok_or_else(|| tile_fault(site, *tile))?;
+            if let btree_map::Entry::Vacant(place) = self.contests.entry(entry.contest) {
+                place.insert(logged_contest(site, entry.contest).await?);
+            }
+            if entry.index > self.recount.index() {
+                reached(entry.index.saturating_sub(1), self);
+            }
+            self.push(entry, form).map_err(|error| form_fault(site, position, &entry, error))?;
+            if self.size().is_multiple_of(FULL_WIDTH.into()) {
+                self.bundle_roots.push(root(&leaves));
+            }
+        }
+        Ok(())
+    }
+
+    fn push(&mut self, entry: Entry, form: &[u8]) -> Result<(), RecountError> {
+        let logged = self.contests.get_mut(&entry.contest).ok_or(RecountError::MalformedForm)?;
+        let shares = |recount: &Recount| {
+            recount.counted_form(entry.contest, entry.station).as_ref().map(Shares::of).unwrap_or_default()
+        };
+        let shares_before = shares(&self.recount);
+        self.recount.push(CheckedEntry::new(entry, form, &logged.options)?)?;
+        let shares_after = shares(&self.recount);
+        let station = logged.stations.entry(entry.station).or_default();
+        let before = station.counts();
+        *station = StationLog {
+            state: (entry.kind != EventKind::Withdrawal).then_some(entry.state),
+            revision: entry.revision,
+            is_partial: form.first().map_or(station.is_partial, |parts| *parts != ALL_PARTS),
+        };
+        for region in entry.station.village().ancestry() {
+            let log = logged.regions.entry(region).or_default();
+            (log.index, log.at) = (entry.index, entry.at);
+            log.shares.add(shares_after);
+            log.shares.remove(shares_before);
+            if entry.at <= self.deadline {
+                log.due_index = entry.index;
+            }
+            let counts = [&mut log.forms, &mut log.certified, &mut log.partial];
+            for ((count, before), after) in counts.into_iter().zip(before).zip(station.counts()) {
+                *count = count.saturating_add(after).saturating_sub(before);
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares the tiles above level 0 with the hashes of the counted entries.
+    async fn check_upper_tiles(&mut self, tiles: &Tiles<'_>) -> Result<(), AuditError> {
+        let (mut level, mut hashes) = (1, self.bundle_roots.clone());
+        while !hashes.is_empty() {
+            let first = if level == 1 { self.verified_tiles } else { 0 };
+            for (index, expected) in (0..).zip(hashes.chunks(TILE_WIDTH)).filter(|(index, _)| *index >= first)
+            {
+                let Some(tile) = Tile::in_tree(TileKind::Hashes(level), index, tiles.head.size) else {
+                    continue;
+                };
+                if !tiles.get(TileFile::Tile(tile)).await?.starts_with(expected.as_flattened()) {
+                    return Err(tile_fault(tiles.site, tile).into());
+                }
+            }
+            hashes = hashes.as_chunks::<TILE_WIDTH>().0.iter().map(|full| root(full)).collect();
+            level = level.saturating_add(1);
+        }
+        self.verified_tiles = self.size() / 65_536;
+        Ok(())
+    }
+}

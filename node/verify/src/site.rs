@@ -1,0 +1,301 @@
+//! Reads public files from a web server or from a directory of `rakit publish`.
+//!
+//! Invariant: every read has a size limit, and every request a deadline.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use api_contract::client::{Call, Client, ClientSettings};
+use bytes::Bytes;
+use http::{Method, StatusCode};
+use node_client::client::CallError;
+use node_client::transport::HttpTransport;
+use node_client::web::{BODY_BYTES_MAX, client, settings, transport};
+use node_setup::failure::Failure;
+use node_setup::text;
+use tally::ids::{ContestId, LogTime};
+use tally::region::RegionCode;
+use tally::units;
+
+use super::encoding::Encoding;
+use super::finding::{AuditError, Finding, FindingKind};
+
+/// Largest list of contests. A general election's has 50 MB.
+const LIST_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Timeout of one attempt at the list of contests.
+const LIST_ATTEMPT_MS: u64 = 300_000;
+/// Retries, and the pause between them, while a rate limit answers 429.
+const THROTTLED_RETRIES_MAX: u32 = 60;
+const THROTTLED_PAUSE: Duration = Duration::from_secs(1);
+/// Concurrent requests to one site.
+pub const IN_FLIGHT_MAX: usize = 8;
+
+enum Backend {
+    Directory(PathBuf),
+    Web(Box<Clients>),
+}
+
+struct Clients {
+    files: Client<HttpTransport>,
+    list: Client<HttpTransport>,
+    /// Makes one attempt.
+    probes: Client<HttpTransport>,
+    patience: Duration,
+}
+
+/// Whether a site has reason to serve a page.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Presence {
+    Expected,
+    /// Any error counts as absence: for a path that it lacks, a static copy answers 503 while no node runs, and an
+    /// object store 403.
+    Optional,
+}
+
+/// A source of public files.
+pub struct Site {
+    name: String,
+    backend: Backend,
+}
+
+/// The response to a request.
+pub(crate) enum SiteResponse {
+    Unchanged,
+    Missing,
+    Body { bytes: Bytes, etag: Option<String>, encoding: Option<String> },
+}
+
+/// Reads a file of at most `bytes_max` bytes.
+pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(units::to_u64(bytes_max).saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() > bytes_max {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    Ok(bytes)
+}
+
+/// The file of a URL path.
+fn file_of(root: &Path, path: &str) -> PathBuf {
+    let file = root.join(path.trim_start_matches('/'));
+    if path.starts_with("/api/") {
+        file.join("index.json")
+    } else if path.starts_with("/log/") || path.contains('.') {
+        file
+    } else {
+        file.join("index.html")
+    }
+}
+
+/// The names in a folder; none if it cannot be read.
+fn names(folder: &Path) -> impl Iterator<Item = String> + use<> {
+    fs::read_dir(folder).into_iter().flatten().filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+}
+
+fn read_file(file: &Path, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
+    match read_limited(file, bytes_max) {
+        Ok(bytes) => Ok(Some(bytes.into())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(Failure::failed(format!("{}: {error}", file.display()))),
+    }
+}
+
+impl Site {
+    /// A site that any of `urls` serves.
+    pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
+        let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
+        let [files, list] = [BODY_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
+        // The first backoff exceeds the deadline.
+        let once = ClientSettings {
+            backoff_first_ms: u64::MAX,
+            backoff_ms_max: u64::MAX,
+            ..settings(urls, patience)
+        };
+        let probes = Client::new(Arc::new(limited(BODY_BYTES_MAX)), once);
+        Self {
+            name: urls.join(" "),
+            backend: Backend::Web(Box::new(Clients { files, list, probes, patience })),
+        }
+    }
+
+    /// The site at one URL.
+    pub fn at(url: &str, ca: Option<&Path>, patience: Duration) -> Result<Self, Failure> {
+        Ok(Self::web(&transport(url, ca)?, &[url.to_owned()], patience))
+    }
+
+    /// A directory of `rakit publish`, one version in it, or a copy. The version is fixed here, so that a running
+    /// publisher cannot mix two.
+    pub fn directory(path: &Path) -> Result<Self, Failure> {
+        let name = path.display().to_string();
+        // A folder `current` inside a version is not what its readers get.
+        let is_version = ["api", "index.html"].iter().any(|name| path.join(name).exists());
+        let root = fs::canonicalize(if is_version { path.to_owned() } else { path.join("current") });
+        let root = root.or_else(|_| fs::canonicalize(path));
+        let root = root.ok().filter(|root| root.is_dir()).ok_or_else(|| {
+            Failure::usage(text!(
+                "{name}: bukan direktori, dan bukan URL yang diawali http:// atau https://",
+                "{name}: neither a directory nor a URL that starts with http:// or https://"
+            ))
+        })?;
+        Ok(Self { name, backend: Backend::Directory(root) })
+    }
+
+    /// Its URL or directory, for messages.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Whether its files can change between two reads.
+    pub const fn is_live(&self) -> bool {
+        matches!(self.backend, Backend::Web(_))
+    }
+
+    /// The log time up to which its pages should include the entries. A live site may lag by the patience.
+    pub fn deadline(&self) -> LogTime {
+        let Backend::Web(clients) = &self.backend else { return LogTime(u64::MAX) };
+        let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
+        LogTime(now_ms.saturating_sub(units::millis(clients.patience)))
+    }
+
+    /// The contest and region of each page that a directory holds. A web server lists none.
+    pub(crate) fn stored_pages(&self) -> Vec<(ContestId, RegionCode)> {
+        let Backend::Directory(root) = &self.backend else { return Vec::new() };
+        let mut pages = Vec::new();
+        for folder in [root.clone(), root.join("api/v1/results")] {
+            for contest in names(&folder).filter_map(|name| ContestId::parse(&name)) {
+                let regions =
+                    names(&folder.join(contest.as_str())).filter_map(|name| RegionCode::parse(&name));
+                pages.extend(regions.map(|region| (contest, region)));
+            }
+        }
+        pages
+    }
+
+    /// A page as a reader with this encoding gets it; `None` if there is none.
+    pub(crate) async fn page(
+        &self,
+        path: &str,
+        encoding: Encoding,
+        presence: Presence,
+    ) -> Result<Option<Bytes>, AuditError> {
+        let clients = match &self.backend {
+            Backend::Directory(root) => return self.stored(root, path, encoding, BODY_BYTES_MAX),
+            Backend::Web(clients) => clients,
+        };
+        let call = Call::new(Method::GET, path).with_header("accept-encoding", encoding.name());
+        let call = call.map_err(|error| Failure::from(CallError::from(error)))?;
+        let response = match presence {
+            Presence::Expected => self.send(&clients.files, path, call).await?,
+            Presence::Optional => {
+                self.send(&clients.probes, path, call).await.unwrap_or(SiteResponse::Missing)
+            }
+        };
+        let SiteResponse::Body { bytes, encoding, .. } = response else { return Ok(None) };
+        let encoding = encoding.as_deref().unwrap_or(Encoding::Identity.name());
+        let encoding = Encoding::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(encoding));
+        let plain = encoding.and_then(|encoding| encoding.decode(bytes, BODY_BYTES_MAX));
+        plain.map(Some).ok_or_else(|| self.ambiguous(path))
+    }
+
+    /// What a web server sends from a directory: the compressed file if there is one, or else the plain one.
+    fn stored(
+        &self,
+        root: &Path,
+        path: &str,
+        encoding: Encoding,
+        bytes_max: usize,
+    ) -> Result<Option<Bytes>, AuditError> {
+        let file = file_of(root, path);
+        // Caddy tries `index.html` before `index.json`.
+        if path.starts_with("/api/") && file.with_extension("html").exists() {
+            return Err(self.ambiguous(path));
+        }
+        let variant =
+            encoding.extension().filter(|_| file.exists()).map(|ending| file.with_added_extension(ending));
+        match variant.map(|variant| read_file(&variant, bytes_max)).transpose()?.flatten() {
+            Some(bytes) => encoding.decode(bytes, bytes_max).map(Some).ok_or_else(|| self.ambiguous(path)),
+            None => Ok(read_file(&file, bytes_max)?),
+        }
+    }
+
+    /// Checks that a directory's large file has the same content in every encoding.
+    pub(crate) fn check_variants(&self, path: &str, plain: &[u8]) -> Result<(), AuditError> {
+        let Backend::Directory(root) = &self.backend else { return Ok(()) };
+        for encoding in [Encoding::Gzip, Encoding::Brotli] {
+            if self.stored(root, path, encoding, LIST_BYTES_MAX)?.as_deref() != Some(plain) {
+                return Err(self.ambiguous(path));
+            }
+        }
+        Ok(())
+    }
+
+    fn ambiguous(&self, path: &str) -> AuditError {
+        let text = text!(
+            "{path}: sebagian pembaca mendapat berkas lain, atau berkas terkompresi yang rusak",
+            "{path}: some readers get another file, or a malformed compressed one"
+        );
+        Finding::new(FindingKind::Ambiguous, &self.name, text).into()
+    }
+
+    /// The file at a URL path; `None` if there is none.
+    pub async fn get(&self, path: &str) -> Result<Option<Bytes>, Failure> {
+        match &self.backend {
+            Backend::Directory(root) => read_file(&file_of(root, path), BODY_BYTES_MAX),
+            Backend::Web(clients) => {
+                Ok(match self.send(&clients.files, path, Call::new(Method::GET, path)).await? {
+                    SiteResponse::Body { bytes, .. } => Some(bytes),
+                    SiteResponse::Missing | SiteResponse::Unchanged => None,
+                })
+            }
+        }
+    }
+
+    /// A large file, unless it still has this `ETag`.
+    pub(crate) async fn get_list(&self, path: &str, etag: Option<&str>) -> Result<SiteResponse, Failure> {
+        match &self.backend {
+            Backend::Directory(root) => {
+                Ok(read_file(&file_of(root, path), LIST_BYTES_MAX)?.map_or(SiteResponse::Missing, |bytes| {
+                    SiteResponse::Body { bytes, etag: None, encoding: None }
+                }))
+            }
+            Backend::Web(clients) => {
+                let mut call = Call::new(Method::GET, path).with_attempt_ms(LIST_ATTEMPT_MS);
+                if let Some(etag) = etag {
+                    call = call.with_header("if-none-match", etag).map_err(CallError::from)?;
+                }
+                self.send(&clients.list, path, call).await
+            }
+        }
+    }
+
+    async fn send(
+        &self,
+        client: &Client<HttpTransport>,
+        path: &str,
+        call: Call,
+    ) -> Result<SiteResponse, Failure> {
+        let name = &self.name;
+        let (mut response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
+        for _ in 0..THROTTLED_RETRIES_MAX {
+            if response.status() != StatusCode::TOO_MANY_REQUESTS {
+                break;
+            }
+            tokio::time::sleep(THROTTLED_PAUSE).await;
+            (response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
+        }
+        let header = |name: &str| Some(response.headers().get(name)?.to_str().ok()?.to_owned());
+        let (etag, encoding) = (header("etag"), header("content-encoding"));
+        match response.status() {
+            StatusCode::OK => Ok(SiteResponse::Body { bytes: response.into_body(), etag, encoding }),
+            StatusCode::NOT_MODIFIED => Ok(SiteResponse::Unchanged),
+            StatusCode::NOT_FOUND | StatusCode::GONE => Ok(SiteResponse::Missing),
+            status => Err(Failure::unavailable(text!(
+                "{name}: {path} dijawab {status}; periksa URL situsnya",
+                "{name}: {path} was answered with {status}; check the site's URL"
+            ))),
+        }
+    }
+}

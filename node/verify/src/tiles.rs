@@ -1,0 +1,200 @@
+//! The tiles of one tree at one site.
+//!
+//! Invariant: a returned tile has exactly its width. Its content is unverified until it leads to a signed root.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use bytes::Bytes;
+use node_setup::failure::Failure;
+use node_setup::text;
+use tlog::proof;
+use tlog::tile::{self, FULL_WIDTH, Tile, TileKind};
+use tlog::tree::{Hash, TreeHead};
+use transparency::forms;
+
+use super::finding::{AuditError, Finding, FindingKind};
+use super::site::Site;
+
+/// Attempts, and the pause between them, for a tile that a lagging node behind a balancer does not have yet.
+const MISSING_ATTEMPTS_MAX: u32 = 8;
+const MISSING_PAUSE: Duration = Duration::from_millis(250);
+const HASH_BYTES: usize = size_of::<Hash>();
+/// Tile levels of the largest tree.
+const LEVELS: u32 = 8;
+
+/// A file of the log that is addressed like a tile.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum TileFile {
+    /// Hashes or entries.
+    Tile(Tile),
+    /// The forms of this entry bundle.
+    Forms(Tile),
+}
+
+impl TileFile {
+    const fn tile(self) -> Tile {
+        let (Self::Tile(tile) | Self::Forms(tile)) = self;
+        tile
+    }
+
+    /// Its URL path.
+    pub fn path(self) -> String {
+        match self {
+            Self::Tile(tile) => format!("/log/{}", tile.path()),
+            Self::Forms(tile) => format!("/log/{}", forms::path(tile)),
+        }
+    }
+
+    pub(crate) const fn is_full(self) -> bool {
+        self.tile().width == FULL_WIDTH
+    }
+
+    const fn full(self) -> Self {
+        let tile = Tile { width: FULL_WIDTH, ..self.tile() };
+        match self {
+            Self::Tile(_) => Self::Tile(tile),
+            Self::Forms(_) => Self::Forms(tile),
+        }
+    }
+
+    /// The length of its items at the start of `bytes`; `None` if there are fewer.
+    fn length_in(self, bytes: &[u8]) -> Option<usize> {
+        let Tile { kind, width, .. } = self.tile();
+        let length = match kind {
+            TileKind::Hashes(_) => usize::from(width).checked_mul(HASH_BYTES)?,
+            TileKind::Entries => (0..width).try_fold(0_usize, |start, _| {
+                let length = u16::from_be_bytes(*bytes.get(start..)?.first_chunk()?);
+                start.checked_add(2)?.checked_add(length.into())
+            })?,
+        };
+        (length <= bytes.len()).then_some(length)
+    }
+
+    /// All files of a tree of `size` leaves.
+    pub fn all(size: u64) -> impl Iterator<Item = Self> {
+        let row = move |kind| (0..=u64::MAX).map_while(move |index| Tile::in_tree(kind, index, size));
+        let bundles = row(TileKind::Entries).flat_map(|tile| [Self::Tile(tile), Self::Forms(tile)]);
+        bundles.chain((0..LEVELS).flat_map(move |level| row(TileKind::Hashes(level)).map(Self::Tile)))
+    }
+
+    /// The partial files of a tree of `size` leaves.
+    pub fn edge(size: u64) -> impl Iterator<Item = Self> {
+        let last = move |kind, level: u32| {
+            let index = size.checked_shr(level.saturating_add(1).saturating_mul(8)).unwrap_or(0);
+            Tile::in_tree(kind, index, size)
+        };
+        let bundles = last(TileKind::Entries, 0).map(|tile| [Self::Tile(tile), Self::Forms(tile)]);
+        let hashes = (0..LEVELS).filter_map(move |level| last(TileKind::Hashes(level), level));
+        bundles.into_iter().flatten().chain(hashes.map(Self::Tile))
+    }
+
+    /// Downloads it. A partial file that is gone is cut from the full one.
+    pub async fn fetch(self, site: &Site) -> Result<Bytes, AuditError> {
+        let (name, path) = (site.name(), self.path());
+        let kind = if matches!(self, Self::Forms(_)) { FindingKind::Form } else { FindingKind::Tile };
+        let malformed = || {
+            let text = text!("{path} terpotong atau terlalu panjang", "{path} is cut short or too long");
+            AuditError::from(Finding::new(kind, name, text))
+        };
+        for _ in 0..MISSING_ATTEMPTS_MAX {
+            if let Some(bytes) = site.get(&path).await? {
+                return (self.length_in(&bytes) == Some(bytes.len())).then_some(bytes).ok_or_else(malformed);
+            }
+            if !self.is_full()
+                && let Some(bytes) = site.get(&self.full().path()).await?
+            {
+                return self.length_in(&bytes).map(|length| bytes.slice(..length)).ok_or_else(malformed);
+            }
+            if !site.is_live() {
+                return Err(Finding::new(kind, name, text!("{path} tidak ada", "{path} is missing")).into());
+            }
+            tokio::time::sleep(MISSING_PAUSE).await;
+        }
+        Err(Failure::unavailable(text!(
+            "{name}: {path} tidak ada; ulangi nanti",
+            "{name}: {path} is missing; try again later"
+        ))
+        .into())
+    }
+}
+
+/// The files of one tree.
+pub struct Tiles<'s> {
+    pub(crate) site: &'s Site,
+    pub(crate) head: TreeHead,
+    /// The partial files. A static site drops them with its next version, so they are fetched first.
+    edge: BTreeMap<TileFile, Bytes>,
+}
+
+impl<'s> Tiles<'s> {
+    pub async fn open(site: &'s Site, head: TreeHead) -> Result<Self, AuditError> {
+        let mut edge = BTreeMap::new();
+        for file in TileFile::edge(head.size) {
+            edge.insert(file, file.fetch(site).await?);
+        }
+        Ok(Self { site, head, edge })
+    }
+
+    pub(crate) async fn get(&self, file: TileFile) -> Result<Bytes, AuditError> {
+        match self.edge.get(&file) {
+            Some(bytes) => Ok(bytes.clone()),
+            None => file.fetch(self.site).await,
+        }
+    }
+
+    /// Whether this tree starts with the older one. `false` is proven by the signed root; tiles that do not lead to
+    /// that root are an error.
+    pub(crate) async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
+        let size = self.head.size;
+        if old.size >= size {
+            return Ok(*old == self.head);
+        }
+        let mut ranges = proof::consistency_ranges(old.size, size).unwrap_or_default();
+        ranges.push(0..old.size);
+        // A dry run over blank tiles lists the tiles that the hashes need.
+        let mut needed = BTreeSet::new();
+        for range in &ranges {
+            tile::subtree_hash(size, range.clone(), &mut |tile| {
+                needed.insert(tile);
+                Some(vec![0; usize::from(tile.width).saturating_mul(HASH_BYTES)])
+            });
+        }
+        let mut tiles = BTreeMap::new();
+        for tile in needed {
+            tiles.insert(tile, self.get(TileFile::Tile(tile)).await?);
+        }
+        let hash = |range| tile::subtree_hash(size, range, &mut |tile| tiles.get(&tile));
+        let hashes: Vec<Hash> = ranges.into_iter().map(hash).collect::<Option<_>>().unwrap_or_default();
+        match hashes.split_last() {
+            Some((root, path)) if proof::extends(&self.head, &TreeHead { root: *root, ..*old }, path) => {
+                Ok(*root == old.root)
+            }
+            _ => Err(Finding::new(
+                FindingKind::Tile,
+                self.site.name(),
+                text!(
+                    "ubin hash tidak menghasilkan akar yang ditandatangani untuk {size} entri",
+                    "the hash tiles do not lead to the signed root of {size} entries"
+                ),
+            )
+            .into()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_edge_is_the_partial_files_of_a_tree() {
+        for size in [0, 1, 255, 256, 257, 65_536, 65_537, 70_000] {
+            let partial: BTreeSet<_> = TileFile::all(size).filter(|file| !file.is_full()).collect();
+            assert_eq!(TileFile::edge(size).collect::<BTreeSet<_>>(), partial, "{size}");
+        }
+        let paths: Vec<_> = TileFile::edge(300).map(TileFile::path).collect();
+        let expected = ["tile/entries/001.p/44", "forms/001.p/44", "tile/0/001.p/44", "tile/1/000.p/1"];
+        assert_eq!(paths, expected.map(|path| format!("/log/{path}")));
+    }
+}
