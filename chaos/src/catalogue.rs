@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_has_a_name_and_a_sentence() {
+    fn catalogue_entries_have_name_and_description() {
         let catalogue = Catalogue::new();
         let all = [&catalogue.scenarios, &catalogue.crash_faults, &catalogue.judges, &catalogue.sim_plants];
         assert!(all.iter().all(|entries| entries.len() >= 6), "{catalogue:?}");
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn every_judge_is_listed() {
+    fn every_checker_module_is_listed() {
         // Read at run time, not at build time: checkouts may share a target directory.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
         let files = std::fs::read_dir(format!("{package}/src/judges")).unwrap();

@@ -75,7 +75,7 @@ mod tests {
     use super::Chance;
 
     #[test]
-    fn a_seed_draws_the_published_numbers() {
+    fn seed_draws_splitmix64_reference_values() {
         let mut chance = Chance::new(1_234_567);
         assert_eq!(chance.next(), 6_457_827_717_110_365_317);
         assert_eq!(chance.next(), 3_203_168_211_198_807_973);

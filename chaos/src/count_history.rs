@@ -183,7 +183,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn each_index_has_its_sums() {
+    fn sums_match_feed_at_each_index() {
         let course = some();
         for (index, village, nation) in [
             (4, sums(0, &[]), sums(0, &[])),
@@ -207,7 +207,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn rows_and_sums_lead_back_to_their_indexes() {
+    fn history_looks_up_rows_and_indexes() {
         let course = some();
         assert_eq!(course.row("3101011001002", 11), Row { revision: 1, held: true, votes: vec![20, 1, 0] });
         assert_eq!(course.row("3101011001002", 6), Row::default());

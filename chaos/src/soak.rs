@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn the_gravest_code_wins() {
+    fn most_severe_exit_code_wins() {
         assert_eq!(
             [(0, 4), (4, 2), (2, 3), (3, 1), (1, 0)].map(|(one, other)| gravest(one, other)),
             [4, 2, 3, 1, 1]

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_goes_on_from_what_was_told() {
+    fn form_snapshot_follows_newest_response() {
         let asked = |by, deed| FormStepRequest { by, role: Role::Chief, seen: 0, deed };
         let mut sheet = FormSnapshot::default();
         sheet.learn(&asked(7, FormAction::Write { value: 5, reason: false }), "reported", 1);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn every_step_is_drawn() {
+    fn next_draws_every_form_action() {
         let mut chance = Chance::new(1);
         let mut drawn = std::collections::BTreeSet::new();
         for state in ["reported", "reviewed", "disputed", "held", "certified"] {

@@ -130,7 +130,7 @@ mod tests {
     use super::counter;
 
     #[test]
-    fn counters_are_read_by_their_word() {
+    fn cgroup_counter_is_parsed_by_name() {
         let text = "nr_periods 12\nnr_throttled 7\n";
         assert_eq!(counter(text, "nr_throttled"), 7);
         assert_eq!(counter(text, "oom_kill "), 0);

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lost_or_changed_write_is_noticed() {
+    fn lost_or_changed_write_is_detected() {
         let written = |value| WriteRecord { value, index: 10 };
         let acknowledged = BTreeMap::from([((1, 1), written(5)), ((1, 2), written(6))]);
         assert_eq!(judge(1, &acknowledged, &acknowledged), None);

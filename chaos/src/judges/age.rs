@@ -50,14 +50,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_age_below_the_silence_is_a_lie() {
+    fn age_below_silence_is_violation() {
         assert_eq!(judge(1, -1, 500), None);
         assert_eq!(judge(1, 500, 500), None);
         assert!(judge(1, 499, 500).is_some());
     }
 
     #[test]
-    fn what_had_been_acknowledged_must_be_there() {
+    fn response_must_include_writes_older_than_its_age() {
         let mut acknowledged = AckTimeline::default();
         acknowledged.wrote(100_000, 7);
         acknowledged.wrote(150_000, 6);

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_rule_is_noticed_when_it_is_broken() {
+    fn each_raft_safety_violation_is_detected() {
         let seen = |term, hash| EntryDigest { term, hash };
         let mut agreement = Agreement::default();
         assert_eq!(agreement.elected(1, 3, 1), None);

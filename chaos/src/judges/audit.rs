@@ -140,14 +140,14 @@ mod tests {
     }
 
     #[test]
-    fn a_line_for_each_act_is_right() {
+    fn one_line_per_action_passes() {
         let lines = [line(4, "account_created", "a"), line(5, "signed_in", "a"), line(9, "signed_in", "a")];
         assert_eq!(judge(&acts(), &lines), None);
         assert_eq!((goes_back(&lines), begins_with(&lines, &lines[..2])), (None, None));
     }
 
     #[test]
-    fn a_line_that_lacks_or_comes_twice_or_of_nobody_is_noticed() {
+    fn missing_duplicate_or_unexpected_line_is_detected() {
         let [one, two, three] =
             [line(4, "account_created", "a"), line(5, "signed_in", "a"), line(9, "signed_in", "a")];
         assert!(judge(&acts(), &[one.clone(), two.clone()]).unwrap().contains("acknowledged 2 times"));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn an_act_without_an_answer_has_one_line_or_none() {
+    fn unanswered_action_has_at_most_one_line() {
         let mut acts = acts();
         acts[0].ended_us = None;
         let lines = [line(5, "signed_in", "a"), line(9, "signed_in", "a")];
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_in_another_order_are_noticed() {
+    fn reordered_lines_are_detected() {
         let lines = [line(4, "signed_in", "a"), line(5, "signed_in", "a"), line(9, "account_created", "a")];
         assert!(judge(&acts(), &lines).unwrap().contains("had already ended"));
         // Concurrent actions may appear in any order.
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn sightings_are_counted() {
+    fn failed_sign_in_count_must_be_in_range() {
         let seen = |count| Line { count, ..line(4, "sign_in_failed", "x") };
         let lines = [seen(2), seen(1), Line { count: 7, ..line(4, "sign_in_failed", "y") }];
         assert_eq!(sightings("x", (3, 3), &lines), None);

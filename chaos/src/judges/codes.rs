@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_serves_one_attempt_as_often_as_it_asks() {
+    fn same_attempt_may_retry_its_code() {
         let (mut codes, code) = codes();
         assert_ne!(codes.issued(), code);
         assert_eq!(codes.opened(code, 1), None);
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_session_for_another_attempt_is_noticed() {
+    fn session_for_second_attempt_is_detected() {
         let (mut codes, code) = codes();
         codes.sent(code, 2);
         assert_eq!(codes.opened(code, 2), None);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_that_serves_nobody_is_noticed() {
+    fn code_refused_for_every_attempt_is_detected() {
         let (mut codes, code) = codes();
         assert!(codes.refused(code, 1).is_some());
         // Of two concurrent attempts one must succeed, provided that it is answered.
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_that_was_taken_back_opens_nothing() {
+    fn session_from_revoked_code_is_detected() {
         let (mut codes, code) = codes();
         codes.ending(code);
         assert_eq!(codes.refused(code, 1), None);

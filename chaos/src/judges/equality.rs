@@ -34,7 +34,7 @@ mod tests {
     use super::States;
 
     #[test]
-    fn one_index_has_one_state() {
+    fn different_hashes_at_one_index_are_detected() {
         let mut states = States::default();
         assert_eq!(states.saw(1, 5, 9), None);
         assert_eq!(states.saw(2, 5, 9), None);

@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_that_goes_on_elsewhere_is_right() {
+    fn reconnect_may_repeat_last_event() {
         let mut stream = Stream::default();
         for (back, id, votes) in
             [(true, 5, [10, 1, 0]), (false, 7, [30, 2, 0]), (true, 7, [30, 2, 0]), (false, 9, [31, 2, 0])]
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_back_or_comes_twice_is_noticed() {
+    fn older_or_duplicate_event_is_detected() {
         let mut stream = Stream::default();
         assert_eq!(stream.saw(7, said(7, 2, [30, 2, 0])), None);
         assert!(stream.saw(7, said(7, 2, [30, 2, 0])).unwrap().contains("one connection"));
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_that_do_not_belong_to_their_index_are_noticed() {
+    fn event_with_wrong_numbers_is_detected() {
         let mut stream = Stream::default();
         assert!(stream.saw(7, said(5, 1, [10, 1, 0])).unwrap().contains("of index 5"));
         stream.connects();
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_and_a_page_of_one_version_say_the_same() {
+    fn event_must_match_page_of_same_version() {
         let mut stream = Stream::default();
         assert_eq!(stream.saw(5, said(5, 1, [10, 1, 0])), None);
         let page = |reported| PageNumbers {

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_number_of_effects_is_judged() {
+    fn missing_duplicate_or_unexpected_effect_is_detected() {
         let sent = WriteOutcomes {
             accepted: BTreeMap::from([(1, (7, 1))]),
             refused: BTreeSet::from([2]),

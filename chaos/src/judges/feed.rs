@@ -141,14 +141,14 @@ mod tests {
     }
 
     #[test]
-    fn a_feed_in_order_and_without_gaps_is_right() {
+    fn ordered_feed_without_gaps_passes() {
         let batch = [change(1, 1, 10, 5), change(2, 1, 11, 5)];
         let (feed, complaint) = after(&[(&[], 3), (&batch, 5), (&[], 5), (&[change(1, 2, 12, 9)], 9)]);
         assert_eq!((complaint, feed.after(), feed.len()), (None, 9, 3));
     }
 
     #[test]
-    fn repeats_gaps_and_steps_back_are_noticed() {
+    fn duplicate_missing_or_reordered_change_is_detected() {
         let one = [change(1, 1, 10, 5)];
         // The same page again, as from a node that ignores the cursor.
         assert!(after(&[(&one, 5), (&one, 5)]).1.is_some());
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_on_forms_are_told_in_order_and_none_is_left_out() {
+    fn missing_or_reordered_form_step_is_detected() {
         let mut feed = Feed::default();
         assert_eq!(feed.stepped(&[(7, 3), (8, 3), (7, 4)]), None);
         assert_eq!(feed.saw(&[], 4), None);
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_must_have_come() {
+    fn feed_must_contain_acknowledged_writes() {
         let (feed, complaint) = after(&[(&[change(1, 1, 10, 5), change(2, 1, 11, 6)], 6)]);
         assert_eq!(complaint, None);
         let told = |changes: &[(WriteId, WriteRecord)]| changes.iter().copied().collect::<BTreeMap<_, _>>();
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn two_readers_see_the_same() {
+    fn feed_readers_must_agree() {
         let (one, _) = after(&[(&[change(1, 1, 10, 5), change(2, 1, 11, 6)], 6)]);
         let (behind, _) = after(&[(&[change(1, 1, 10, 5)], 5)]);
         assert_eq!((one.agrees(&behind), behind.agrees(&one)), (None, None));

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_any_index_is_right() {
+    fn export_from_one_index_passes() {
         for index in [0, 5, 7, 8, 9, 11, 12, 13, 20] {
             assert_eq!(file(index).judge(&some()), None, "{index}");
             assert_eq!(File { index: Some(index), ..file(index) }.judge(&some()), None, "{index}");
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_of_two_indexes_are_noticed() {
+    fn export_mixing_two_indexes_is_detected() {
         let mut mixed = file(11);
         mixed.rows[0] = file(7).rows[0].clone();
         assert!(mixed.judge(&some()).unwrap().contains("of no index"));
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn every_station_is_there_once() {
+    fn export_must_list_every_station_once() {
         let stations: BTreeSet<String> = STATIONS.map(str::to_owned).into();
         assert_eq!(file(9).whole(&stations), None);
         let village = File { region: "310102".to_owned(), rows: file(9).rows.split_off(2), ..file(9) };

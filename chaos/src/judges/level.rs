@@ -29,7 +29,7 @@ mod tests {
     use super::Levels;
 
     #[test]
-    fn neither_goes_back() {
+    fn decreasing_level_or_log_time_is_detected() {
         let mut levels = Levels::default();
         assert_eq!(levels.saw(1, 5, 1, 100), None);
         assert_eq!(levels.saw(2, 9, 2, 100), None);

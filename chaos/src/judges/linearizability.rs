@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn known_histories_are_judged_right() {
+    fn known_histories_get_expected_verdicts() {
         use WriteResult::{Accepted, Stale, Unknown};
         let good = [
             vec![],
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn a_budget_that_ends_leaves_the_verdict_open() {
+    fn exhausted_step_budget_leaves_verdict_open() {
         let history = vec![write(0, 5, 0, 7, WriteResult::Accepted(1)), read(6, 7, 1, 7)];
         assert_eq!(check(&history, 1), Linearizability::Open);
     }
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hundred_thousand_operations_are_judged() {
+    fn search_decides_hundred_thousand_operations() {
         let mut history = run(100_000);
         assert_eq!(check(&history, BUDGET), Linearizability::Linearizable);
         let place =
@@ -367,7 +367,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_says_what_trying_everything_says(history in proptest::collection::vec(operation(), 0..7)) {
+        fn search_agrees_with_brute_force(history in proptest::collection::vec(operation(), 0..7)) {
             let linearizable = check(&history, BUDGET) == Linearizability::Linearizable;
             prop_assert_eq!(linearizable, brute(&history, (0, 0), 0));
         }

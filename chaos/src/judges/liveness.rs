@@ -27,7 +27,7 @@ mod tests {
     use super::judge;
 
     #[test]
-    fn late_is_late() {
+    fn late_or_missing_recovery_is_detected() {
         assert_eq!(judge(Some(2_000), Some(9_000)), None);
         assert!(judge(Some(3_001), Some(9_000)).is_some());
         assert!(judge(None, Some(9_000)).is_some());

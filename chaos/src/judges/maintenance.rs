@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_closed_connection_is_no_refusal() {
+    fn maintenance_tolerates_only_closed_connections() {
         assert_eq!(judge(&[RequestFailure::Closed, RequestFailure::Closed], 0), None);
         assert!(judge(&[RequestFailure::Closed, RequestFailure::Refused], 0).is_some());
         assert!(judge(&[RequestFailure::Status(503, "no-leader".to_owned())], 0).is_some());

@@ -19,7 +19,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn more_than_the_bound_is_too_much() {
+    fn memory_above_limit_is_detected() {
         assert_eq!(judge(1, RESIDENT_KIB_MAX), None);
         assert!(judge(1, RESIDENT_KIB_MAX + 1).is_some());
     }

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn one_version_has_one_set_of_numbers() {
+    fn pages_of_one_version_must_agree() {
         let mut pages = Pages::default();
         assert_eq!(pages.saw("page at node 1", "31", 7, shown(5)), Ok(false));
         assert_eq!(pages.saw("data at node 2", "31", 7, shown(5)), Ok(true));
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn every_number_counts() {
+    fn difference_in_any_field_is_detected() {
         let mut pages = Pages::default();
         assert_eq!(pages.saw("page", "31", 7, shown(5)), Ok(false));
         for other in [
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_whose_rows_are_not_its_sum_is_noticed_alone() {
+    fn rows_that_do_not_add_up_are_detected() {
         let mut pages = Pages::default();
         let mut wrong = shown(5);
         wrong.votes = vec![5, 4];

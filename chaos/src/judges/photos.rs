@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_named_photo_is_itself_everywhere() {
+    fn acknowledged_attachment_must_be_served_unchanged() {
         let photos = photos();
         assert_eq!(photos.at_rest(1, "aa", &PhotoAnswer::Bytes("aa".to_owned())), None);
         let wrong = [
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_one_is_nowhere() {
+    fn refused_attachment_must_not_be_served() {
         let photos = photos();
         for shown in [PhotoAnswer::Nothing, PhotoAnswer::NoAnswer("503".to_owned())] {
             assert_eq!(photos.at_rest(1, "bb", &shown), None);
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_upload_of_a_refused_one_is_a_complaint() {
+    fn accepted_infected_upload_is_detected() {
         let photos = photos();
         assert!(photos.taken_in("bb").unwrap().contains("bb"));
         assert_eq!(photos.taken_in("aa"), None);

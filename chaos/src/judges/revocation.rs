@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_serves_until_its_session_ends_and_not_afterwards() {
+    fn token_works_only_while_session_is_open() {
         let refused = Answer::Refused("stale-revision".to_owned());
         let mut tokens = Tokens::default();
         let (one, two) = (tokens.opened(), tokens.opened());
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_token_dies_in_time() {
+    fn late_revocation_is_detected() {
         let mut tokens = Tokens::default();
         let token = tokens.opened();
         assert_eq!(tokens.outlives(token, 1, DEATH_US_MAX + 1), None);

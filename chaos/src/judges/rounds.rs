@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_has_two_turns_in_one_round() {
+    fn second_restart_of_finished_node_is_detected() {
         let mut round = Round::default();
         assert_eq!(round.went_on(&[1, 2], &[1], &[1, 2]), None);
         // The node in progress may be restarted again.
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn the_way_back_touches_those_whose_turn_had_come() {
+    fn rollback_of_untouched_node_is_detected() {
         let mut round = Round::default();
         assert_eq!(round.went_on(&[1, 2], &[1], &[1]), None);
         assert_eq!(round.went_back(&[2, 1]), None);
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn in_the_end_each_runs_what_it_should() {
+    fn wrong_release_after_rollout_is_detected() {
         let all = |release: &str| BTreeMap::from([(1, "0.1.0".to_owned()), (2, release.to_owned())]);
         assert_eq!(arrived(&all("0.1.0"), &all("0.1.0")), None);
         assert!(arrived(&all("0.1.0"), &all("0.2.0")).is_some());

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn what_exists_comes_first() {
+    fn expected_search_result_must_come_first() {
         let mut search = Search::default();
         let mut saw = |answer: &Answer| search.saw((1, 70), ("bogor", "3201"), answer);
         assert_eq!(saw(&found(&["3201", "32"])), None);
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_read_once_a_process() {
+    fn only_new_process_may_lack_search_index() {
         let mut search = Search::default();
         let mut saw = |process, answer: &Answer| search.saw((1, process), ("bogor", "3201"), answer);
         assert_eq!(saw(70, &Answer::NotYet), None);

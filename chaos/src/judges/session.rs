@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_goes_one_way() {
+    fn non_monotonic_read_is_detected() {
         let mut session = Session::default();
         session.wrote(1, 3, 50);
         assert_eq!(session.saw(50, 50, 1, 3), None);

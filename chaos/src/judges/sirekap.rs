@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_count_came_to_is_right() {
+    fn file_matching_count_history_passes() {
         let file = region(2, &[30, 2, 0], &[&[10, 1, 0], &[20, 1, 0]], Some(2));
         assert_eq!((file.judge(), file.end(&some(), false)), (None, None));
         assert!(file.end(&some(), true).is_some(), "in the end it came to something else");
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn other_numbers_are_noticed() {
+    fn wrong_region_totals_are_detected() {
         assert!(region(2, &[31, 2, 0], &[&[10, 1, 0], &[20, 1, 0]], Some(2)).judge().is_some());
         assert!(region(2, &[30, 2, 0], &[&[10, 1, 0], &[20, 1, 0]], Some(1)).judge().is_some());
         let wrong = region(2, &[30, 3, 0], &[&[10, 1, 0], &[20, 2, 0]], Some(2));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_station_shows_what_it_reported() {
+    fn station_file_must_show_reported_form() {
         assert_eq!(station(Some(&[10, 1, 0])).end(&some(), false), None);
         assert_eq!(station(Some(&[11, 1, 0])).end(&some(), true), None);
         assert!(station(Some(&[10, 1, 0])).end(&some(), true).is_some());

@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sum_that_is_off_by_one_is_noticed() {
+    fn wrong_or_missing_region_sum_is_detected() {
         let count = |reported: u64| Count {
             reported,
             totals: Totals { votes: vec![reported; 3], total: reported, ..Totals::default() },

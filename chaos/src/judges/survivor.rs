@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn an_age_that_grows_with_the_silence_is_right() {
+    fn age_growing_with_silence_passes() {
         let mut survivor = Survivor::default();
         assert_eq!(survivor.saw("/", answer(7, 0, 0)), None);
         assert_eq!(survivor.saw("/", answer(7, 140, 100)), None);
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn an_age_that_is_too_young_or_stands_still_is_noticed() {
+    fn understated_or_frozen_age_is_detected() {
         let mut survivor = Survivor::default();
         assert!(survivor.saw("/", answer(7, 40, 100)).unwrap().contains("40 ms old"));
         assert_eq!(survivor.saw("/", answer(7, 900, 110)), None);
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn no_answer_is_noticed() {
+    fn missing_response_or_age_is_detected() {
         let mut survivor = Survivor::default();
         let right = answer(7, 500, 500);
         assert!(survivor.saw("/", Answer { status: None, ..right }).unwrap().contains("not answered"));

@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn a_walk_in_order_meets_all() {
+    fn ordered_pagination_must_return_every_item() {
         let mut walk = Walk::default();
         assert_eq!(walk.page(2, &codes(&["a", "c"]), Some("c")), None);
         assert_eq!(walk.page(2, &[], Some("d")), None, "a page may be empty and go on");
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn repeats_and_steps_back_are_noticed() {
+    fn repeated_unordered_or_oversized_page_is_detected() {
         let begun = || {
             let mut walk = Walk::default();
             assert_eq!(walk.page(9, &codes(&["b", "c"]), Some("c")), None);

@@ -69,12 +69,12 @@ Error: not one of ours
 ";
 
     #[test]
-    fn calm_words_are_nothing_to_complain_of() {
+    fn log_without_errors_passes() {
         assert_eq!(judge(1, CALM, &[]), None);
     }
 
     #[test]
-    fn a_panic_is_never_explained() {
+    fn panic_is_violation_under_any_fault() {
         let panic = "thread 'tokio-runtime-worker' panicked at store/src/log/mod.rs:10:5:";
         assert!(judge(1, &format!("{CALM}{panic}"), &["power loss of one"]).is_some());
         let caught = "2026-01-01T00:00:02.000000Z ERROR api::routes::envelope: a handler panicked request=7";
@@ -82,7 +82,7 @@ Error: not one of ours
     }
 
     #[test]
-    fn an_error_needs_a_cause() {
+    fn error_line_needs_matching_fault() {
         let error = "2026-01-01T00:00:02.000000Z ERROR cluster::equality: the state of a node differs\n";
         let complaint = judge(2, &format!("{error}{CALM}{error}"), &["disk of the leader hangs"]).unwrap();
         assert!(complaint.contains("node 2") && complaint.contains("1 more"), "{complaint}");

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn each_end_of_a_form_is_told_apart() {
+    fn batch_result_maps_to_write_outcome() {
         assert_eq!(fate_of(&form(), &receipt(3)), Ok(Some(Fate::Accepted(3, 50))));
         assert_eq!(fate_of(&form(), &problem("stale-revision", 412)), Ok(Some(Fate::Stale(5))));
         assert_eq!(fate_of(&form(), &problem("no-leader", 503)), Ok(None));
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_changes_is_noticed() {
+    fn changed_outcome_on_retry_is_detected() {
         let judged = |first: BatchResult, then: BatchResult| {
             let (record, mut forms) = (Record::new(), [form()]);
             note(&record, &mut forms, &BatchResults { results: vec![first] });

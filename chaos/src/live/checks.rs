@@ -181,7 +181,7 @@ mod tests {
     use crate::live::record::Fate;
 
     #[test]
-    fn a_stale_linearizable_read_fails_the_run() {
+    fn stale_linearizable_read_fails_run() {
         let record = Record::new();
         let call = |called_us| Call { client: String::new(), station: 7, called_us };
         record.wrote(&call(0), 0, 1, Fate::Accepted(1, 10));

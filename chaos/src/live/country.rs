@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_large_change_is_one_of_many_votes_or_of_the_leader() {
+    fn large_change_means_many_votes_or_new_winner() {
         let number =
             |votes: [u64; 3]| votes.into_iter().rev().fold(0, |number, digit| number * VOTES + digit);
         let large = |old, new| is_large_change(number(old), number(new));
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn every_region_has_a_name_of_its_own() {
+    fn regions_have_unique_searchable_names() {
         let names: std::collections::BTreeSet<&str> = NAMES.into_iter().map(|(_, name)| name).collect();
         assert_eq!(names.len(), NAMES.len());
         let regions = VILLAGES.iter().flat_map(|(village, _)| [2, 4, 6, 10].map(|digits| &village[..digits]));
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn stations_and_forms_are_all_different() {
+    fn station_and_form_numbers_round_trip() {
         let codes: std::collections::BTreeSet<String> = (0..STATIONS).map(station).collect();
         assert_eq!(codes.len(), 264);
         assert!((0..STATIONS).all(|number| number_of_station(&station(number)) == Some(number)));

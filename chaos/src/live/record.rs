@@ -366,7 +366,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_that_is_sent_once_is_a_write_whose_officer_gave_nothing_up() {
+    fn single_try_write_does_not_count_as_abandoned() {
         let unknown = |kind: &'static str| {
             let record = Record::new();
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_read_however_they_are_cut() {
+    fn sse_messages_parse_at_any_chunk_size() {
         let stream = b"retry: 3000\n\nid: 7\nevent: result\ndata: {\"a\":1}\n\n:\n\nid: 9\nevent: result\ndata: {}\n\nid: 1";
         let message =
             |id, data: &str| Message { id: Some(id), kind: "result".to_owned(), data: data.to_owned() };

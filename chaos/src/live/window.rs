@@ -82,14 +82,14 @@ mod tests {
     use crate::live::record::{Call, Fate};
 
     #[test]
-    fn percentiles_are_values_of_the_list() {
+    fn percentile_uses_nearest_rank() {
         let values: Vec<u64> = (1..=100).rev().collect();
         assert_eq!([50, 99, 100].map(|percent| percentile(&values, percent)), [50, 99, 100]);
         assert_eq!(percentile::<u64>(&[], 99), 0);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_gap_starts_at_the_last_write_before_the_window_and_ends_at_an_accepted_one() {
+    async fn first_gap_starts_at_last_write_before_window() {
         let record = Record::new();
         let write = async |took_ms: u64, fate: Fate| {
             let call = Call { client: String::new(), station: 7, called_us: record.now_us() };

@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_lasts_from_the_last_answer_or_the_first_question_to_the_next_answer() {
+    fn gap_covers_only_time_with_pending_writes() {
         let operations = [
             write(0, 2_000, OperationOutcome::Done),
             // No requests for half a second, then one that waits 300 ms.
@@ -145,13 +145,13 @@ mod tests {
     }
 
     #[test]
-    fn without_writes_nothing_is_missing() {
+    fn run_without_writes_is_fully_available() {
         assert_eq!(Availability::of(&[], 1_000_000).percent(), "100.000");
         assert_eq!(Availability::of(&[], 0).percent(), "100.000");
     }
 
     #[test]
-    fn who_is_never_answered_waits_to_the_end() {
+    fn unanswered_write_is_gap_until_run_ends() {
         let availability = Availability::of(&[write(0, 5_000_000, OperationOutcome::Unknown)], 1_000_000);
         assert_eq!(availability.percent(), "0.000");
     }

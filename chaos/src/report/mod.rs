@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stayed_open_is_not_kept() {
+    fn open_verdict_is_not_reported_as_kept() {
         let with = |kept: &[Option<bool>]| RunReport {
             verdicts: kept.iter().copied().map(verdict).collect(),
             ..RunReport::default()
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_is_saved_as_page_summary_and_lines() {
+    fn save_writes_page_summary_and_history() {
         let directory = tempfile::tempdir().unwrap();
         let operation = |called_us: u64, ended| Operation {
             client: "officer 1".to_owned(),

@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_tells_its_number() {
+    fn form_number_round_trips() {
         for number in [1, 299, 300, 90_000, 1_234_567] {
             assert_eq!(number_of(&form(number)), number);
         }

@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_has_one_plan() {
+    fn same_seed_gives_same_plan() {
         assert_eq!(Plan::of(7, 60), Plan::of(7, 60));
         assert_ne!(Plan::of(7, 60).steps, Plan::of(8, 60).steps);
         let plan = Plan::of(7, 60);
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_is_drawn() {
+    fn plans_cover_every_fault_kind() {
         assert_eq!(kinds().len(), 25, "{:?}", kinds());
     }
 }

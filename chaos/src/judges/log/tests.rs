@@ -54,7 +54,7 @@ fn forked(count: u8) -> Vec<Entry> {
 }
 
 #[test]
-fn only_a_majority_of_the_named_list_counts() {
+fn checkpoint_needs_quorum_of_its_key_list() {
     let judge = |signers: &[u8], keys: &KeyList| signed(&entries(2), signers).judge(keys);
     assert_eq!(judge(&[1, 3], &keys()), None);
     for signers in [&[1][..], &[1, 1], &[1, 4]] {
@@ -64,7 +64,7 @@ fn only_a_majority_of_the_named_list_counts() {
 }
 
 #[test]
-fn checkpoints_form_one_history_and_do_not_go_back_in_one_process() {
+fn forked_or_older_checkpoint_is_detected() {
     let mut all = Checkpoints::default();
     let mut saw = |source, entries: &[Entry]| all.saw(source, &signed(entries, &[1, 2]), &keys());
     assert_eq!(saw(SOURCE, &entries(4)), None);
@@ -76,7 +76,7 @@ fn checkpoints_form_one_history_and_do_not_go_back_in_one_process() {
 }
 
 #[test]
-fn a_restored_log_has_a_new_origin_and_names_what_it_kept() {
+fn restored_log_needs_new_origin_naming_kept_entries() {
     let mut all = Checkpoints::default();
     assert_eq!(all.saw(SOURCE, &signed(&entries(2), &[1, 2]), &keys()), None);
     let previous = |kept: &[Entry]| Some(Previous { origin: "rakit/a".to_owned(), head: head_of(kept) });
@@ -89,7 +89,7 @@ fn a_restored_log_has_a_new_origin_and_names_what_it_kept() {
 }
 
 #[test]
-fn an_acknowledged_revision_is_logged_once_in_order_with_its_digest() {
+fn missing_duplicate_reordered_or_altered_entry_is_detected() {
     let acknowledged = Revisions::from([((STATION, 2), (2, [2; 32]))]);
     let all = entries(3);
     assert_eq!(judge_entries(&all, &acknowledged), None);

@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_third_reading_decides() {
+    fn third_reading_settles_dispute() {
         assert_eq!(through(&[report(), reads(2, 1, 10)]), Ok("reviewed"));
         assert_eq!(through(&[report(), reads(2, 1, 11)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 12)]), Ok("disputed"));
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certified_form_is_held_before_it_is_corrected() {
+    fn certified_form_must_be_held_before_correction() {
         let (district, nation) = (FormAction::Certify(Level::District), FormAction::Certify(Level::Nation));
         let correct = |seen, reason| chief(seen, FormAction::Write { value: 12, reason });
         let certified = [report(), chief(1, district)];
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn roles_and_revisions_come_first() {
+    fn step_needs_right_role_revision_and_state() {
         assert_eq!(through(&[reads(2, 0, 10)]), Err(Refusal::Stale));
         assert_eq!(through(&[report(), reads(2, 2, 10)]), Err(Refusal::Stale));
         assert_eq!(

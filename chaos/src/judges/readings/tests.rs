@@ -59,14 +59,14 @@ fn certified() -> (Vec<Step>, NodeForm) {
 }
 
 #[test]
-fn a_form_that_went_its_way_is_right() {
+fn valid_form_history_passes() {
     let (steps, shown) = certified();
     assert_eq!(judge(&steps, &shown, never), None);
     assert_eq!(judge(&[], &held("absent", 0, 0, &[]), never), None);
 }
 
 #[test]
-fn what_was_acknowledged_and_is_lost_is_noticed() {
+fn lost_acknowledged_step_is_detected() {
     let (steps, mut shown) = certified();
     shown.history.pop();
     shown.state = "reviewed".to_owned();
@@ -74,7 +74,7 @@ fn what_was_acknowledged_and_is_lost_is_noticed() {
 }
 
 #[test]
-fn a_form_of_ones_own_that_was_read_is_noticed() {
+fn review_by_author_is_detected() {
     let (mut steps, shown) = certified();
     steps[0].asked.by = 5;
     steps[0].asked.role = Role::Chief;
@@ -84,7 +84,7 @@ fn a_form_of_ones_own_that_was_read_is_noticed() {
 }
 
 #[test]
-fn other_numbers_states_and_levels_are_noticed() {
+fn altered_form_or_history_is_detected() {
     let (steps, shown) = certified();
     let wrong = |change: fn(&mut NodeForm)| {
         let mut other = shown.clone();
@@ -104,7 +104,7 @@ fn other_numbers_states_and_levels_are_noticed() {
 }
 
 #[test]
-fn an_answer_that_the_steps_do_not_make_is_noticed() {
+fn response_contradicting_model_is_detected() {
     let (mut steps, shown) = certified();
     steps[1].told = done("reported", 1, 6);
     assert!(judge(&steps, &shown, never).is_some());
@@ -118,7 +118,7 @@ fn an_answer_that_the_steps_do_not_make_is_noticed() {
 }
 
 #[test]
-fn a_step_without_an_answer_may_be_there_or_not() {
+fn unanswered_step_appears_at_most_once() {
     let (mut steps, shown) = certified();
     steps[2].told = StepOutcome::Unknown;
     assert_eq!(judge(&steps, &shown, never), None);
@@ -134,7 +134,7 @@ fn a_step_without_an_answer_may_be_there_or_not() {
 }
 
 #[test]
-fn a_refusal_needs_a_form_that_refuses() {
+fn refusal_must_match_some_concurrent_state() {
     let (mut steps, shown) = certified();
     steps.push(step(5, 4, 1, FormAction::Certify(Level::Nation), refused("invalid-state")));
     assert!(judge(&steps, &shown, never).unwrap().contains("was refused"));
@@ -153,7 +153,7 @@ fn a_refusal_needs_a_form_that_refuses() {
 }
 
 #[test]
-fn time_orders_what_the_log_orders() {
+fn log_order_must_respect_real_time() {
     let (mut steps, shown) = certified();
     // A reading that ended before the report was called.
     steps[1].called_us = 1;

@@ -72,12 +72,12 @@ fn without_correction(history: &mut SmsHistory) {
 }
 
 #[test]
-fn a_right_history_has_no_complaint() {
+fn valid_sms_history_passes() {
     assert_eq!(judge(&history()), [""; 0]);
 }
 
 #[test]
-fn a_form_is_due_once_its_intact_parts_reach_one_gateway_in_turn() {
+fn form_is_due_once_intact_parts_reach_one_gateway() {
     assert_eq!(kinds(without_correction), ["lost form"]);
     let excuses: [fn(&mut Delivery); 2] = [|it| it.resent = false, |it| it.damaged = true];
     for excuse in excuses {
@@ -95,7 +95,7 @@ fn a_form_is_due_once_its_intact_parts_reach_one_gateway_in_turn() {
 }
 
 #[test]
-fn only_an_officers_numbers_are_stored_and_only_once() {
+fn duplicate_altered_or_forged_form_is_detected() {
     let again = |revision| {
         kinds(|history| history.stored.push(StoredForm { id: id(revision), ..history.stored[1].clone() }))
     };
@@ -105,21 +105,21 @@ fn only_an_officers_numbers_are_stored_and_only_once() {
 }
 
 #[test]
-fn totals_are_the_sums_of_the_newest_revisions() {
+fn totals_must_sum_newest_revisions() {
     assert_eq!(kinds(|history| history.totals[0].counts = vec![12, 3]), ["wrong totals"]);
     assert_eq!(kinds(|history| history.totals[0].reported = 2), ["wrong totals"]);
     assert_eq!(kinds(|history| history.totals[0].region = "32".into()), ["wrong totals"]);
 }
 
 #[test]
-fn an_online_retry_gets_the_stored_receipt() {
+fn online_retry_must_get_stored_receipt() {
     for receipt in [Ok((1, 11, "aa".to_owned())), Err("stale-revision".to_owned())] {
         assert_eq!(kinds(|history| history.online[0].receipt = receipt), ["other receipt online"]);
     }
 }
 
 #[test]
-fn answers_are_true_and_not_repeated() {
+fn false_missing_or_repeated_answer_is_detected() {
     let with = |recipient, text: &str| kinds(|history| history.answers.push(answer(recipient, text)));
     assert_eq!(with(FORGER, "DITOLAK. Kode salah."), ["answered twice"]);
     assert_eq!(with(STRANGER, "Halo."), ["not one answer to an unknown sender"]);

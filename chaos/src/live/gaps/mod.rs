@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_worst_gap_is_judged() {
+    fn transfer_gap_above_limit_is_violation() {
         let gaps: Vec<Duration> = (1..=100).map(Duration::from_millis).collect();
         let mut measured =
             Gaps { handovers: gaps, kills: vec![Duration::from_millis(700)], ..Gaps::default() };

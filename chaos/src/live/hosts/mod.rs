@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_is_silent_in_its_direction_and_heals() {
+    fn partition_drops_packets_until_healed() {
         // Use a separate thread, so that a failure cannot leave other tests in the wrong namespace.
         let tried = std::thread::spawn(|| {
             let hosts = Hosts::new(3)?;

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_of_the_kernel_is_read() {
+    fn tcp_table_line_yields_socket_inode() {
         let line = "   2: 0100007F:1F90 0100007F:C350 01 00000000:00000000 00:00000000 00000000     0        0 48213 1 0000000000000000 20 4 30 10 -1";
         assert_eq!(connected_at(line, 0x1f90), Some(48_213));
         assert_eq!(connected_at(line, 0x1f91), None);

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_take_the_time_that_the_rate_says() {
+    fn transmission_time_follows_rate() {
         assert_eq!(time_of(1_000, None), Duration::ZERO);
         assert_eq!(time_of(1_000, Some(2_000)), Duration::from_millis(500));
     }

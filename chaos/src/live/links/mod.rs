@@ -224,14 +224,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_said_on_a_whole_line_is_heard() {
+    async fn healthy_link_forwards_data() {
         let (_links, port) = answering().await;
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
         assert_eq!(say(&mut stream).await, *b"halo");
     }
 
     #[tokio::test]
-    async fn what_waits_in_a_line_that_is_cut_one_way_arrives_when_it_is_healed() {
+    async fn healed_link_delivers_buffered_data() {
         let (links, port) = answering().await;
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
         assert_eq!(say(&mut stream).await, *b"halo");
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_reset_ends_the_connections_of_a_line() {
+    async fn link_reset_closes_open_connections() {
         let (links, port) = answering().await;
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
         assert_eq!(say(&mut stream).await, *b"halo");
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_stranger_is_not_carried() {
+    async fn unknown_caller_is_not_forwarded() {
         let (links, port) = answering().await;
         links.is_process(7, u32::MAX);
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_and_codes_are_the_golden_values_of_the_reference() {
+    fn encoder_matches_golden_values_of_reference() {
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
         let reference = std::fs::read_to_string(format!("{package}/../docs/reference/sms.md")).unwrap();
         let secret = std::array::from_fn(|place| u8::try_from(place).unwrap());

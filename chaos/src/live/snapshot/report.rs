@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transfer_that_begins_anew_or_moves_the_lead_is_a_violation() {
+    fn restarted_or_disruptive_transfer_is_violation() {
         let mebibyte = 1024 * 1024;
         let within =
             |millis| WriteFigures { percentile_99: Duration::from_millis(millis), ..WriteFigures::default() };

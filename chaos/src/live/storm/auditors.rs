@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_goes_on_where_they_were() {
+    fn audit_reader_resumes_at_cursor() {
         let mut read = AuditProgress::default();
         assert_eq!(read.saw(lines(&[1, 2]), Some("2".to_owned())), None);
         assert_eq!(read.saw(lines(&[3]), None), None);
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_is_another_one_later_is_noticed() {
+    fn changed_or_reordered_audit_line_is_detected() {
         let mut read = AuditProgress::default();
         assert_eq!(read.saw(lines(&[3, 4]), None), None);
         assert!(read.saw(lines(&[3, 5]), None).is_some());

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_missed_is_told_by_the_step_at_which_it_was() {
+    fn failed_requests_are_grouped_by_rollout_step() {
         let began = Instant::now();
         let at = |seconds| began + Duration::from_secs(seconds);
         let steps = [(at(2), "node 1: draining".to_owned()), (at(4), "node 1: restarting".to_owned())];

@@ -191,7 +191,7 @@ mod tests {
 </tbody></table>"#;
 
     #[test]
-    fn the_numbers_of_a_page_are_read() {
+    fn page_numbers_are_parsed_from_html() {
         let page = PAGE.replace('~', "\u{2013}");
         let shown = PageNumbers {
             index: 20_300,
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_without_its_numbers_is_not_read() {
+    fn incomplete_page_fails_to_parse() {
         let page = PAGE.replace('~', "\u{2013}");
         for lost in ["versi 1.012", "id=\"suara\"", "1 dari 2", "</dl>", "</tbody>"] {
             assert_eq!(read(&page.replace(lost, "")), None, "{lost}");

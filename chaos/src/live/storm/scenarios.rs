@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_runs_of_rollouts_continue_until_they_have_enough_faults() {
+    fn only_rollout_scenarios_run_until_enough_faults() {
         assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 120), 8);
         assert_eq!(Scenario::Interruptions.strikes_wanted(7, 3, 10, 10), 1);
         assert_eq!(Scenario::Upgrades.strikes_wanted(4, 3, 10, 10), 4);
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_rollouts_get_half_the_time_again_and_no_more() {
+    fn slow_rollouts_extend_run_by_at_most_half() {
         assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 179), 8);
         assert_eq!(Scenario::Interruptions.strikes_wanted(7, 5, 120, 180), 0);
         // Each kind of upgrade still runs once.

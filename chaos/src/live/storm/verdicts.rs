@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_judge_that_saw_too_little_leaves_its_promise_open() {
+    fn too_few_checks_leave_verdict_open() {
         let record = Record::new();
         assert_eq!(kept(&record, "revocation"), "open");
         (0..29).for_each(|_| record.judged("revocation", None));
@@ -162,14 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn only_rounds_through_more_than_three_nodes_may_be_fewer() {
+    fn fault_minimum_shrinks_above_three_nodes() {
         let least = |in_turn| Faults(6).of(100, in_turn);
         assert_eq!([least(1), least(3), least(5)], [10, 10, 6]);
         assert_eq!(Minute(6).of(100, 5), 10);
     }
 
     #[test]
-    fn what_is_not_decided_is_not_broken() {
+    fn undecided_check_leaves_verdict_open() {
         let record = Record::new();
         (0..200).for_each(|_| record.judged("linearizability", None));
         record.judged("linearizability", Some(format!("{OPEN} station 1")));

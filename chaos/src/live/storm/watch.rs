@@ -184,7 +184,7 @@ mod tests {
     use super::resident_kib;
 
     #[test]
-    fn the_memory_is_that_of_the_node() {
+    fn resident_memory_is_read_only_for_rakit() {
         let status = |name: &str| format!("Name:\t{name}\nVmHWM:\t  90 kB\nVmRSS:\t    70 kB\nThreads:\t1\n");
         assert_eq!(resident_kib(&status("rakit")), Some(70));
         assert_eq!(resident_kib(&status("setpriv")), None);

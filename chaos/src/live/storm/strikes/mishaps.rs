@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_moment_is_a_step_of_one_turn() {
+    fn rollout_moment_matches_turn_and_step() {
         const OUTPUT: &str = "node 2: checking (new settings)
 node 2: draining
 node 2: drained, load balancers notice
@@ -213,7 +213,7 @@ node 3: draining
     }
 
     #[test]
-    fn only_the_start_that_is_meant_fails() {
+    fn only_chosen_restart_fails() {
         let mishap = Mishap::Start(1, Start::Hangs);
         assert_eq!(
             [0, 1, 2].map(|started| mishap.start(started)),

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ring_leaves_neighbours_and_three_make_a_chain() {
+    fn ring_partition_keeps_only_neighbour_links() {
         assert_eq!(across(3), [(0, 2), (2, 0)]);
         let five = across(5);
         assert!(!five.contains(&(0, 1)) && !five.contains(&(0, 4)) && five.contains(&(0, 2)));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_between_groups_goes_both_ways() {
+    fn partition_between_groups_cuts_both_directions() {
         assert_eq!(between(&[0], &[1, 2]), [(0, 1), (1, 0), (0, 2), (2, 0)]);
     }
 }

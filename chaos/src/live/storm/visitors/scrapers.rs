@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_lie_in_the_folders_of_their_regions() {
+    fn sirekap_path_nests_region_codes() {
         for (code, end) in [
             ("0", "ppwp.json"),
             ("31", "ppwp/31.json"),
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_read_as_they_are_written() {
+    fn region_and_station_files_are_parsed() {
         let village = br#"{"ts":null,"psu":"Reguler","mode":"hhcw","chart":{"100025":3,"100026":4,"100027":0,"persen":50.0},
             "table":{"3101011001001":{"100025":3,"100026":4,"100027":0,"psu":"Reguler","persen":100.0,"status_progress":true},
             "3101011001002":{"psu":"Reguler","persen":0.0,"status_progress":false}},"progres":{"total":2,"progres":1}}"#;

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_are_read_row_for_row() {
+    fn csv_and_json_exports_parse_into_rows() {
         assert_eq!(csv(CSV.as_bytes()), Ok((None, rows())));
         let json_text = r#"{"contest":"ppwp","as_of":{"index":7,"at":null,"version":3},"stations":[
             {"station":"3101011001002","state":"absent","revision":0,"form":null}]}"#;
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_torn_is_not_read() {
+    fn truncated_export_fails_to_parse() {
         for length in [CSV.len() - 1, CSV.len() - 4, 200, 40] {
             assert!(csv(&CSV.as_bytes()[..length.min(CSV.len() - 1)]).is_err(), "{length}");
         }
