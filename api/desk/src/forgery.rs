@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_of_another_site_is_told_by_what_browsers_say() {
+    fn cross_site_request_is_detected_from_browser_headers() {
         let told = |pairs: &[(&'static str, &'static str)], uri: &'static str| {
             foreign(&headers(pairs), &Uri::from_static(uri))
         };
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cookie_is_found_by_its_whole_name() {
+    fn cookie_lookup_matches_the_exact_name() {
         let all = headers(&[("cookie", "a=1; __Host-rakit-masuk=2; __Host-rakit=3")]);
         assert_eq!(
             (cookie(&all, "__Host-rakit"), cookie(&all, "__Host-rakit-masuk")),
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_against_forged_forms_belongs_to_one_session() {
+    fn csrf_token_differs_between_sessions() {
         assert_ne!(proof_of("a"), proof_of("b"));
         assert!(same(&proof_of("a"), &proof_of("a")));
     }

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_region_of_a_scope_is_the_village_of_a_station() {
+    fn station_scope_maps_to_its_village() {
         assert_eq!(["3175091001087", "3175091001", "0"].map(region_of), ["3175091001", "3175091001", "0"]);
     }
 }

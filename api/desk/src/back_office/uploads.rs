@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn every_wrong_row_is_named_with_its_line() {
+    fn upload_reports_each_invalid_row_with_its_line() {
         let text = refusal(
             "tps",
             b"code,registered\n3175091001087,250\n,1\n3175091001088,banyak\n3175091001089\n3175091001090,0",
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn contests_come_alone_in_a_list_or_as_they_are_answered() {
+    fn contest_upload_accepts_object_list_or_api_response() {
         for text in [r#"{"id":"a"}"#, r#"[{"id":"a"}]"#, "\u{feff}{\"contests\":[{\"id\":\"a\"}]}"] {
             let Ok(Upload::Contests(value)) = read("pemilihan", text.into()) else { panic!("{text}") };
             assert_eq!(value["contests"][0]["id"], "a");

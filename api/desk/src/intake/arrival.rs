@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_body_that_crawls_or_stalls_ends() {
+    async fn slow_or_stalled_upload_is_refused() {
         for (bytes, every_ms) in [(1, 100), (500, 1_000), (1_000_000, 40_000)] {
             let began = Instant::now();
             let problem =
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_body_that_is_fast_enough_and_endless_ends_too() {
+    async fn endless_upload_hits_deadline_or_size_limit() {
         let began = Instant::now();
         let problem = receive(dripping(2_000, 1_000), &mut slot(), &mut Memory::default()).await.unwrap_err();
         assert_eq!(problem.code, Code::BadRequest);
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_that_came_is_there() {
+    async fn received_file_equals_the_request_body() {
         let bytes: Vec<u8> = (0..700_000_u32).map(|place| place.to_le_bytes()[1]).collect();
         let mut memory = Memory::default();
         assert_eq!(receive(Body::from(bytes.clone()), &mut slot(), &mut memory).await.unwrap(), 700_000);

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_panic_fails_one_file_and_frees_its_permit() {
+    async fn decoder_panic_fails_one_file_and_frees_its_permit() {
         let decoders = Decoders::new(1);
         let permit = decoders.reserve(u64::MAX).await.unwrap();
         let problem = permit.run(|| assert!(std::env::args().count() == 0)).await.unwrap_err();
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn files_run_together_until_threads_or_memory_are_used_up() {
+    async fn decoder_permits_are_limited_by_threads_and_memory() {
         let decoders = Decoders::new(2);
         let reserve = |bytes: u32| decoders.reserve(bytes.into()).now_or_never().map(Result::unwrap);
         let large = reserve(MEMORY_BYTES_MAX - 10).unwrap();

@@ -60,12 +60,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kept_photos_break_nothing() {
+    fn photo_fuzz_corpus_replays_without_panic() {
         replay("api_photos", photos);
     }
 
     #[test]
-    fn kept_documents_break_nothing() {
+    fn document_fuzz_corpus_replays_without_panic() {
         replay("api_documents", documents);
     }
 }

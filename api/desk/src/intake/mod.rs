@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_what_its_first_bytes_say() {
+    fn media_type_is_detected_from_magic_bytes() {
         let cases: [(&[u8], Option<MediaType>); 6] = [
             (b"\xff\xd8\xff\xe0....", Some(MediaType::Jpeg)),
             (b"\x89PNG\r\n\x1a\n....", Some(MediaType::Png)),
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_engines_are_cut_where_a_letter_ends() {
+    fn long_engine_name_is_truncated_at_a_char_boundary() {
         let finding = Finding { engine: "\u{e9}".repeat(80), found: None };
         let scan = scan_of(finding, LogTime(1));
         assert!(scan.clean && scan.engine.len() <= ENGINE_BYTES_MAX, "{}", scan.engine.len());

@@ -46,7 +46,7 @@ fn png_of(pixels: &RgbImage) -> Vec<u8> {
 }
 
 #[test]
-fn a_photo_is_turned_upright_and_forgets_where_it_was_taken() {
+fn rewrite_applies_orientation_and_strips_exif() {
     let came = jpeg_of_a_telephone(&flag(64, 32));
     assert!(contains(&came, b"Exif"));
     let (media_type, kept) = rewrite(MediaType::Jpeg, &came).unwrap();
@@ -91,7 +91,7 @@ fn png_stays_png_and_webp_becomes_jpeg() {
 }
 
 #[test]
-fn what_is_glued_to_an_image_ends_here() {
+fn rewrite_drops_data_appended_to_an_image() {
     let mut came = jpeg_of_a_telephone(&flag(16, 16));
     came.extend_from_slice(b"PK\x03\x04 <script>alert(1)</script>");
     let (_, kept) = rewrite(MediaType::Jpeg, &came).unwrap();
@@ -116,7 +116,7 @@ fn claim(width: u32, height: u32) -> Vec<u8> {
 }
 
 #[test]
-fn too_many_pixels_are_refused_by_the_header() {
+fn oversized_dimensions_in_the_header_are_refused() {
     for (width, height) in [(20_000, 10_000), (40_000, 1), (6_400, 6_400), (u32::MAX >> 1, u32::MAX >> 1)] {
         assert_eq!(rewrite(MediaType::Png, &claim(width, height)).unwrap_err(), PhotoFault::Pixels);
     }

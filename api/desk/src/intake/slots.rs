@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slots_are_limited_in_total_and_per_account_and_freed_on_drop() {
+    fn upload_slots_enforce_total_and_account_limits() {
         let slots = UploadSlots::new(4 * UPLOADS_PER_ACCOUNT_MAX);
         let mut held = Vec::new();
         for account in 0..4 {

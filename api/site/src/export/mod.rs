@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_comma_file_holds_every_cell_and_no_formula() {
+    fn csv_has_every_cell_with_formulas_escaped() {
         let bytes = sheet(2).bytes(Shape::Csv).unwrap();
         let text = String::from_utf8(bytes).unwrap();
         let lines: Vec<&str> = text.trim_start_matches('\u{feff}').lines().collect();
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_workbook_is_a_zip_with_a_sheet() {
+    fn xlsx_is_a_zip_with_a_worksheet() {
         let bytes = sheet(2).bytes(Shape::Xlsx).unwrap();
         assert!(bytes.starts_with(b"PK"));
         let held = |name: &[u8]| bytes.windows(name.len()).any(|window| window == name);
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_document_has_as_many_pages_as_it_needs_and_its_text_can_be_read() {
+    fn pdf_paginates_rows_as_extractable_text() {
         let pages = |rows| {
             let bytes = sheet(rows).bytes(Shape::Pdf).unwrap();
             let document = lopdf::Document::load_mem(&bytes).unwrap();

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn encodings_are_read_with_their_weights() {
+    fn accept_encoding_excludes_zero_weights() {
         let read = |header: &str| {
             let accepted = accepted([header.as_bytes()]);
             (accepted.gzip, accepted.brotli)
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_are_compared_weakly_and_in_lists() {
+    fn if_none_match_accepts_weak_tags_and_lists() {
         let tag = b"\"abc-br\"";
         for header in ["\"abc-br\"", "W/\"abc-br\"", "\"x\", \"abc-br\"", "*"] {
             assert!(names_tag(header.as_bytes(), tag), "{header}");

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_request_has_a_number_of_its_own() {
+    fn request_ids_count_up_under_a_random_prefix() {
         let (numbers, others) = (RequestNumbers::new(), RequestNumbers::new());
         let number = |numbers: &RequestNumbers| {
             let mut buffer = [0; Hyphenated::LENGTH];

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn readers_are_asked_to_come_less_often_at_once_and_more_often_after_a_while() {
+    fn poll_interval_rises_at_once_and_falls_gradually() {
         let mut pace = PollInterval::default();
         let second = Duration::from_secs(1);
         assert_eq!(pace.next_poll_ms(), 15_000);

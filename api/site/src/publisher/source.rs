@@ -209,7 +209,7 @@ mod tests {
     use api_reads::ports::Queries as _;
 
     #[test]
-    fn only_names_of_parameters_ask_for_more() {
+    fn cache_bypass_depends_only_on_parameter_names() {
         let results = Source::parse("/api/v1/results/ppwp/0").unwrap();
         for query in ["min_index=7", "x=1&consistency", "%6din_index=7", "max_age%5fms=1&", "&&min%5Findex"] {
             assert!(results.bypasses_cache(Some(query)), "{query}");
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_complaint_makes_the_page_of_its_station_another_and_no_page_of_a_region() {
+    fn complaint_invalidates_station_page_but_not_region_page() {
         let country = Country::new();
         let (contest, station) = (ppwp(), station_codes()[0]);
         country.report(station, form([100, 40, 27]));

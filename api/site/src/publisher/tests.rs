@@ -82,7 +82,7 @@ impl Stage {
 }
 
 #[tokio::test]
-async fn the_top_pages_are_there_before_anybody_asks_and_cost_no_view() {
+async fn prerendered_top_pages_are_served_without_a_view() {
     let stage = rendered();
     let views = stage.country.views();
     for path in ["/", "/ppwp/0", "/ppwp/94", "/api/v1/results/ppwp/0", "/api/v1/results/ppwp/11"] {
@@ -106,7 +106,7 @@ async fn the_top_pages_are_there_before_anybody_asks_and_cost_no_view() {
 }
 
 #[tokio::test]
-async fn results_are_the_bytes_of_the_route() {
+async fn cached_results_equal_the_route_bytes() {
     let stage = rendered();
     let view = stage.country.local().unwrap();
     let contest = view.contest(&ppwp()).unwrap().unwrap();
@@ -122,7 +122,7 @@ async fn results_are_the_bytes_of_the_route() {
 }
 
 #[tokio::test]
-async fn encodings_carry_the_same_content_under_tags_of_their_own() {
+async fn encodings_have_equal_content_and_distinct_etags() {
     let stage = rendered();
     let plain = stage.get("/").await;
     let gzip = stage.ask("GET", "/", &[("accept-encoding", "gzip")]).await;
@@ -144,7 +144,7 @@ async fn encodings_carry_the_same_content_under_tags_of_their_own() {
 }
 
 #[tokio::test]
-async fn who_has_the_page_gets_no_bytes() {
+async fn matching_etag_and_head_requests_get_no_body() {
     let stage = rendered();
     let page = stage.get("/ppwp/11").await;
     let again = stage.ask("GET", "/ppwp/11", &[("if-none-match", page.header("etag"))]).await;
@@ -156,7 +156,7 @@ async fn who_has_the_page_gets_no_bytes() {
 }
 
 #[tokio::test]
-async fn what_is_not_a_kept_page_goes_on_to_the_routes() {
+async fn uncacheable_requests_are_forwarded_to_the_routes() {
     let stage = rendered();
     let paths = [
         "/api/v1/contests",
@@ -173,7 +173,7 @@ async fn what_is_not_a_kept_page_goes_on_to_the_routes() {
 }
 
 #[tokio::test]
-async fn a_page_that_does_not_exist_is_said_so_and_not_kept() {
+async fn missing_page_returns_404_and_is_not_cached() {
     let stage = rendered();
     let kept = stage.publisher.kept().0;
     for path in ["/ppwp/98", "/tps/9999999999999", "/pdpr/0"] {
@@ -186,7 +186,7 @@ async fn a_page_that_does_not_exist_is_said_so_and_not_kept() {
 }
 
 #[tokio::test]
-async fn a_deep_page_is_made_once_for_all_who_ask_and_then_kept() {
+async fn concurrent_misses_share_one_cached_rendering() {
     let stage = rendered();
     let views = stage.country.views();
     let asked: Vec<_> = (0..50).map(|_| stage.get("/tps/1101011001001")).collect();
@@ -200,7 +200,7 @@ async fn a_deep_page_is_made_once_for_all_who_ask_and_then_kept() {
 }
 
 #[tokio::test]
-async fn a_reader_who_goes_away_leaves_nothing_behind() {
+async fn cancelled_requests_leak_no_pending_rendering() {
     let stage = rendered();
     let busy = stage.publisher.demand.occupy();
     for code in station_codes() {
@@ -225,7 +225,7 @@ fn sums(page: &Value) -> (Value, Vec<u64>) {
 }
 
 #[tokio::test]
-async fn a_round_shows_what_changed_and_each_page_checks_out_within_itself() {
+async fn round_refreshes_changed_pages_with_consistent_sums() {
     let stage = rendered();
     let paths =
         ["0", "11", "1101", "110101", "1101011001"].map(|code| format!("/api/v1/results/ppwp/{code}"));
@@ -256,7 +256,7 @@ async fn a_round_shows_what_changed_and_each_page_checks_out_within_itself() {
 }
 
 #[tokio::test]
-async fn a_change_in_the_middle_of_a_round_is_shown_or_not_yet_counted() {
+async fn index_header_matches_body_after_a_mid_round_change() {
     let stage = rendered();
     let path = "/api/v1/results/ppwp/0";
     let before = stage.get(path).await;
@@ -272,7 +272,7 @@ async fn a_change_in_the_middle_of_a_round_is_shown_or_not_yet_counted() {
 }
 
 #[tokio::test]
-async fn a_page_is_as_old_as_the_state_it_was_made_from() {
+async fn outdated_page_reports_the_leader_age_of_its_view() {
     let stage = rendered();
     let age = async |path: &str| stage.get(path).await.header("rakit-leader-age-ms").parse::<i64>().unwrap();
     stage.country.leader_age_ms.store(700, Ordering::Relaxed);
@@ -286,7 +286,7 @@ async fn a_page_is_as_old_as_the_state_it_was_made_from() {
 }
 
 #[tokio::test]
-async fn a_change_marked_before_it_can_be_seen_is_not_missed() {
+async fn change_marked_before_it_is_visible_is_rendered() {
     let stage = rendered();
     let code = station("1101011001002");
     stage.publisher.round().unwrap();
@@ -299,7 +299,7 @@ async fn a_change_marked_before_it_can_be_seen_is_not_missed() {
 }
 
 #[tokio::test]
-async fn a_leader_not_heard_marks_the_pages_and_one_heard_unmarks_them() {
+async fn stale_warning_follows_leader_contact() {
     let stage = rendered();
     let fresh = stage.get("/").await.body;
     stage.country.leader_age_ms.store(-1, Ordering::Relaxed);
@@ -313,7 +313,7 @@ async fn a_leader_not_heard_marks_the_pages_and_one_heard_unmarks_them() {
 }
 
 #[tokio::test]
-async fn the_task_renders_and_ends_when_told() {
+async fn publisher_task_becomes_ready_and_stops_on_signal() {
     let stage = stage();
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
     let running = tokio::spawn(Arc::clone(&stage.publisher).run(async {
@@ -331,7 +331,7 @@ async fn the_task_renders_and_ends_when_told() {
 }
 
 #[tokio::test]
-async fn a_state_that_is_set_apart_shows_nothing_that_was_rendered_before() {
+async fn quarantined_node_serves_no_cached_pages() {
     let stage = rendered();
     assert_eq!(stage.get("/").await.status, StatusCode::OK);
     stage.country.withheld.store(true, Ordering::Relaxed);
@@ -343,7 +343,7 @@ async fn a_state_that_is_set_apart_shows_nothing_that_was_rendered_before() {
 }
 
 #[tokio::test]
-async fn who_follows_a_state_that_is_set_apart_is_let_go() {
+async fn quarantine_closes_event_streams() {
     let stage = rendered();
     let begun = stage.publisher.follow(ppwp(), RegionCode::NATION).await.unwrap();
     let (_, _, mut news) = begun.unwrap();
@@ -354,7 +354,7 @@ async fn who_follows_a_state_that_is_set_apart_is_let_go() {
 }
 
 #[tokio::test]
-async fn an_answer_for_the_wire_is_the_one_of_the_front() {
+async fn fast_path_response_equals_the_front_response() {
     let stage = rendered();
     let tag = stage.get("/ppwp/0").await.header("etag").to_owned();
     let (gzip, known): (&[(&str, &str)], _) =
@@ -383,7 +383,7 @@ async fn an_answer_for_the_wire_is_the_one_of_the_front() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_about_to_stop_says_so_in_every_answer() {
+async fn draining_header_is_set_on_both_response_paths() {
     let stage = rendered();
     let on_the_wire = || {
         let mut head = Vec::new();

@@ -126,14 +126,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_written_as_they_are() {
+    fn digits_match_standard_decimal_formatting() {
         for number in [0, 7, 10, 12_345, -1, i64::MAX, i64::MIN] {
             assert_eq!(digits(number, &mut [0; 20]), number.to_string().as_bytes());
         }
     }
 
     #[test]
-    fn the_date_follows_the_clock() {
+    fn date_header_reads_the_clock_once_per_second() {
         let asked = Cell::new(0);
         let date = |after_ms| {
             let now_ms = || {

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn one_error_of_any_kind_is_forgiven() {
+    fn lookup_tolerates_one_typo_of_any_kind() {
         for typed in ["sukamaju", "sukmaju", "sukaamaju", "sukomaju", "suakmaju", "ukamaju", "sukamajuu"] {
             assert_eq!(like(typed).first().map(|(word, _)| word.as_str()), Some("sukamaju"), "{typed}");
         }
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn two_errors_are_forgiven_in_long_words_only() {
+    fn lookup_tolerates_two_typos_only_in_long_words() {
         assert_eq!(like("kaliderss").first(), Some(&("kalideres".to_owned(), 1)));
         assert_eq!(like("kalidres").first(), Some(&("kalideres".to_owned(), 1)));
         assert_eq!(like("klidere"), [], "seven letters");
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_found_by_how_they_begin() {
+    fn prefix_lookup_returns_only_longer_words() {
         let lexicon = lexicon();
         let begun =
             |start: &str| lexicon.begun(start).map(|word| lexicon.word(word).to_owned()).collect::<Vec<_>>();
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_knows_all_its_places_once() {
+    fn places_of_a_word_are_sorted_without_duplicates() {
         let lexicon = Lexicon::of(vec![("a".into(), 3), ("a".into(), 1), ("b".into(), 2), ("a".into(), 3)]);
         assert_eq!(
             (lexicon.places(0), lexicon.places(1), lexicon.places(2)),

@@ -32,7 +32,7 @@ fn first(text: &str) -> Option<String> {
 }
 
 #[test]
-fn names_are_found_with_errors_and_in_any_order() {
+fn search_tolerates_typos_and_any_word_order() {
     for (text, code) in [
         ("jawa barat", "32"),
         ("Jawabarat", "32"),
@@ -51,14 +51,14 @@ fn names_are_found_with_errors_and_in_any_order() {
 }
 
 #[test]
-fn what_is_still_being_typed_is_found() {
+fn search_matches_an_incomplete_last_word() {
     assert_eq!(first("sumat").map(|code| code.len()), Some(2));
     assert_eq!(first("jakar").as_deref(), Some("31"));
     assert_eq!(found("j"), [""; 0]);
 }
 
 #[test]
-fn stations_are_found_by_village_and_number_and_by_code() {
+fn stations_are_found_by_village_number_or_code() {
     assert_eq!(first("kelurahan satu bali tps 2").as_deref(), Some("5101011001002"));
     assert_eq!(first("desa dua bali 003").as_deref(), Some("5101011002003"));
     assert_eq!(first("5101011001002").as_deref(), Some("5101011001002"));
@@ -69,13 +69,13 @@ fn stations_are_found_by_village_and_number_and_by_code() {
 }
 
 #[test]
-fn what_may_be_meant_comes_before_more_of_one_name() {
+fn equally_ranked_names_alternate_in_results() {
     let digits: Vec<usize> = found("satx").iter().map(String::len).collect();
     assert_eq!(digits, [6, 10, 6, 10, 6], "a district and a village of every province fit equally well");
 }
 
 #[test]
-fn places_are_found_as_people_call_them() {
+fn search_resolves_aliases_and_numbered_names() {
     let country = Country::new();
     let regions = [
         ("34", "DAERAH ISTIMEWA YOGYAKARTA"),
@@ -119,7 +119,7 @@ fn places_are_found_as_people_call_them() {
 }
 
 #[test]
-fn nonsense_finds_nothing_and_costs_little() {
+fn garbage_queries_stay_within_the_result_limit() {
     let (long, digits) = ("x ".repeat(4_000), "9".repeat(500));
     for text in ["", "   ", "\u{1f5f3}", "zzzzqqqq", "<script>alert(1)</script>", &long, &digits] {
         let found = found(text);
@@ -128,7 +128,7 @@ fn nonsense_finds_nothing_and_costs_little() {
 }
 
 #[test]
-fn all_regions_but_the_nation_are_known() {
+fn index_has_every_region_except_the_nation() {
     let country = Country::new();
     let view = country.local().unwrap();
     let gazetteer = Gazetteer::read(&*view).unwrap();

@@ -128,14 +128,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_compared_without_marks_and_cases() {
+    fn normalisation_removes_case_accents_and_punctuation() {
         assert_eq!(words("  MA'RANG-Kapu\u{e9} (Kota) "), ["marang", "kapue", "kota"]);
         assert_eq!(words("\u{1f5f3} <script>"), ["script"]);
         assert_eq!(words(""), [""; 0]);
     }
 
     #[test]
-    fn a_query_is_a_code_or_names_with_a_station() {
+    fn query_parses_as_code_or_names_with_station_number() {
         let read = |text: &str| {
             let query = Query::read(text);
             (query.words.join(" "), query.station, query.code)

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_count_keeps_few_evenly_spaced_points_and_its_end() {
+    fn long_series_keeps_evenly_spaced_points_and_the_newest() {
         let mut series = Series::default();
         for time in 1..=100_001 {
             series.change(LogTime(time), None, Some(&[2, 1]));

@@ -68,7 +68,7 @@ async fn series_are_saved_without_a_request_and_only_after_new_events() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn start_continues_a_file_that_gives_the_sums_and_replaces_any_other() {
+async fn start_reuses_saved_series_only_if_sums_match() {
     let current = country(&[100, 110, 120]);
     let mut damaged = file_of(&country(&[110, 100]));
     damaged[70] ^= 1;

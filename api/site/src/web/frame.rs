@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn data_is_marked_when_no_leader_was_heard_for_ten_seconds() {
+    fn data_is_stale_after_ten_seconds_without_a_leader() {
         assert!(stale(-1) && stale(10_001) && !stale(10_000) && !stale(0));
     }
 }

@@ -88,7 +88,7 @@ mod tests {
     const ELECTION_NIGHT: LogTime = LogTime(1_707_900_603_999);
 
     #[test]
-    fn a_time_is_written_in_the_zone_of_its_region() {
+    fn time_is_formatted_in_the_zone_of_its_region() {
         let at = |code: &str| written(ELECTION_NIGHT, Zone::of(RegionCode::parse(code).unwrap()));
         assert_eq!(at("0"), "14 Februari 2024 15.50.03 WIB");
         assert_eq!(at("3175"), "14 Februari 2024 15.50.03 WIB");
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn no_time_is_a_dash() {
+    fn unset_or_invalid_time_is_shown_as_a_dash() {
         assert_eq!(written(LogTime(0), Zone::West), "\u{2013}");
         assert_eq!(written(LogTime(u64::MAX), Zone::West), "\u{2013}");
     }

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_rounded_half_up_as_the_official_result_prints_them() {
+    fn shares_round_half_up_like_the_official_result() {
         let (one, two, three) = (40_971_906, 96_214_691, 27_040_878);
         let whole = one + two + three;
         let written = [one, two, three].map(|votes| percent(votes, whole));
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn progress_is_whole_only_when_nothing_is_missing() {
+    fn progress_never_rounds_to_0_or_100_percent() {
         let text = |part, whole| Share::of_progress(part, whole).map(Share::text);
         assert_eq!(text(820_160, 820_161).as_deref(), Some("99,99%"));
         assert_eq!(text(820_161, 820_161).as_deref(), Some("100,00%"));
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_never_leave_the_bar() {
+    fn bar_length_is_capped_at_100_percent() {
         assert_eq!(Share::of(5, 4).map(Share::length).as_deref(), Some("100.00%"));
         assert_eq!(Share::of(1, 3).map(Share::length).as_deref(), Some("33.33%"));
     }

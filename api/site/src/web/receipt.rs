@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_is_read_as_people_type_it() {
+    fn receipt_code_parsing_tolerates_case_and_separators() {
         let station = StationCode::parse("3175091001087").unwrap();
         let code = Some(ReceiptCode { station, revision: 12, digest: "ab0a929f4f10".to_owned() });
         for text in [

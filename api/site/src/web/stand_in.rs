@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_leads_on_and_asks_for_nothing() {
+    fn stand_in_pages_have_links_but_no_forms_or_scripts() {
         for page in StandIn::ALL {
             let bytes = page.page(&[("/ppwp/31".to_owned(), "A<B".to_owned())]);
             let text = std::str::from_utf8(&bytes).unwrap();

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_name_pages() {
+    fn valid_paths_parse_to_their_targets() {
         let contest = ContestId::parse("ppwp").unwrap();
         let region = RegionCode::parse("3175").unwrap();
         let station = StationCode::parse("3175091001087").unwrap();
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_paths_name_none() {
+    fn malformed_paths_parse_to_no_target() {
         let paths = [
             "",
             "ppwp/0",

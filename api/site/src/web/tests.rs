@@ -62,13 +62,13 @@ fn counted() -> Arc<Country> {
 }
 
 #[test]
-fn an_empty_cluster_says_so() {
+fn empty_cluster_shows_the_no_election_notice() {
     let shown = text(&page(&Country::unfounded(), "/"));
     assert!(shown.contains("Belum ada pemilihan"), "{shown}");
 }
 
 #[test]
-fn the_nation_is_the_sum_of_its_table() {
+fn national_page_shows_the_sum_of_its_provinces() {
     let country = counted();
     let view = country.local().unwrap();
     let whole = view.aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().totals;
@@ -93,7 +93,7 @@ fn the_nation_is_the_sum_of_its_table() {
 }
 
 #[test]
-fn options_stand_in_ballot_order_and_the_rest_is_escaped() {
+fn region_page_keeps_ballot_order_and_escapes_names() {
     let shown = page(&counted(), "/ppwp/0");
     let place = |name: &str| shown.find(name).unwrap();
     assert!(place("Anies") < place("Prabowo") && place("Prabowo") < place("Ganjar"));
@@ -102,7 +102,7 @@ fn options_stand_in_ballot_order_and_the_rest_is_escaped() {
 }
 
 #[test]
-fn no_page_names_another_host_or_needs_more_than_the_policy_allows() {
+fn pages_comply_with_the_content_security_policy() {
     let country = counted();
     let code = station_codes()[0];
     for path in ["/", "/ppwp/11", "/ppwp/1101011001", &format!("/tps/{code}")] {
@@ -118,7 +118,7 @@ fn no_page_names_another_host_or_needs_more_than_the_policy_allows() {
 }
 
 #[test]
-fn every_link_within_the_state_leads_to_a_page() {
+fn internal_links_lead_to_existing_pages() {
     let country = counted();
     let code = station_codes()[0];
     for path in
@@ -145,7 +145,7 @@ fn every_link_within_the_state_leads_to_a_page() {
 }
 
 #[test]
-fn what_is_not_there_has_no_page() {
+fn unknown_region_contest_or_station_has_no_page() {
     let country = counted();
     for path in ["/ppwp/98", "/pdpr/0", "/tps/1101011001999", "/tps/1101011001001/pdpr", "/ppwp/1101011003"] {
         assert_eq!(page_with(&country, path, false), None, "{path}");
@@ -153,14 +153,14 @@ fn what_is_not_there_has_no_page() {
 }
 
 #[test]
-fn old_data_is_marked() {
+fn stale_page_shows_a_warning() {
     let country = counted();
     assert!(!page(&country, "/").contains("Data tertunda"));
     assert!(page_with(&country, "/", true).unwrap().contains("Data tertunda"));
 }
 
 #[test]
-fn a_village_shows_the_state_of_its_stations() {
+fn village_page_shows_the_state_of_each_station() {
     let country = counted();
     country.hold(station("1101011001001"), 1);
     let shown = text(&page(&country, "/ppwp/1101011001"));
@@ -172,7 +172,7 @@ fn a_village_shows_the_state_of_its_stations() {
 }
 
 #[test]
-fn a_form_is_laid_out_as_on_paper_with_its_history() {
+fn form_page_shows_paper_layout_and_history() {
     let country = counted();
     let code: StationCode = station("1101011001001");
     let mut wrong = form([103, 41, 29]);
@@ -210,7 +210,7 @@ fn a_form_is_laid_out_as_on_paper_with_its_history() {
 }
 
 #[test]
-fn a_station_without_a_form_says_so() {
+fn station_without_a_form_shows_not_reported() {
     let shown = text(&page(&counted(), "/tps/1101011001002"));
     assert!(shown.contains("Belum masuk Formulir TPS ini belum diterima."), "{shown}");
     assert!(shown.contains("revisi 0"), "{shown}");
@@ -234,7 +234,7 @@ async fn ask(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, Stri
 }
 
 #[tokio::test]
-async fn the_routes_serve_the_same_pages_without_a_publisher() {
+async fn routes_serve_the_same_pages_without_a_publisher() {
     let country = counted();
     let (status, tag, shown) = ask(&country, "/ppwp/11", "").await;
     assert_eq!((status, shown), (StatusCode::OK, page(&country, "/ppwp/11")));
@@ -247,7 +247,7 @@ async fn the_routes_serve_the_same_pages_without_a_publisher() {
 }
 
 #[test]
-fn whoever_found_a_mistake_is_sent_to_the_link_that_a_form_has() {
+fn about_page_quotes_the_complaint_link_label() {
     const WAY: &str = "Laporkan kesalahan pada formulir ini";
     let country = counted();
     assert!(page(&country, "/tentang").contains(WAY));
@@ -255,7 +255,7 @@ fn whoever_found_a_mistake_is_sent_to_the_link_that_a_form_has() {
 }
 
 #[tokio::test]
-async fn every_file_a_page_names_is_served() {
+async fn assets_of_the_home_page_are_served() {
     let country = counted();
     let shown = page(&country, "/");
     let files = shown.split('"').filter(|text| text.starts_with("/aset/"));
@@ -269,7 +269,7 @@ async fn every_file_a_page_names_is_served() {
 }
 
 #[tokio::test]
-async fn without_a_log_the_proof_pages_say_so() {
+async fn proof_pages_explain_a_missing_transparency_log() {
     let (country, proof) = (counted(), "/tps/1101011001001/ppwp/periksa");
     assert!(page(&country, "/tps/1101011001001").contains(&format!("href=\"{proof}\"")));
     assert!(page(&country, "/tentang").contains("href=\"/periksa\""));
@@ -285,7 +285,7 @@ async fn without_a_log_the_proof_pages_say_so() {
 }
 
 #[tokio::test]
-async fn ten_sentences_say_what_is_proved() {
+async fn verify_page_explains_the_proof_in_ten_sentences() {
     let (_, _, shown) = ask(&counted(), "/periksa", "").await;
     let (before, after) = shown.split_once("id=\"sepuluh\"").unwrap();
     assert!(before.contains("belum punya catatan publik"), "without a log, the warning comes first: {shown}");
@@ -294,7 +294,7 @@ async fn ten_sentences_say_what_is_proved() {
 }
 
 #[tokio::test]
-async fn the_status_page_shows_members_leader_and_lag() {
+async fn status_page_shows_members_leader_and_lag() {
     let (status, _, shown) = ask(&counted(), "/status", "").await;
     let shown = text(&shown);
     assert_eq!(status, StatusCode::OK);
@@ -306,7 +306,7 @@ async fn the_status_page_shows_members_leader_and_lag() {
 }
 
 #[tokio::test]
-async fn the_code_of_a_receipt_is_compared_with_its_revision() {
+async fn receipt_page_checks_the_code_against_its_revision() {
     let (country, code) = (Country::new(), station_codes()[0]);
     country.report(code, form([100, 40, 27]));
     let digest = country.local().unwrap().tally(&ppwp(), code).unwrap().unwrap().digest;

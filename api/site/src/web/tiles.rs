@@ -187,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_province_of_2024_has_one_place_of_its_own() {
+    fn every_province_of_2024_has_its_own_tile() {
         let codes: BTreeSet<&str> = PLACES.iter().map(|(code, ..)| *code).collect();
         let names: BTreeSet<&str> = PLACES.iter().map(|(_, names, ..)| *names).collect();
         let places: BTreeSet<(u32, u32)> = PLACES.iter().map(|(_, _, column, row)| (*column, *row)).collect();

@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lead_that_changes_sides_crosses_zero() {
+    fn chart_axis_spans_zero_when_the_lead_changes() {
         let points = [1_000, 2_000, 5_000].map(|time| Point { at: LogTime(time), ..Point::default() });
         let chart = chart(String::new(), &points, vec![(None, vec![-1_000, 0, 3_000])]);
         assert_eq!(chart.lines[0].points, "0,10000 2500,7500 10000,0");

@@ -54,14 +54,14 @@ fn with(catalogue: &str, more: &[Vec<u8>]) -> Vec<u8> {
 }
 
 #[test]
-fn a_plain_scan_is_taken() {
+fn plain_pdf_is_accepted() {
     assert_eq!(inspect(&with("", &[])), Ok(()));
     let harmless = stream("/Type /ObjStm /N 1 /First 4 /Filter /FlateDecode", &packed(b"9 0 <</Lang (id)>>"));
     assert_eq!(inspect(&with("/Lang (id)", &[harmless])), Ok(()));
 }
 
 #[test]
-fn whatever_does_something_is_refused() {
+fn pdf_with_active_content_is_refused() {
     for catalogue in [
         "/OpenAction <</S /JavaScript /JS (app.alert(1))>>",
         "/OpenAction 5 0 R",
@@ -81,7 +81,7 @@ fn whatever_does_something_is_refused() {
 }
 
 #[test]
-fn packed_objects_are_looked_into() {
+fn script_in_an_object_stream_is_refused() {
     // Padded so that Flate compresses it. Short input is stored verbatim, and the raw scan would find it.
     let script = [&b"9 0 <</S /J#61vaScript /JS (app.alert(1))>>"[..], &[b' '; 500]].concat();
     let object = |dictionary: &str, data: &[u8]| with("", &[stream(dictionary, data)]);
@@ -103,13 +103,13 @@ fn packed_objects_are_looked_into() {
 }
 
 #[test]
-fn what_is_locked_is_refused() {
+fn encrypted_pdf_is_refused() {
     let objects = [b"<</Type /Catalog>>".to_vec(), b"<</Filter /Standard /V 1>>".to_vec()];
     assert_eq!(inspect(&document(&objects, "/Encrypt 2 0 R")), Err(DocumentFault::Opaque));
 }
 
 #[test]
-fn bombs_and_crowds_are_refused() {
+fn pdf_over_size_or_count_limits_is_refused() {
     let bomb = packed(&vec![b' '; 9 * 1024 * 1024]);
     let objects = stream("/Type /ObjStm /N 1 /First 4 /Filter /FlateDecode", &bomb);
     assert_eq!(inspect(&with("", &[objects])), Err(DocumentFault::Excessive));
@@ -130,7 +130,7 @@ fn bombs_and_crowds_are_refused() {
 }
 
 #[test]
-fn what_is_no_document_is_refused() {
+fn malformed_pdf_is_refused_as_unreadable() {
     for bytes in
         [&b"%PDF-1.7"[..], b"%PDF-1.7\n1 0 obj <<>> stream", b"%PDF-\xff\xff\xff", b"%PDF-1.4\n((((((("]
     {

@@ -173,25 +173,25 @@ mod tests {
     }
 
     #[test]
-    fn names_are_what_they_mean() {
+    fn hex_escapes_in_names_are_decoded() {
         assert_eq!(names(b"/S/Java#53cript /J#53(x)/#4a#53<</A>>"), ["S", "JavaScript", "JS", "JS", "A"]);
         assert_eq!(names(b"/a#zz /#/b"), ["a#zz", "#", "b"]);
     }
 
     #[test]
-    fn strings_and_comments_hold_no_names() {
+    fn tokenizer_skips_names_in_strings_and_comments() {
         assert_eq!(names(b"(a (/no) \\) /no) /yes % /no\n/too <2f6e6f> /end"), ["yes", "too", "end"]);
     }
 
     #[test]
-    fn a_stream_begins_behind_its_line() {
+    fn stream_data_starts_after_the_line_break() {
         let bytes = b"1 0 obj <</L 3>> stream\r\nabc endstream";
         let places: Vec<Word> = Words::of(bytes).collect();
         assert!(places.contains(&Word::Object) && places.contains(&Word::Stream(25)), "{places:?}");
     }
 
     #[test]
-    fn any_bytes_have_an_end() {
+    fn tokenizer_terminates_on_truncated_input() {
         for bytes in [&b"((((("[..], b"<", b"/", b"%", b"\\", b")", b"stream", b"<<<<>>", b"(\\"] {
             assert!(Words::of(bytes).count() <= bytes.len());
         }

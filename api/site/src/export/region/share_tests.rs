@@ -118,7 +118,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, rng_seed: RngSeed::Fixed(49), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_share_is_above_the_whole_unless_a_single_form_says_so(
+    fn share_exceeds_100_percent_only_if_a_form_does(
         steps in prop::collection::vec((0..14_u8, 0..STATIONS, [0..90_u32, 0..90, 0..90], any::<u8>()), 10..30),
     ) {
         let country = Country::new();
@@ -135,7 +135,7 @@ proptest! {
 }
 
 #[test]
-fn a_form_without_a_voter_list_is_left_out_of_the_turnout() {
+fn turnout_share_excludes_forms_without_a_voter_list() {
     let (country, stations) = (Country::new(), station_codes());
     country.report(stations[0], form([100, 60, 45]));
     country.report(stations[1], Form { registered: None, ..form([90, 70, 45]) });

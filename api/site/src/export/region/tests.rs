@@ -39,7 +39,7 @@ pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool
 }
 
 #[test]
-fn names_of_files_are_read_strictly() {
+fn export_file_names_are_parsed_strictly() {
     let region = RegionCode::parse("3175").unwrap();
     for (name, format) in [
         ("3175.csv", Format::Csv),
@@ -56,7 +56,7 @@ fn names_of_files_are_read_strictly() {
 }
 
 #[test]
-fn a_comma_file_has_a_row_for_every_station_and_adds_up() {
+fn csv_station_rows_sum_to_the_region_totals() {
     let country = country();
     let bytes = file(&country, "0", Format::Csv, false);
     assert!(bytes.windows(2).any(|pair| pair == b"\r\n"));
@@ -84,7 +84,7 @@ fn a_comma_file_has_a_row_for_every_station_and_adds_up() {
 }
 
 #[test]
-fn every_table_of_results_is_read_back_with_the_same_numbers() {
+fn all_table_formats_read_back_the_same_numbers() {
     let country = country();
     let shape = api_contract::loading::boxes::shape(
         &country.local().unwrap().contest(&ppwp()).unwrap().unwrap().options,
@@ -116,7 +116,7 @@ fn every_table_of_results_is_read_back_with_the_same_numbers() {
 }
 
 #[test]
-fn a_packed_file_is_the_same_file() {
+fn gzipped_export_decompresses_to_the_plain_file() {
     let country = country();
     for format in [Format::Csv, Format::Json, Format::Cdf] {
         let packed = file(&country, "0", format, true);
@@ -128,7 +128,7 @@ fn a_packed_file_is_the_same_file() {
 }
 
 #[test]
-fn a_json_file_holds_whole_forms() {
+fn json_export_lists_stations_with_their_forms() {
     let file: Value = serde_json::from_slice(&file(&country(), "11", Format::Json, false)).unwrap();
     let stations = file["stations"].as_array().unwrap();
     assert_eq!(stations.len(), 6);
@@ -139,7 +139,7 @@ fn a_json_file_holds_whole_forms() {
 }
 
 #[test]
-fn a_region_without_forms_has_files_too() {
+fn region_without_forms_still_exports() {
     let country = Country::new();
     for (_, format) in ["csv", "xlsx", "pdf", "json", "cdf.json"]
         .map(|ending| Format::parse(&format!("0.{ending}")).unwrap())
@@ -149,7 +149,7 @@ fn a_region_without_forms_has_files_too() {
 }
 
 #[test]
-fn a_workbook_is_a_zip_and_a_document_has_the_candidates_and_all_children() {
+fn xlsx_is_a_zip_and_pdf_lists_candidates_and_regions() {
     let country = country();
     assert!(file(&country, "0", Format::Xlsx, false).starts_with(b"PK"));
     let bytes = file(&country, "0", Format::Pdf, false);
@@ -164,7 +164,7 @@ fn a_workbook_is_a_zip_and_a_document_has_the_candidates_and_all_children() {
 }
 
 #[test]
-fn a_document_has_every_option_of_a_long_ballot() {
+fn pdf_has_every_option_of_a_long_ballot() {
     const PARTIES: u32 = 9;
     const CANDIDATES: u32 = 3;
     let country = country();
@@ -216,7 +216,7 @@ fn a_document_has_every_option_of_a_long_ballot() {
 }
 
 #[test]
-fn a_report_in_the_common_data_format_counts_what_the_page_counts() {
+fn cdf_child_counts_sum_to_the_region_count() {
     let report: Value = serde_json::from_slice(&file(&country(), "0", Format::Cdf, false)).unwrap();
     assert_eq!(report["@type"], "ElectionResults.ElectionReport");
     assert_eq!(report["Status"], "unofficial-partial");

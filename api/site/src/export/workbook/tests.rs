@@ -24,7 +24,7 @@ fn sheet_of(archive: &[u8]) -> String {
 }
 
 #[test]
-fn a_report_has_its_cells_where_they_belong() {
+fn workbook_cells_have_expected_positions_and_styles() {
     let column = |name: &str, numeric| Column { name: name.to_owned(), numeric };
     let sheet = Sheet {
         title: "A & B".to_owned(),
@@ -54,7 +54,7 @@ fn columns_are_lettered_as_in_a_spreadsheet() {
 }
 
 #[test]
-fn a_large_province_goes_out_as_it_is_written() {
+fn large_workbook_streams_with_a_bounded_buffer() {
     const ROWS: usize = 140_000;
     const WAITING_BYTES_MAX: usize = 128 * 1024;
     let mut book = Workbook::begin(1, &[]).unwrap();
@@ -73,7 +73,7 @@ fn a_large_province_goes_out_as_it_is_written() {
 }
 
 #[test]
-fn text_that_looks_like_an_escape_stays_text() {
+fn text_resembling_an_ooxml_escape_is_escaped() {
     let mut xml = String::new();
     put_text(&mut xml, ("A", 1), "", "a_b_x0041_").unwrap();
     assert!(xml.contains("<t>a_b_x005F_x0041_</t>"), "{xml}");

@@ -48,7 +48,7 @@ fn refused(seen: &FrontResponse, status: u16, code: &str) {
 }
 
 #[tokio::test]
-async fn one_address_has_a_share_of_those_who_wait_for_new_pages() {
+async fn waiting_renders_are_limited_per_address() {
     let stage = rendered();
     let busy = stage.publisher.demand.occupy();
     let waiting = stage.wait_from(1, SHARE).await;
@@ -63,7 +63,7 @@ async fn one_address_has_a_share_of_those_who_wait_for_new_pages() {
 }
 
 #[tokio::test]
-async fn what_is_shed_is_not_asked_for_elsewhere() {
+async fn full_render_queue_returns_503_without_reading_state() {
     let stage = rendered();
     let busy = stage.publisher.demand.fill_queue();
     let views = stage.country.views();
@@ -76,7 +76,7 @@ async fn what_is_shed_is_not_asked_for_elsewhere() {
 }
 
 #[tokio::test]
-async fn a_dead_link_costs_one_look_a_round() {
+async fn missing_path_is_looked_up_once_per_round() {
     let stage = rendered();
     for path in ["/api/v1/results/ppwp/98", "/pemilu/hhcw/ppwp/98.json"] {
         let views = stage.country.views();

@@ -26,7 +26,7 @@ impl Stage {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_is_in_the_next_round_though_the_pace_changes_with_it() {
+async fn changed_results_render_before_poll_interval_updates() {
     const OTHER: &str = "/api/v1/results/ppwp/12";
     let stage = rendered();
     stage.publisher.round().unwrap();
@@ -48,7 +48,7 @@ async fn a_change_is_in_the_next_round_though_the_pace_changes_with_it() {
 }
 
 #[tokio::test]
-async fn what_a_round_has_no_time_for_says_of_which_state_it_is_until_it_is_made() {
+async fn deferred_page_reports_its_old_index_until_rendered() {
     let stage = rendered();
     stage.publisher.round().unwrap();
     let before = stage.country.freshness().index.to_string();
@@ -76,7 +76,7 @@ async fn what_a_round_has_no_time_for_says_of_which_state_it_is_until_it_is_made
 }
 
 #[tokio::test]
-async fn a_page_that_waits_to_be_made_does_not_go_back_in_time() {
+async fn deferred_page_index_never_decreases() {
     let stage = rendered();
     stage.publisher.round().unwrap();
     stage.country.report(station("1201011001002"), form([90, 30, 20]));
@@ -90,7 +90,7 @@ async fn a_page_that_waits_to_be_made_does_not_go_back_in_time() {
 }
 
 #[tokio::test]
-async fn what_nobody_reads_is_dropped_when_it_changes_but_for_the_top() {
+async fn change_evicts_unread_pages_except_top_pages() {
     let stage = rendered();
     let top = stage.publisher.kept().0;
     let form_page = format!("/tps/{CHANGED}");
@@ -112,7 +112,7 @@ async fn what_nobody_reads_is_dropped_when_it_changes_but_for_the_top() {
 }
 
 #[tokio::test]
-async fn memory_is_bounded_and_the_page_not_read_for_longest_leaves_first() {
+async fn shrink_evicts_least_recently_read_pages_first() {
     let stage = rendered();
     stage.publisher.round().unwrap();
     stage.get("/ppwp/73").await;

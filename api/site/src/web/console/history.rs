@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_current_node_of_a_live_rollout_is_lost_by_plan() {
+    fn outage_is_planned_only_for_the_current_rollout_node() {
         let (history, mut cluster) = (History::default(), cluster_status());
         let mut observe = |at_s: u64, reachable| {
             cluster.nodes[2].reachable = reachable;

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forms_are_accepted_only_with_a_majority_a_leader_and_disk_space() {
+    fn accepting_forms_needs_majority_leader_and_disk_space() {
         let mut cluster = cluster_status();
         assert_eq!(Standing::of(&cluster, 50), Standing::Accepting { spare: 0 });
         cluster.nodes[2].reachable = true;

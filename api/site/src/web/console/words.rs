@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_browser_chooses_the_language() {
+    fn accept_language_selects_the_console_language() {
         for (header, is_english) in [
             ("", false),
             ("id-ID,id;q=0.9,en;q=0.8", false),

@@ -20,7 +20,7 @@ async fn ask(path: &str, header: (&str, &str)) -> (StatusCode, HeaderMap, Vec<u8
 }
 
 #[tokio::test]
-async fn the_page_names_only_files_that_are_served() {
+async fn entry_page_references_only_served_files() {
     let (status, headers, body) = ask("/entri/", ("accept", "*/*")).await;
     assert_eq!((status, &headers["cache-control"]), (StatusCode::OK, &"no-cache".parse().unwrap()));
     let policy = headers["content-security-policy"].to_str().unwrap();
@@ -37,7 +37,7 @@ async fn the_page_names_only_files_that_are_served() {
 }
 
 #[tokio::test]
-async fn the_worker_keeps_what_runs_and_is_asked_for_anew() {
+async fn service_worker_lists_first_load_files_and_is_revalidated() {
     let (_, headers, body) = ask("/entri/sw.js", ("accept", "*/*")).await;
     assert_eq!(headers["cache-control"], "no-cache");
     let worker = String::from_utf8(body).unwrap();
@@ -50,7 +50,7 @@ async fn the_worker_keeps_what_runs_and_is_asked_for_anew() {
 }
 
 #[tokio::test]
-async fn what_did_not_change_is_not_sent_again() {
+async fn entry_page_returns_304_for_a_matching_etag() {
     SHIPPED.compress();
     let (_, headers, _) = ask("/entri/", ("accept-encoding", "br")).await;
     assert_eq!(headers["content-encoding"], "br");
@@ -69,7 +69,7 @@ async fn files_of_another_release_and_other_paths_are_not_found() {
 }
 
 #[tokio::test]
-async fn a_first_visit_is_small() {
+async fn first_visit_fits_the_size_budget() {
     SHIPPED.compress();
     let mut paths = vec!["/entri/".to_owned(), "/entri/sw.js".to_owned()];
     let first = SOURCES.iter().filter(|source| loads_first(source));
@@ -82,7 +82,7 @@ async fn a_first_visit_is_small() {
 }
 
 #[test]
-fn the_app_is_compressed_before_its_routes_exist() {
+fn building_the_routes_compresses_the_app() {
     drop(routes());
     let shipped = LazyLock::get(&SHIPPED).unwrap();
     assert!(shipped.page.is_compressed() && shipped.worker.is_compressed());
@@ -90,7 +90,7 @@ fn the_app_is_compressed_before_its_routes_exist() {
 }
 
 #[test]
-fn a_request_gets_gzip_instead_of_waiting_for_brotli() {
+fn request_gets_gzip_instead_of_waiting_for_brotli() {
     let mut request = HeaderMap::new();
     request.insert("accept-encoding", HeaderValue::from_static("gzip, br"));
     let encoding = |page: &Page| page.respond(&Method::GET, &request).headers()["content-encoding"].clone();
@@ -101,7 +101,7 @@ fn a_request_gets_gzip_instead_of_waiting_for_brotli() {
 }
 
 #[test]
-fn only_comments_are_left_out_of_scripts() {
+fn comment_stripping_keeps_code_and_line_numbers() {
     assert_eq!(without_comment_lines("// a\n  /** b */\nc();\n"), "\n\nc();\n");
     assert_eq!(without_comment_lines("/**\n * a\n */\n  b();\n"), "\n\n\nb();\n");
     for kept in ["/* a */ b(); /* c */\n", "a('//b');\n", "a(`\n// b\n`);\n"] {

@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_device_keeps_every_file_by_its_digest() {
+    fn kiosk_worker_lists_every_file_with_its_digest() {
         let shipped = ship();
         let worker = String::from_utf8(shipped.worker.body().to_vec()).unwrap();
         assert!(!worker.contains("{{"), "{worker}");
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn every_file_of_the_folder_is_shipped_and_every_import_is_there() {
+    fn kiosk_bundle_has_every_source_file_and_import() {
         let names: Vec<&str> = files().into_iter().map(|(name, ..)| name).collect();
         // Read at run time: clones share the target directory, so another one may have compiled this test.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();

@@ -87,7 +87,7 @@ async fn pass(seconds: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_file_that_takes_long_comes_although_forms_come_in() {
+async fn slow_export_is_served_while_forms_keep_arriving() {
     let node = Node::new(40, 1);
     assert_eq!(node.ask(0).await, Err(Failure::NotYet));
     pass(20).await;
@@ -103,7 +103,7 @@ async fn a_file_that_takes_long_comes_although_forms_come_in() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_file_that_is_made_in_time_is_of_now() {
+async fn fast_export_is_regenerated_after_a_form_or_expiry() {
     let node = Node::new(1, 1);
     for index in 1..4 {
         node.form();
@@ -116,7 +116,7 @@ async fn a_file_that_is_made_in_time_is_of_now() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_index_that_is_asked_for_has_been_reached() {
+async fn export_is_never_older_than_the_requested_index() {
     for takes_s in [1, 40] {
         let node = Node::new(takes_s, 1);
         drop(node.file(0).await);
@@ -135,7 +135,7 @@ async fn an_index_that_is_asked_for_has_been_reached() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn files_that_are_still_read_have_a_bound() {
+async fn open_downloads_count_against_the_disk_budget() {
     let node = Node::new(1, KEPT_BYTES_MAX);
     let first = node.file(0).await.unwrap();
     node.form();
@@ -151,7 +151,7 @@ async fn files_that_are_still_read_have_a_bound() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_asks_while_others_have_files_made_gets_the_one_before() {
+async fn busy_generator_falls_back_to_the_previous_file() {
     let node = Node::new(1, 1);
     assert_eq!(node.ask(0).await, Ok(0));
     node.form();
