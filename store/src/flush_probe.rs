@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_takes_some_time_and_leaves_nothing() {
+    fn probe_measures_flush_and_removes_its_file() {
         let directory = tempfile::tempdir().unwrap();
         assert!(slowest_flush(directory.path(), Duration::ZERO).unwrap().unwrap() > Duration::ZERO);
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 0);
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_not_measured() {
+    fn probe_write_on_full_disk_fails_with_storage_full() {
         // On Linux, every write to this file fails with "no space".
         assert_eq!(
             measure(Path::new("/dev/full"), Duration::ZERO).unwrap_err().kind(),

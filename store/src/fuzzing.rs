@@ -163,17 +163,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kept_rows_break_nothing() {
+    fn row_fuzz_corpus_replays_cleanly() {
         replay("store_rows", rows);
     }
 
     #[test]
-    fn kept_records_break_nothing() {
+    fn record_fuzz_corpus_replays_cleanly() {
         replay("store_records", records);
     }
 
     #[test]
-    fn kept_proposals_break_nothing() {
+    fn proposal_fuzz_corpus_replays_cleanly() {
         replay("store_proposals", proposals);
     }
 }

@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_read_back_and_sort_as_the_vocabulary_does() {
+    fn row_keys_round_trip_and_sort_in_enum_order() {
         let encoded: Vec<Vec<u8>> = samples().iter().map(row).collect();
         assert!(encoded.is_sorted());
         for (key, bytes) in samples().iter().zip(&encoded) {
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_sort_as_numbers() {
+    fn index_keys_round_trip_and_sort_numerically() {
         assert!(entry(255) < entry(256));
         assert!(entry(u64::MAX).as_slice() < ENTRIES_END.as_slice());
         assert_eq!(entry_index(&entry(77)), Some(77));

@@ -56,7 +56,7 @@ mod tests {
     use crate::engine::memory_disk::MemoryDisk;
 
     #[test]
-    fn the_reserve_goes_when_the_disk_is_full() {
+    fn reserve_is_released_when_disk_is_full() {
         let disk = MemoryDisk::new();
         let space = Space { free_bytes: 1 << 30, total_bytes: 10 << 30 };
         disk.set_space(space);

@@ -58,7 +58,7 @@ fn entries() -> [LogEntry; 3] {
 }
 
 #[test]
-fn meta_frames_are_what_they_were() {
+fn meta_frames_match_golden_bytes() {
     let frames = [
         encode_identity(&identity()),
         encode_log_id(&ID),
@@ -87,7 +87,7 @@ fn meta_frames_are_what_they_were() {
 }
 
 #[test]
-fn meta_frames_are_read_back() {
+fn meta_frames_round_trip() {
     assert_eq!(decode_identity(&encode_identity(&identity())), Ok(identity()));
     assert_eq!(decode_log_id(&encode_log_id(&ID)), Ok(ID));
     assert_eq!(decode_vote(&encode_vote(&VOTE)), Ok(VOTE));
@@ -99,7 +99,7 @@ fn meta_frames_are_read_back() {
 }
 
 #[test]
-fn entries_are_what_they_were() {
+fn entries_match_golden_bytes() {
     let golden = [
         "31592a9089010000000000000007",
         "312f1250120200000000000000076672616d65",
@@ -109,7 +109,7 @@ fn entries_are_what_they_were() {
 }
 
 #[test]
-fn entries_are_read_back_under_their_own_index_only() {
+fn entry_decodes_only_under_its_own_index() {
     for entry in entries() {
         let value = Bytes::from(encode_entry(&entry));
         assert_eq!(decode_entry(entry.id.index, &value), Ok(entry.clone()));
@@ -118,7 +118,7 @@ fn entries_are_read_back_under_their_own_index_only() {
 }
 
 #[test]
-fn a_flipped_bit_is_never_read() {
+fn entry_with_flipped_bit_fails_to_decode() {
     for entry in entries() {
         let value = encode_entry(&entry);
         for bit in 0..value.len() * 8 {
@@ -152,7 +152,7 @@ fn group() -> Vec<u8> {
 }
 
 #[test]
-fn a_group_is_what_it_was() {
+fn group_matches_golden_bytes() {
     let golden = concat!(
         "320df717e300010000000000090000000000000055000000000000006c854fc9c4",
         "00000000000003e80000000e31592a9089010000000000000007",
@@ -170,7 +170,7 @@ fn a_group_is_what_it_was() {
 }
 
 #[test]
-fn a_group_is_read_only_whole_and_in_its_own_segment() {
+fn group_decodes_only_intact_in_its_own_segment() {
     let whole = group();
     assert_eq!(decode_group(salt(5), &whole), Ok(None));
     let shifted = [&[0], &*whole].concat();

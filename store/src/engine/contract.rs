@@ -33,7 +33,7 @@ fn batch(puts: &[(&[u8], &[u8])]) -> Batch {
 }
 
 /// Reads, scans both ways, batches in order, range deletes.
-fn reads_what_was_written<D: Disk>(disk: &D, purpose: Purpose) {
+fn gets_and_scans_return_written_rows<D: Disk>(disk: &D, purpose: Purpose) {
     let engine = disk.open("database", purpose, OpenMode::Create).unwrap();
     assert_eq!(engine.get(b"a").unwrap(), None);
     engine.write(&batch(&[(b"a", b"1"), (b"b", b"2"), (b"c", b"3"), (b"d", b"4")])).unwrap();
@@ -57,7 +57,7 @@ fn reads_what_was_written<D: Disk>(disk: &D, purpose: Purpose) {
 }
 
 /// A snapshot stays as it was, through overwrites, deletes and its database's other handles being dropped.
-fn snapshots_do_not_move<D: Disk>(disk: &D) {
+fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1"), (b"b", b"2")])).unwrap();
     let first = engine.snapshot();
@@ -77,7 +77,7 @@ fn snapshots_do_not_move<D: Disk>(disk: &D) {
 }
 
 /// Durable writes survive a reopen, and the sequence does not fall behind them.
-fn durable_rows_survive<D: Disk>(disk: &D, purpose: Purpose) {
+fn durable_rows_survive_reopen<D: Disk>(disk: &D, purpose: Purpose) {
     let engine = disk.open("database", purpose, OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1")])).unwrap();
     match purpose {
@@ -129,7 +129,7 @@ fn ranges_equal_single_scans<D: Disk>(disk: &D) {
 }
 
 /// A checkpoint holds all earlier writes, flushed or not, and no later ones.
-fn checkpoints_are_complete<D: Disk>(disk: &D) {
+fn checkpoint_holds_exactly_the_earlier_writes<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1")])).unwrap();
     disk.make_directory("copies").unwrap();
@@ -140,7 +140,7 @@ fn checkpoints_are_complete<D: Disk>(disk: &D) {
 }
 
 /// Files: whole replacement, parts, renaming, copying, removal.
-fn files_are_kept<D: Disk>(disk: &D) {
+fn file_operations_follow_disk_contract<D: Disk>(disk: &D) {
     disk.write_whole("one", b"first").unwrap();
     disk.write_whole("one", b"second").unwrap();
     assert_eq!(disk.read("one").unwrap().as_deref(), Some(b"second".as_slice()));
@@ -184,7 +184,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 /// Any history reads as that of an ordered map, now and at each snapshot.
-fn equals_a_map<D: Disk>(disk: &D, steps: &[Step]) {
+fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let mut model: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
     let mut moments = Vec::new();
@@ -220,24 +220,24 @@ macro_rules! contract {
             use super::*;
 
             #[test]
-            fn reads_what_was_written() {
+            fn gets_and_scans_return_written_rows() {
                 for purpose in [Purpose::Log, Purpose::State] {
                     let fresh = $fresh;
-                    super::reads_what_was_written(&fresh.0, purpose);
+                    super::gets_and_scans_return_written_rows(&fresh.0, purpose);
                 }
             }
 
             #[test]
-            fn snapshots_do_not_move() {
+            fn snapshots_ignore_later_writes() {
                 let fresh = $fresh;
-                super::snapshots_do_not_move(&fresh.0);
+                super::snapshots_ignore_later_writes(&fresh.0);
             }
 
             #[test]
-            fn durable_rows_survive() {
+            fn durable_rows_survive_reopen() {
                 for purpose in [Purpose::Log, Purpose::State] {
                     let (disk, _directory) = $fresh;
-                    super::durable_rows_survive(&disk, purpose);
+                    super::durable_rows_survive_reopen(&disk, purpose);
                 }
             }
 
@@ -254,23 +254,23 @@ macro_rules! contract {
             }
 
             #[test]
-            fn checkpoints_are_complete() {
+            fn checkpoint_holds_exactly_the_earlier_writes() {
                 let fresh = $fresh;
-                super::checkpoints_are_complete(&fresh.0);
+                super::checkpoint_holds_exactly_the_earlier_writes(&fresh.0);
             }
 
             #[test]
-            fn files_are_kept() {
+            fn file_operations_follow_disk_contract() {
                 let (disk, _directory) = $fresh;
-                super::files_are_kept(&disk);
+                super::file_operations_follow_disk_contract(&disk);
             }
 
             proptest! {
                 #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
                 #[test]
-                fn equals_a_map(steps in proptest::collection::vec(step(), 0..60)) {
+                fn random_history_matches_ordered_map(steps in proptest::collection::vec(step(), 0..60)) {
                     let (disk, _directory) = $fresh;
-                    super::equals_a_map(&disk, &steps);
+                    super::random_history_matches_ordered_map(&disk, &steps);
                 }
             }
         }
@@ -285,7 +285,7 @@ contract!(rocks, {
 });
 
 #[test]
-fn memory_loses_what_was_not_durable() {
+fn memory_disk_crash_loses_unsynced_writes() {
     let disk = super::memory_disk::MemoryDisk::new();
     let engine = disk.open("database", Purpose::Log, OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1")])).unwrap();
@@ -318,7 +318,7 @@ fn link_left_by_a_crash_during_ingest_does_not_destroy_its_table() {
 
 #[cfg(feature = "rocks")]
 #[test]
-fn a_flush_waits_while_compaction_is_behind() {
+fn flush_waits_while_compaction_is_behind() {
     let directory = tempfile::tempdir().unwrap();
     let disk = super::rocks::RocksDisk::new(directory.path());
     let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();

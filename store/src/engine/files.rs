@@ -242,7 +242,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_failed_flush_is_recorded() {
+    fn failed_flush_is_recorded_but_missing_file_is_not() {
         let directory = tempfile::tempdir().unwrap();
         let files = Files::new(directory.path());
         files.write_whole("photo", b"bytes").unwrap();

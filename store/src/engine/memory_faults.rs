@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_keeps_the_first_of_what_was_not_flushed() {
+    fn crash_keeps_prefix_of_unsynced_writes() {
         let (disk, engine) = disk_with(None);
         engine.write(&put(b"a")).unwrap();
         engine.sync().unwrap();
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn planted_faults_do_what_they_say() {
+    fn injected_faults_lose_or_hide_writes() {
         let (disk, engine) = disk_with(Some(InjectedFault::LyingFlush(1)));
         for key in [b"a", b"b"] {
             engine.write(&put(key)).unwrap();

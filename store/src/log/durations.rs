@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_falls_into_the_first_class_that_holds_it() {
+    fn duration_counts_in_first_bucket_that_fits() {
         let durations = Durations::default();
         for us in [0, 250, 251, 10_000_000, 10_000_001] {
             durations.note(us);

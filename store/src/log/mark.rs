@@ -104,7 +104,7 @@ mod tests {
     use crate::MemoryDisk;
 
     #[test]
-    fn the_mark_of_segments_survives_a_release_that_writes_the_start_of_a_slot() {
+    fn segment_mark_survives_slot_write_by_older_release() {
         let (disk, sequence) = (MemoryDisk::new(), SEQUENCE_BEFORE_FIRST + 1);
         MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
         let slot = disk.read(MARK_FILE).unwrap().unwrap();

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_never_gets_a_row_of_another_index() {
+    fn cache_never_returns_row_of_another_index() {
         let (cache, key) = (RowCache::new(1), RowKey::Account(AccountId(1)));
         let read = |index| cache.get(&key, index).map(|slot| slot.stored_hash);
         cache.offer(&key, &slot(10), 3);
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_counts_while_its_cell_is_in_use() {
+    fn change_invalidates_locked_cache_cell() {
         let (cache, key) = (RowCache::new(1), RowKey::Ledger);
         cache.offer(&key, &slot(10), 1);
         let reader = cache.cells[0].content.lock().unwrap();

@@ -148,7 +148,7 @@ mod tests {
     use tally::region::StationCode;
 
     #[test]
-    fn a_regency_is_in_one_bucket_with_all_below_it() {
+    fn rows_of_one_regency_share_a_hash_bucket() {
         let contest = ContestId::parse("ppwp").unwrap();
         let station = StationCode::parse("3175091001087").unwrap();
         let region = |code: &str| RegionCode::parse(code).unwrap();
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn buckets_make_the_hash() {
+    fn bucket_sums_add_up_to_state_hash() {
         let mut sums = StateSums::default();
         sums.exchange(7, 0, u128::MAX);
         sums.exchange(9, 0, 3 << 64 | 5);

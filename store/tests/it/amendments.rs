@@ -112,7 +112,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, rng_seed: proptest::test_runner::RngSeed::Fixed(24), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_amendments_keep_sums_history_and_hash(
+    fn random_amendments_keep_state_invariants(
         rehearsed in any::<bool>(),
         steps in prop::collection::vec(prop::collection::vec(item(), 1..5), 10..40),
         round in 1..9_usize,
@@ -235,7 +235,7 @@ fn every_row() -> Vec<(RowKey, Row)> {
 }
 
 #[test]
-fn the_bytes_of_level_4_do_not_change() {
+fn level_4_frames_match_golden_bytes() {
     let (proposed, answers, rows) = (proposal(1, unkeyed(every_amendment())), every_obstacle(), every_row());
     let mut frames = vec![encode_proposal(&proposed).to_vec(), encode_answers(&answers).to_vec()];
     frames.extend(rows.iter().map(|(_, row)| encode_row(row)));
@@ -249,7 +249,7 @@ fn the_bytes_of_level_4_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_a_disqualification_and_an_unmarked_count_do_not_change() {
+fn disqualification_and_unmarked_count_match_golden_bytes() {
     let (option, mut unmarked) = (contest(0).options[0].id.clone(), submission(form([1, 2, 3], 0)));
     unmarked.count_kind = CountKind::Unmarked;
     let amendment =
@@ -269,7 +269,7 @@ fn the_bytes_of_a_disqualification_and_an_unmarked_count_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_photos_that_follow_do_not_change() {
+fn attach_command_matches_golden_bytes() {
     let (attachments, holders) = (vec![AttachmentId([7; 32])], vec![NodeId(1), NodeId(3)]);
     let command = FormStep::Attach { revision: 2, attachments, holders }.on(ppwp(), station(1));
     let proposed = proposal(1, unkeyed(vec![command]));

@@ -112,7 +112,7 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
 }
 
 #[test]
-fn a_restore_ends_sessions_and_sms_keys_when_asked() {
+fn restore_ends_sessions_on_request() {
     let (_disk, (_log, source)) = memory();
     apply(&source, 1, &founding());
     let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
@@ -133,20 +133,20 @@ fn a_restore_ends_sessions_and_sms_keys_when_asked() {
 }
 
 #[test]
-fn a_backup_becomes_a_new_cluster_in_memory() {
+fn backup_restores_as_new_cluster_in_memory() {
     let (_disk, (_log, source)) = memory();
     round_trip(&source, [MemoryDisk::new(), MemoryDisk::new(), MemoryDisk::new()]);
 }
 
 #[test]
-fn a_backup_becomes_a_new_cluster_on_disk() {
+fn backup_restores_as_new_cluster_on_disk() {
     let (_place, (_log, source)) = rocks();
     let place = tempfile::tempdir().unwrap();
     round_trip(&source, ["kept", "scratch", "target"].map(|name| RocksDisk::new(&place.path().join(name))));
 }
 
 #[test]
-fn a_cut_goes_on_where_it_was() {
+fn interrupted_backup_resumes_at_its_offset() {
     let (_disk, (_log, source)) = memory();
     apply(&source, 1, &founding());
     let kept = MemoryDisk::new();
@@ -168,7 +168,7 @@ fn a_cut_goes_on_where_it_was() {
 
 /// One byte of each file of a backup, flipped: found, and named.
 #[test]
-fn one_flipped_byte_is_found_in_any_file() {
+fn verification_names_backup_file_with_flipped_byte() {
     let (_place, (_log, source)) = rocks();
     apply(&source, 1, &founding());
     let place = tempfile::tempdir().unwrap();
@@ -244,7 +244,7 @@ fn outlived<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) 
 
 /// On disk only: the state of a node in memory has no files that could be taken over.
 #[test]
-fn a_survivor_goes_on_with_all_of_its_log() {
+fn recovery_applies_whole_log_of_survivor() {
     let place = tempfile::tempdir().unwrap();
     let disk = |name: &str| RocksDisk::new(&place.path().join(name));
     outlived(&disk("old"), &disk("new"), &IDENTITY, 4);
@@ -255,7 +255,7 @@ fn a_survivor_goes_on_with_all_of_its_log() {
 }
 
 #[test]
-fn two_backups_with_one_name_are_both_kept() {
+fn backups_with_same_id_are_both_kept() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let source = machine.build_backup().unwrap();
@@ -271,7 +271,7 @@ fn two_backups_with_one_name_are_both_kept() {
 }
 
 #[test]
-fn a_survivor_with_a_hole_in_its_log_says_so_and_offers_its_state() {
+fn survivor_with_log_gap_recovers_from_state_only() {
     let place = tempfile::tempdir().unwrap();
     let disk = RocksDisk::new(&place.path().join("old"));
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
@@ -300,7 +300,7 @@ fn a_survivor_with_a_hole_in_its_log_says_so_and_offers_its_state() {
 }
 
 #[test]
-fn a_deleted_file_of_an_open_log_is_named() {
+fn open_log_reports_deleted_file() {
     for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
         let place = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(place.path());

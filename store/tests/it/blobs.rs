@@ -112,18 +112,18 @@ fn life<D: Disk>(disk: &D) {
 }
 
 #[test]
-fn a_memory_disk_keeps_attachments() {
+fn attachment_lifecycle_works_in_memory() {
     life(&MemoryDisk::new());
 }
 
 #[test]
-fn a_directory_keeps_attachments() {
+fn attachment_lifecycle_works_on_disk() {
     let directory = tempfile::tempdir().unwrap();
     life(&RocksDisk::new(directory.path()));
 }
 
 #[test]
-fn too_much_is_refused_and_leaves_nothing() {
+fn oversized_or_mismatched_upload_leaves_no_file() {
     let disk = MemoryDisk::new();
     let blobs = Blobs::open(disk.clone()).unwrap();
     let mut writer = blobs.begin(1_000_000).unwrap();
@@ -146,7 +146,7 @@ fn flip(disk: &MemoryDisk, path: &str, place: u64) {
 }
 
 #[test]
-fn a_flipped_bit_anywhere_is_never_read() {
+fn attachment_with_flipped_bit_is_reported_as_damaged() {
     let disk = MemoryDisk::new();
     let blobs = Blobs::open(disk.clone()).unwrap();
     let bytes = content(3, 200_000);
@@ -282,7 +282,7 @@ fn stop_at_every_step(
 }
 
 #[test]
-fn a_crash_at_any_step_leaves_all_of_an_attachment_or_nothing() {
+fn attachment_operations_are_atomic_across_crashes() {
     let (bytes, other) = (content(1, 600_000), content(2, 1_000));
     let (id, other_id) = (id_of(&bytes), id_of(&other));
     let old = |disk: &MemoryDisk| {
@@ -333,7 +333,7 @@ fn a_crash_at_any_step_leaves_all_of_an_attachment_or_nothing() {
 }
 
 #[test]
-fn storing_and_reading_cost_the_same_among_many() {
+fn disk_operations_do_not_grow_with_attachment_count() {
     let disk = MemoryDisk::new();
     let left = Arc::new(AtomicU64::new(u64::MAX));
     let steps = Arc::new(AtomicU64::new(0));
@@ -355,7 +355,7 @@ fn storing_and_reading_cost_the_same_among_many() {
 }
 
 #[test]
-fn a_file_is_the_bytes_and_then_the_record() {
+fn attachment_file_holds_content_then_trailer() {
     let disk = MemoryDisk::new();
     let blobs = Blobs::open(disk.clone()).unwrap();
     let bytes = content(5, 70_000);

@@ -262,7 +262,7 @@ pub(crate) fn golden(name: &str, frames: &[impl AsRef<[u8]>]) {
 }
 
 #[test]
-fn proposals_are_as_they_were_released() {
+fn proposals_match_golden_bytes() {
     let frames: Vec<Bytes> = every_command().iter().map(encode_proposal).collect();
     golden("proposal-v1", &frames);
     for (frame, proposal) in frames.iter().zip(every_command()) {
@@ -271,14 +271,14 @@ fn proposals_are_as_they_were_released() {
 }
 
 #[test]
-fn answers_are_as_they_were_released() {
+fn answers_match_golden_bytes() {
     let frame = encode_answers(&every_answer());
     golden("answers-v1", std::slice::from_ref(&frame));
     assert_eq!(decode_answers(&frame).unwrap(), every_answer());
 }
 
 #[test]
-fn rows_are_as_they_were_released() {
+fn rows_match_golden_bytes() {
     let rows = every_row();
     let kinds: std::collections::BTreeSet<_> =
         rows.iter().map(|(_, row)| std::mem::discriminant(row)).map(|kind| format!("{kind:?}")).collect();
@@ -291,14 +291,14 @@ fn rows_are_as_they_were_released() {
 }
 
 #[test]
-fn manifests_are_as_they_were_released() {
+fn snapshot_manifest_matches_golden_bytes() {
     let frame = manifest().encode();
     golden("manifest-v1", std::slice::from_ref(&frame));
     assert_eq!(Manifest::decode(&frame).unwrap(), manifest());
 }
 
 #[test]
-fn manifests_of_backups_are_as_they_were_released() {
+fn backup_manifest_matches_golden_bytes() {
     let Manifest { id, meta, files } = manifest();
     let object = |file: ManifestFile| BackupObject {
         kind: ObjectKind::State,
@@ -339,14 +339,14 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_proposal_reads_back(all in proposals()) {
+    fn random_proposals_round_trip(all in proposals()) {
         for proposal in all {
             prop_assert_eq!(decode_proposal(&encode_proposal(&proposal)).unwrap(), proposal);
         }
     }
 
     #[test]
-    fn decoders_take_any_bytes(body in proptest::collection::vec(any::<u8>(), 0..300)) {
+    fn decoders_never_panic_on_random_bytes(body in proptest::collection::vec(any::<u8>(), 0..300)) {
         for format in [0x01, 0x11, 0x21, 0x51, 0x61, 0x77] {
             let frame = framed(format, &body);
             drop(decode_proposal(&frame));
@@ -359,7 +359,7 @@ proptest! {
     }
 
     #[test]
-    fn a_flipped_bit_is_found(place in any::<prop::sample::Index>(), bit in 0..8_u32, all in proposals()) {
+    fn proposal_with_flipped_bit_fails_to_decode(place in any::<prop::sample::Index>(), bit in 0..8_u32, all in proposals()) {
         let mut frame = encode_proposal(&all[0]).to_vec();
         let place = place.index(frame.len());
         frame[place] ^= 1 << bit;
@@ -367,7 +367,7 @@ proptest! {
     }
 
     #[test]
-    fn bytes_left_over_are_refused(all in proposals(), more in 1..5_usize) {
+    fn proposal_with_trailing_bytes_is_refused(all in proposals(), more in 1..5_usize) {
         let frame = encode_proposal(&all[0]);
         let mut body = frame[5..].to_vec();
         body.resize(body.len() + more, 0);
@@ -376,7 +376,7 @@ proptest! {
 }
 
 #[test]
-fn a_length_beyond_the_limit_is_refused_before_it_is_allocated() {
+fn oversized_length_is_refused_before_allocation() {
     // A list of answers that says it has 2^60 of them.
     let mut body = vec![253];
     body.extend_from_slice(&(1_u64 << 60).to_le_bytes());

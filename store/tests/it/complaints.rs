@@ -121,7 +121,7 @@ fn golden(frames: &[Vec<u8>]) {
 }
 
 #[test]
-fn complaints_are_as_they_were_released() {
+fn complaints_match_golden_bytes() {
     let proposals =
         [by_the_public(9, complain(0)), proposal(9, vec![Item { request: None, command: answer(0) }])];
     let mut frames: Vec<Vec<u8>> =
@@ -171,7 +171,7 @@ fn a_region_shows_what_waits<E: Engine>(machine: &Machine<E>) {
 }
 
 #[test]
-fn a_region_shows_what_waits_on_both_engines() {
+fn open_complaints_are_paged_by_region_on_both_engines() {
     let (_disk, (_log, machine)) = memory();
     a_region_shows_what_waits(&machine);
     let (_rocks, (_log, machine)) = rocks();

@@ -49,7 +49,7 @@ fn at_every_step(
 }
 
 #[test]
-fn a_directory_is_made_whole_or_not_at_all() {
+fn interrupted_creation_never_opens_as_partial_data() {
     let steps = at_every_step(
         MemoryDisk::new,
         |disk| create_on(disk, &IDENTITY, driven()).map(drop),
@@ -111,7 +111,7 @@ fn old_or_new<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>, step: u6
 }
 
 #[test]
-fn an_installation_leaves_the_old_state_or_the_new_one() {
+fn snapshot_install_is_atomic_across_crashes() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     apply(&machine, 5, &reports(4));
@@ -169,7 +169,7 @@ fn live<D: Disk>(
 }
 
 #[test]
-fn a_log_and_its_state_fit_together_after_a_crash_anywhere() {
+fn log_and_state_stay_consistent_after_any_crash() {
     let raise = raise_level(90);
     let proposals: Vec<_> = founding().into_iter().chain(reports(8)).chain([raise]).collect();
     let all = entries(1, &proposals);
@@ -214,8 +214,8 @@ fn places(directory: &Path) -> (PathBuf, PathBuf) {
 
 /// The process that dies in the test below.
 #[test]
-#[ignore = "run by an_installation_survives_kills_on_a_real_disk, in a process of its own"]
-fn installs_until_it_dies() {
+#[ignore = "run by snapshot_install_survives_kills_on_real_disk, in a process of its own"]
+fn child_installs_snapshot_until_killed() {
     let directory = PathBuf::from(std::env::var_os(DIRECTORY).unwrap());
     let limit = std::env::var(LIMIT).unwrap().parse().unwrap();
     let (source, target) = places(&directory);
@@ -226,7 +226,7 @@ fn installs_until_it_dies() {
 }
 
 #[test]
-fn an_installation_survives_kills_on_a_real_disk() {
+fn snapshot_install_survives_kills_on_real_disk() {
     let place = tempfile::tempdir().unwrap();
     let (source, target) = places(place.path());
     {
@@ -240,7 +240,7 @@ fn an_installation_survives_kills_on_a_real_disk() {
         let disk = RocksDisk::new(&target);
         drop(create_on(&disk, &OTHER, driven()).unwrap());
         let child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "crashes::installs_until_it_dies", "--ignored"])
+            .args(["--exact", "crashes::child_installs_snapshot_until_killed", "--ignored"])
             .env(DIRECTORY, place.path())
             .env(LIMIT, limit.to_string())
             .stdout(Stdio::null())

@@ -208,7 +208,7 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
 }
 
 #[test]
-fn damage_is_named_or_does_no_harm() {
+fn damaged_file_is_reported_or_harmless() {
     let fixture = fixture();
     let mut paths = Vec::new();
     files(fixture.place.path(), Path::new(""), &mut paths);

@@ -14,7 +14,7 @@ fn refusal<D: Disk>(disk: &D, expected: Option<&ExpectedIdentity>) -> StoreError
 }
 
 #[test]
-fn nothing_is_made_by_opening() {
+fn opening_missing_directory_creates_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("data");
     assert!(matches!(refusal(&RocksDisk::new(&path), None), StoreError::Missing { .. }));
@@ -22,7 +22,7 @@ fn nothing_is_made_by_opening() {
 }
 
 #[test]
-fn data_is_made_once() {
+fn existing_directory_refuses_second_create_or_owner() {
     let directory = tempfile::tempdir().unwrap();
     let (log, machine) = store::create(directory.path(), &IDENTITY).unwrap();
     assert_eq!((log.identity(), machine.identity()), (IDENTITY, IDENTITY));
@@ -38,7 +38,7 @@ fn data_is_made_once() {
 }
 
 #[test]
-fn half_of_the_data_is_none() {
+fn directory_missing_one_database_is_refused() {
     for (missing, which) in [("log", "log"), ("state-000001", "state")] {
         let directory = tempfile::tempdir().unwrap();
         drop(store::create(directory.path(), &IDENTITY).unwrap());
@@ -51,7 +51,7 @@ fn half_of_the_data_is_none() {
 }
 
 #[test]
-fn other_data_is_refused() {
+fn data_with_wrong_identity_or_format_is_refused() {
     let (disk, opened) = memory();
     drop(opened);
     let other_cluster = refusal(&disk, Some(&ExpectedIdentity { cluster: [1; 16], node: 2 }));
@@ -65,7 +65,7 @@ fn other_data_is_refused() {
 }
 
 #[test]
-fn databases_of_two_nodes_do_not_mix() {
+fn databases_with_different_identities_are_refused() {
     let make = |identity: &Identity| {
         let directory = tempfile::tempdir().unwrap();
         drop(store::create(directory.path(), identity).unwrap());
@@ -78,7 +78,7 @@ fn databases_of_two_nodes_do_not_mix() {
 }
 
 #[test]
-fn an_interrupted_installation_leaves_the_old_state() {
+fn interrupted_snapshot_install_keeps_old_state() {
     let (disk, opened) = memory();
     drop(opened);
     // Renamed into place, but the pointer still names the old one.

@@ -5,7 +5,7 @@ use std::fs;
 use crate::world::IDENTITY;
 
 #[test]
-fn the_database_checks_and_compresses_as_its_crate_chooses() {
+fn rocksdb_build_has_hardware_crc_and_compression() {
     let directory = tempfile::tempdir().unwrap();
     drop(store::create(directory.path(), &IDENTITY).unwrap());
     let log = fs::read_to_string(directory.path().join("log/LOG")).unwrap();

@@ -101,7 +101,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, rng_seed: proptest::test_runner::RngSeed::Fixed(23), ..ProptestConfig::default() })]
 
     #[test]
-    fn an_election_is_the_sum_of_its_forms(rounds in prop::collection::vec(prop::collection::vec(command(), 1..8), 5..20)) {
+    fn election_totals_equal_recount_of_forms(rounds in prop::collection::vec(prop::collection::vec(command(), 1..8), 5..20)) {
         let (disk, (log, machine)) = memory();
         let mut proposals = founding();
         apply(&machine, 1, &proposals);
@@ -125,7 +125,7 @@ proptest! {
 }
 
 #[test]
-fn a_contest_keeps_its_identifier_and_two_parties_never_share_a_line() {
+fn catalog_resolves_party_and_election_id_collisions() {
     let (_, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let define = |index, contest| {

@@ -85,7 +85,7 @@ fn put(key: Vec<u8>, value: Vec<u8>) -> Batch {
 }
 
 #[test]
-fn a_whole_directory_is_called_whole_on_both_engines() {
+fn fsck_accepts_intact_directory_on_both_engines() {
     let (disk, opened) = memory();
     let (place, rocks) = rocks();
     let reports = [fsck_on(filled(&disk, opened)).unwrap(), fsck_on(filled(&place.disk, rocks)).unwrap()];
@@ -104,7 +104,7 @@ fn a_whole_directory_is_called_whole_on_both_engines() {
 }
 
 #[test]
-fn an_open_directory_is_refused() {
+fn fsck_refuses_open_directory() {
     let (disk, opened) = memory();
     assert!(matches!(fsck_on(&disk), Err(StoreError::Locked { .. })));
     drop(opened);
@@ -112,7 +112,7 @@ fn an_open_directory_is_refused() {
 }
 
 #[test]
-fn a_wrong_sum_is_named_with_its_region() {
+fn fsck_names_region_of_wrong_sum() {
     let (disk, opened) = memory();
     let report = after(filled(&disk, opened), |engine| {
         // The nation's sums are the first.
@@ -128,7 +128,7 @@ fn a_wrong_sum_is_named_with_its_region() {
 }
 
 #[test]
-fn a_form_that_is_not_what_its_history_says_is_named_with_its_station() {
+fn fsck_names_station_whose_form_contradicts_history() {
     let (disk, opened) = memory();
     let report = after(filled(&disk, opened), |engine| {
         let (key, value) = first(engine, 0x17);
@@ -143,7 +143,7 @@ fn a_form_that_is_not_what_its_history_says_is_named_with_its_station() {
 }
 
 #[test]
-fn a_lost_request_a_lost_account_and_a_lost_event_are_named() {
+fn fsck_reports_missing_request_account_or_event() {
     let lose = |family: u8| {
         let (disk, opened) = memory();
         after(filled(&disk, opened), |engine| {
@@ -159,7 +159,7 @@ fn a_lost_request_a_lost_account_and_a_lost_event_are_named() {
 }
 
 #[test]
-fn a_flipped_bit_in_a_row_is_found_by_fsck_and_by_the_scrubber() {
+fn fsck_and_scrub_find_flipped_bit_in_row() {
     let (place, opened) = rocks();
     let disk = &place.disk;
     let report = after(filled(disk, opened), |engine| {
@@ -183,7 +183,7 @@ fn a_flipped_bit_in_a_row_is_found_by_fsck_and_by_the_scrubber() {
 }
 
 #[test]
-fn a_scrubber_that_is_told_to_rest_for_good_says_nothing() {
+fn scrub_stopped_at_a_pause_reports_interruption() {
     let (_disk, (log, machine)) = memory();
     fill(&log, &machine);
     machine.flush().unwrap();
@@ -197,7 +197,7 @@ fn a_scrubber_that_is_told_to_rest_for_good_says_nothing() {
 }
 
 #[test]
-fn a_missing_and_a_flipped_log_entry_are_named() {
+fn fsck_names_missing_and_misplaced_log_entries() {
     let (disk, opened) = memory();
     let disk = filled(&disk, opened);
     {
@@ -218,7 +218,7 @@ fn a_missing_and_a_flipped_log_entry_are_named() {
 }
 
 #[test]
-fn a_changed_file_of_a_snapshot_is_named() {
+fn fsck_names_changed_snapshot_file() {
     let (place, opened) = rocks();
     let disk = filled(&place.disk, opened);
     let snapshot = disk.list("snapshots").unwrap().remove(0);

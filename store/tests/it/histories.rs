@@ -59,7 +59,7 @@ fn played(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<S
 }
 
 #[test]
-fn answers_and_hashes_are_the_recorded_ones_at_each_level() {
+fn answers_and_hashes_match_golden_digests_at_each_level() {
     let levels = (1..=tally::LEVEL_NEWEST).map(|level| played(level, StateMemory::default(), 4));
     let (digests, accepted): (Vec<_>, Vec<_>) = levels.unzip();
     assert_eq!(accepted.last().unwrap().len(), COMMAND_KINDS, "{:?}", accepted.last());

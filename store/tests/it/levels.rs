@@ -41,7 +41,7 @@ fn raised() -> (MemoryDisk, OpenStore<MemoryDisk>) {
 }
 
 #[test]
-fn a_level_that_is_not_known_is_not_applied() {
+fn raise_to_unknown_level_is_not_applied() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let proposals: Vec<_> = founding().into_iter().chain([raise_level(90)]).collect();
@@ -75,7 +75,7 @@ fn data_above_the_known_level_is_not_opened() {
 }
 
 #[test]
-fn data_from_before_the_oldest_level_is_not_opened_either() {
+fn data_below_the_oldest_level_is_not_opened() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     machine.apply(entries(1, &founding())).unwrap();
@@ -92,7 +92,7 @@ fn data_from_before_the_oldest_level_is_not_opened_either() {
 }
 
 #[test]
-fn a_snapshot_above_the_known_level_is_not_received() {
+fn snapshot_above_the_known_level_is_refused() {
     let (_disk, (_log, newest)) = raised();
     newest.build_snapshot().unwrap();
     let manifest = newest.current_snapshot().unwrap().manifest().clone();
@@ -103,7 +103,7 @@ fn a_snapshot_above_the_known_level_is_not_received() {
 /// Level 2 adds a command, an audit record and a row. They have their own golden file, so that those of level 1 stay as
 /// released.
 #[test]
-fn what_level_2_brought_is_as_it_was_released() {
+fn level_2_frames_match_golden_bytes() {
     let (node, release) = (NodeId(3), "0.2.0".to_owned());
     let command = Command::NoteStart { node, release: release.clone() };
     let proposed = proposal(1, vec![Item { request: None, command }]);
@@ -126,7 +126,7 @@ fn what_level_2_brought_is_as_it_was_released() {
 }
 
 #[test]
-fn the_bytes_of_level_3_do_not_change() {
+fn level_3_frames_match_golden_bytes() {
     let [election, contest] = ["pdpr", "pdpr-3101"].map(|id| ContestId::parse(id).unwrap());
     let plan = SeatPlan {
         election,
@@ -145,7 +145,7 @@ fn the_bytes_of_level_3_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_earlier_results_do_not_change() {
+fn earlier_results_match_golden_bytes() {
     let (contest, region) = (ContestId::parse("ppwp").unwrap(), RegionCode::parse("31").unwrap());
     let contestants = vec![Contestant { name: "A".to_owned(), votes: 3_066_137, number_now: Some(2) }];
     let result = EarlierResult { region, name: "2019".to_owned(), contestants };
@@ -162,7 +162,7 @@ fn the_bytes_of_earlier_results_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_forms_by_sms_do_not_change() {
+fn sms_principal_and_gateway_role_match_golden_bytes() {
     let gateway = tally::sample::account_definition("gerbang", tally::account::Role::SmsGateway, "0");
     let mut proposed =
         proposal(1, vec![Item { request: None, command: Command::DefineAccounts(vec![gateway]) }]);
@@ -174,7 +174,7 @@ fn the_bytes_of_forms_by_sms_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_sms_keys_do_not_change() {
+fn sms_keys_match_golden_bytes() {
     let proposed = proposal(1, vec![Item { request: None, command: Command::SetSmsKey([7; 32]) }]);
     let row = Row::Account(tally::account::Account {
         id: tally::ids::AccountId(42),
@@ -195,7 +195,7 @@ fn the_bytes_of_sms_keys_do_not_change() {
 }
 
 #[test]
-fn the_choice_of_storage_matches_golden_bytes() {
+fn storage_choice_matches_golden_bytes() {
     use tally::storage::{Storage, StorageChoice};
     let url = || "s3://pemilu/2029".to_owned();
     let all = [Storage::Nodes, Storage::MovingToBucket, Storage::Bucket, Storage::MovingToNodes];
@@ -216,7 +216,7 @@ fn the_choice_of_storage_matches_golden_bytes() {
 }
 
 #[test]
-fn the_bytes_of_a_ledger_after_a_rehearsal_do_not_change() {
+fn ledger_after_rehearsal_matches_golden_bytes() {
     let mut ledger = tally::row::Ledger { level: 9, ..Default::default() };
     ledger.master_data.rehearsal_ended_at = Some(LogTime(300));
     let row = Row::Ledger(ledger);
@@ -225,7 +225,7 @@ fn the_bytes_of_a_ledger_after_a_rehearsal_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_the_transparency_log_do_not_change() {
+fn transparency_log_frames_match_golden_bytes() {
     let (name, last) = (LogName { id: [1; 16], rehearsal: Some(2) }, FeedPosition { index: 300, item: 4 });
     let signatures = vec![NodeSignature { node: NodeId(3), line: "line".to_owned() }];
     let checkpoint =
@@ -277,7 +277,7 @@ fn the_bytes_of_the_transparency_log_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_changed_witnesses_and_keys_do_not_change() {
+fn witness_and_key_audit_events_match_golden_bytes() {
     let rows = [
         AuditEvent::WitnessChanged { name: "A".to_owned(), key: Some("key".to_owned()) },
         AuditEvent::WitnessChanged { name: "A".to_owned(), key: None },

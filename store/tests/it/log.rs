@@ -166,7 +166,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_in_memory_is_a_list(steps in proptest::collection::vec(step(), 1..60), tail in 0..3_usize) {
+    fn log_in_memory_matches_list_model(steps in proptest::collection::vec(step(), 1..60), tail in 0..3_usize) {
         history(&MemoryDisk::new(), tail, &steps);
     }
 }
@@ -175,7 +175,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_on_disk_is_a_list(steps in proptest::collection::vec(step(), 1..40), tail in 0..3_usize) {
+    fn log_on_disk_matches_list_model(steps in proptest::collection::vec(step(), 1..40), tail in 0..3_usize) {
         let directory = tempfile::tempdir().unwrap();
         history(&RocksDisk::new(directory.path()), tail, &steps);
     }
@@ -210,7 +210,7 @@ fn callbacks_wait_for_a_flush_and_keep_their_order() {
 }
 
 #[test]
-fn a_power_loss_takes_only_what_was_not_acknowledged() {
+fn power_loss_drops_only_unacknowledged_writes() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
     let quiet = || -> store::FlushCallback { Box::new(|_| ()) };
@@ -229,7 +229,7 @@ fn a_power_loss_takes_only_what_was_not_acknowledged() {
 }
 
 #[test]
-fn a_node_that_lost_an_election_it_stood_in_may_come_back() {
+fn log_reopens_after_vote_changes_within_one_term() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
     // The mark of the first vote is flushed at once, that of the second, for another node, only later.
@@ -245,7 +245,7 @@ fn a_node_that_lost_an_election_it_stood_in_may_come_back() {
 }
 
 #[test]
-fn a_disk_that_lost_acknowledged_entries_is_refused() {
+fn log_that_lost_acknowledged_entries_is_refused() {
     let (disk, (log, machine)) = memory();
     append(&log, (0..5).map(|index| entry(index, 1, 10)).collect());
     drop((log, machine));
@@ -259,7 +259,7 @@ fn a_disk_that_lost_acknowledged_entries_is_refused() {
 }
 
 #[test]
-fn the_first_failed_flush_is_fatal_and_nothing_is_acknowledged_after_it() {
+fn failed_flush_is_fatal_and_stops_acknowledgements() {
     for segments in [false, true] {
         let disk = MemoryDisk::new();
         let calls = Arc::new(AtomicUsize::new(0));
@@ -286,7 +286,7 @@ fn the_first_failed_flush_is_fatal_and_nothing_is_acknowledged_after_it() {
 }
 
 #[test]
-fn a_group_whose_flush_failed_is_durable_once_a_restart_has_read_it() {
+fn restart_makes_group_durable_after_failed_flush() {
     let disk = MemoryDisk::new();
     let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
     let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();
@@ -304,7 +304,7 @@ fn a_group_whose_flush_failed_is_durable_once_a_restart_has_read_it() {
 }
 
 #[test]
-fn a_gap_is_refused_and_a_damaged_entry_is_found_out() {
+fn log_refuses_gap_and_damaged_entry() {
     let (disk, (log, machine)) = memory();
     append(&log, vec![entry(0, 1, 10), entry(1, 1, 10)]);
     let (callback, _result) = flushed();
@@ -325,7 +325,7 @@ fn a_gap_is_refused_and_a_damaged_entry_is_found_out() {
 }
 
 #[test]
-fn a_read_beside_appends_leaves_nothing_out() {
+fn read_during_appends_misses_no_entry() {
     const ENTRIES: u64 = 20_000;
     let options = Options { tail_bytes_max: 2_000, ..Options::default() };
     let disk = MemoryDisk::new();

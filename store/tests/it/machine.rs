@@ -126,7 +126,7 @@ proptest! {
 }
 
 #[test]
-fn a_failed_write_stops_the_machine_and_blames_no_row() {
+fn failed_write_stops_machine_without_scrub_finding() {
     let steps = Steps::new(u64::MAX, Death::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
@@ -141,7 +141,7 @@ fn a_failed_write_stops_the_machine_and_blames_no_row() {
 }
 
 #[test]
-fn a_restart_goes_on_from_the_last_flush() {
+fn restart_resumes_from_last_flush() {
     let (place, (log, machine)) = rocks();
     apply(&machine, 1, &founding());
     assert_eq!(machine.flush().unwrap(), Some(LogId { term: 3, index: 4 }));
@@ -163,7 +163,7 @@ fn a_restart_goes_on_from_the_last_flush() {
 }
 
 #[test]
-fn a_crash_in_memory_goes_back_to_the_last_flush() {
+fn crash_in_memory_reverts_to_last_flush() {
     let (disk, (log, machine)) = memory();
     apply(&machine, 1, &founding());
     machine.flush().unwrap();
@@ -177,7 +177,7 @@ fn a_crash_in_memory_goes_back_to_the_last_flush() {
 }
 
 #[test]
-fn a_view_does_not_move() {
+fn view_ignores_later_entries() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let before = machine.view();
@@ -190,7 +190,7 @@ fn a_view_does_not_move() {
 }
 
 #[test]
-fn lists_are_complete_and_in_order() {
+fn view_lists_are_complete_and_sorted() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     apply(&machine, 5, &reports(STATIONS));
@@ -215,7 +215,7 @@ fn lists_are_complete_and_in_order() {
 }
 
 #[test]
-fn a_page_of_changes_never_splits_an_index() {
+fn change_feed_page_never_splits_an_index() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let items = reports(5).into_iter().flat_map(|proposal| proposal.items).collect();
@@ -235,7 +235,7 @@ fn a_page_of_changes_never_splits_an_index() {
 }
 
 #[test]
-fn changed_sums_are_dirty_once() {
+fn changed_regions_are_reported_dirty_once() {
     let (_disk, (_log, machine)) = memory();
     assert_eq!(machine.take_dirty(), Dirty::All, "all of it after opening");
     apply(&machine, 1, &founding());
@@ -247,7 +247,7 @@ fn changed_sums_are_dirty_once() {
 }
 
 #[test]
-fn an_undecodable_entry_changes_nothing_and_stops_the_machine() {
+fn undecodable_entry_stops_machine_without_changes() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let before = machine.state_hash();
@@ -262,7 +262,7 @@ fn an_undecodable_entry_changes_nothing_and_stops_the_machine() {
 }
 
 #[test]
-fn memberships_and_hash_points_are_remembered() {
+fn membership_and_hash_points_survive_restart() {
     const LAST: u64 = 243;
     let (place, (log, machine)) = rocks();
     apply(&machine, 1, &founding());
@@ -293,7 +293,7 @@ fn memberships_and_hash_points_are_remembered() {
 }
 
 #[test]
-fn a_retry_is_a_replay_across_rounds() {
+fn retry_in_later_round_replays_answer() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let mut asked = reports(1);

@@ -33,7 +33,7 @@ fn keyed_reports() -> Vec<Proposal> {
 }
 
 #[test]
-fn a_first_form_reads_nothing_from_the_database() {
+fn first_form_reads_nothing_from_the_database() {
     let steps = Steps::new(u64::MAX, Death::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let (_log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();

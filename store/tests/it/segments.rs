@@ -52,7 +52,7 @@ fn read_all(disk: &MemoryDisk) -> Result<Vec<LogEntry>, StoreError> {
 }
 
 #[test]
-fn a_torn_last_write_is_cut_off_wherever_it_tore() {
+fn torn_last_group_is_discarded_at_any_offset() {
     let (disk, log) = filled(0);
     let (before, last) = (disk.copy(), files(&disk, "log-").pop().unwrap());
     append(&log, ENTRIES..ENTRIES + 1);
@@ -74,7 +74,7 @@ fn a_torn_last_write_is_cut_off_wherever_it_tore() {
 }
 
 #[test]
-fn a_changed_byte_is_refused_or_harmless() {
+fn changed_segment_byte_is_refused_or_harmless() {
     let (disk, log) = filled(3);
     drop(log);
     let mut refused = 0;
@@ -115,7 +115,7 @@ fn missing_segments_are_refused_and_found_by_fsck() {
 }
 
 #[test]
-fn purged_segments_are_used_again_and_their_old_content_stays_dead() {
+fn recycled_segments_never_return_old_entries() {
     let (disk, log) = filled(5);
     for end in (ENTRIES..1_000).step_by(20) {
         append(&log, end..end + 20);
@@ -129,7 +129,7 @@ fn purged_segments_are_used_again_and_their_old_content_stays_dead() {
 }
 
 #[test]
-fn a_full_disk_gets_no_new_spare_and_purged_segments_free_their_space() {
+fn full_disk_limits_spare_segments() {
     let (disk, log) = filled(0);
     disk.set_space(Space { free_bytes: 1 << 20, total_bytes: 1 << 40 });
     append(&log, ENTRIES..100);
@@ -141,7 +141,7 @@ fn a_full_disk_gets_no_new_spare_and_purged_segments_free_their_space() {
 }
 
 #[test]
-fn a_read_survives_a_truncation_that_frees_its_segment() {
+fn read_survives_truncation_that_frees_its_segment() {
     let (disk, log) = filled(0);
     drop(log);
     let steps = Steps::new(u64::MAX, Death::Errors);

@@ -79,20 +79,20 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
 }
 
 #[test]
-fn a_snapshot_becomes_another_nodes_state_in_memory() {
+fn snapshot_installs_on_another_node_in_memory() {
     let (_disk, (_log, source)) = memory();
     round_trip(&source, &MemoryDisk::new(), false);
 }
 
 #[test]
-fn a_snapshot_becomes_another_nodes_state_on_disk() {
+fn snapshot_installs_on_another_node_on_disk() {
     let (_place, (_log, source)) = rocks();
     let directory = tempfile::tempdir().unwrap();
     round_trip(&source, &RocksDisk::new(directory.path()), true);
 }
 
 #[test]
-fn a_broken_transfer_goes_on_where_it_was() {
+fn interrupted_snapshot_transfer_resumes_at_its_offset() {
     let (_disk, (_log, source)) = memory();
     apply(&source, 1, &founding());
     let built = source.build_snapshot().unwrap();
@@ -137,7 +137,7 @@ fn received_bytes_are_flushed_in_steps_and_fetched_again_after_a_failed_flush() 
 }
 
 #[test]
-fn a_flipped_byte_is_refused_and_fetched_again() {
+fn snapshot_file_with_flipped_byte_is_fetched_again() {
     let (_place, (_log, source)) = rocks();
     apply(&source, 1, &founding());
     let built = source.build_snapshot().unwrap();
@@ -159,7 +159,7 @@ fn a_flipped_byte_is_refused_and_fetched_again() {
 }
 
 #[test]
-fn what_does_not_belong_here_is_refused() {
+fn foreign_or_forged_snapshot_is_refused() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let good = machine.build_snapshot().unwrap().manifest().clone();
@@ -185,7 +185,7 @@ fn what_does_not_belong_here_is_refused() {
 }
 
 #[test]
-fn two_snapshots_are_kept_and_those_in_use() {
+fn retention_keeps_two_newest_and_held_snapshots() {
     let (disk, (log, machine)) = memory();
     apply(&machine, 1, &founding());
     let first = machine.build_snapshot().unwrap();
@@ -212,7 +212,7 @@ fn two_snapshots_are_kept_and_those_in_use() {
 }
 
 #[test]
-fn whoever_needs_an_entry_gets_a_snapshot_that_has_it() {
+fn snapshot_through_builds_only_if_newest_lacks_entry() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let first = machine.build_snapshot().unwrap();

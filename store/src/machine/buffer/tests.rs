@@ -72,7 +72,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn each_clone_reads_like_the_map_of_its_time(
+    fn buffer_clone_matches_map_at_time_of_cloning(
         steps in proptest::collection::vec(step(), 0..50),
         table_keys in proptest::sample::select(&[0, 20, 400]),
     ) {
@@ -109,7 +109,7 @@ proptest! {
 }
 
 #[test]
-fn readers_on_other_threads_see_their_own_version_while_rows_are_added() {
+fn concurrent_readers_keep_their_version_during_writes() {
     let (engine, mut buffer) = (MemoryEngine::default(), Buffer::new(40_000, 1));
     std::thread::scope(|scope| {
         let readers = [(); 3].map(|()| {
