@@ -24,7 +24,7 @@ const BLOB: u8 = 0x61;
 const BACKUP: u8 = 0x62;
 
 /// If the frame decodes, its value must survive a round trip.
-fn both_ways<T: Debug + PartialEq, F: AsRef<[u8]>>(
+fn round_trip<T: Debug + PartialEq, F: AsRef<[u8]>>(
     frame: &[u8],
     decode: impl Fn(&[u8]) -> Result<T, CodecError>,
     encode: impl Fn(&T) -> F,
@@ -46,7 +46,7 @@ pub fn rows(data: &[u8]) {
     let Some(parsed) = keys::parse_row(key) else { return };
     assert_eq!(keys::row(&parsed), key, "a key has one spelling: {parsed:?}");
     let frame = framed(ROW, body);
-    both_ways(&frame, |frame| codec::decode_row(&parsed, frame), codec::encode_row);
+    round_trip(&frame, |frame| codec::decode_row(&parsed, frame), codec::encode_row);
     // The raw bytes may be a valid frame by chance, so either result is fine.
     drop(codec::decode_row(&parsed, body));
 }
@@ -56,15 +56,15 @@ pub fn records(data: &[u8]) {
     let Some((kind, body)) = data.split_first() else { return };
     let meta = || framed(META, body);
     match kind {
-        b'i' => drop(both_ways(&meta(), codec::decode_identity, codec::encode_identity)),
-        b'l' => drop(both_ways(&meta(), codec::decode_log_id, codec::encode_log_id)),
-        b'v' => drop(both_ways(&meta(), codec::decode_vote, codec::encode_vote)),
-        b'a' => drop(both_ways(&meta(), codec::decode_applied, codec::encode_applied)),
-        b'm' => drop(both_ways(&meta(), codec::decode_mark, codec::encode_mark)),
+        b'i' => drop(round_trip(&meta(), codec::decode_identity, codec::encode_identity)),
+        b'l' => drop(round_trip(&meta(), codec::decode_log_id, codec::encode_log_id)),
+        b'v' => drop(round_trip(&meta(), codec::decode_vote, codec::encode_vote)),
+        b'a' => drop(round_trip(&meta(), codec::decode_applied, codec::encode_applied)),
+        b'm' => drop(round_trip(&meta(), codec::decode_mark, codec::encode_mark)),
         b'g' => codec::group::fuzz(body),
-        b's' => drop(both_ways(&meta(), codec::decode_sums, codec::encode_sums)),
-        b'b' => drop(both_ways(&framed(BLOB, body), codec::decode_blob_record, codec::encode_blob_record)),
-        b't' => drop(both_ways(&framed(BLOB, body), codec::decode_blob_totals, codec::encode_blob_totals)),
+        b's' => drop(round_trip(&meta(), codec::decode_sums, codec::encode_sums)),
+        b'b' => drop(round_trip(&framed(BLOB, body), codec::decode_blob_record, codec::encode_blob_record)),
+        b't' => drop(round_trip(&framed(BLOB, body), codec::decode_blob_totals, codec::encode_blob_totals)),
         b'S' => manifest(body),
         b'B' => backup(body),
         b'e' => entry(body),
@@ -75,7 +75,7 @@ pub fn records(data: &[u8]) {
 }
 
 fn manifest(body: &[u8]) {
-    let manifest = both_ways(&framed(MANIFEST, body), Manifest::decode, Manifest::encode);
+    let manifest = round_trip(&framed(MANIFEST, body), Manifest::decode, Manifest::encode);
     let Some(manifest) = manifest else { return };
     let inside = |name: &str| !name.is_empty() && !name.contains('/') && name != "." && name != "..";
     assert!(inside(&manifest.id) && manifest.files.iter().all(|file| inside(&file.name)), "{manifest:?}");
@@ -83,7 +83,7 @@ fn manifest(body: &[u8]) {
 }
 
 fn backup(body: &[u8]) {
-    let manifest = both_ways(&framed(BACKUP, body), BackupManifest::decode, BackupManifest::encode);
+    let manifest = round_trip(&framed(BACKUP, body), BackupManifest::decode, BackupManifest::encode);
     let Some(manifest) = manifest else { return };
     let inside = |name: &str| !name.is_empty() && !name.contains('/') && name != "." && name != "..";
     assert!(inside(&manifest.id) && manifest.objects.iter().all(|object| inside(&object.name)));
@@ -136,10 +136,10 @@ pub fn proposals(data: &[u8]) {
     let Some((kind, body)) = data.split_first() else { return };
     if *kind == b'a' {
         let decode = |frame: &[u8]| codec::decode_answers(frame);
-        both_ways(&framed(ANSWERS, body), decode, |answers| codec::encode_answers(answers));
+        round_trip(&framed(ANSWERS, body), decode, |answers| codec::encode_answers(answers));
         return;
     }
-    let proposal = both_ways(&framed(PROPOSAL, body), codec::decode_proposal, codec::encode_proposal);
+    let proposal = round_trip(&framed(PROPOSAL, body), codec::decode_proposal, codec::encode_proposal);
     let Some(proposal) = proposal else { return };
     let mut model = Model::default();
     if let Ok(answers) = model.apply(&proposal, 1, 1) {

@@ -32,18 +32,18 @@ pub enum ScrubResult {
 /// Counts rows and triggers the pauses.
 pub(crate) struct RowCounter<'a> {
     pub(crate) rows: u64,
-    rest: Rest<'a>,
+    pause: Rest<'a>,
 }
 
 impl<'a> RowCounter<'a> {
-    pub(crate) const fn new(rest: Rest<'a>) -> Self {
-        Self { rows: 0, rest }
+    pub(crate) const fn new(pause: Rest<'a>) -> Self {
+        Self { rows: 0, pause }
     }
 
     /// One row more.
-    pub(crate) fn turn(&mut self) -> ControlFlow<()> {
+    pub(crate) fn count_row(&mut self) -> ControlFlow<()> {
         self.rows = self.rows.saturating_add(1);
-        if self.rows.is_multiple_of(ROWS_BETWEEN_RESTS) { (self.rest)() } else { ControlFlow::Continue(()) }
+        if self.rows.is_multiple_of(ROWS_BETWEEN_RESTS) { (self.pause)() } else { ControlFlow::Continue(()) }
     }
 }
 

@@ -8,8 +8,8 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
 use super::{
-    BACKUP_FORMAT, BACKUPS, BackupManifest, BackupObject, FORMAT, HASH_SUFFIX, MANIFEST, MANIFEST_SUFFIX,
-    OBJECTS, PARTIAL, WORDS,
+    BACKUP_FORMAT, BACKUPS, BackupManifest, BackupObject, FORMAT, FORMAT_PREFIX, HASH_SUFFIX, MANIFEST,
+    MANIFEST_SUFFIX, OBJECTS, PARTIAL,
 };
 use crate::engine::Disk;
 use crate::error::StoreError;
@@ -66,7 +66,7 @@ impl<D: Disk> BackupDirectory<D> {
         };
         if disk.read(FORMAT).map_err(failed())?.is_none() {
             crate::directory::refuse_occupied(&disk)?;
-            let text = format!("{WORDS}{BACKUP_FORMAT}\n");
+            let text = format!("{FORMAT_PREFIX}{BACKUP_FORMAT}\n");
             disk.write_whole(FORMAT, text.as_bytes()).map_err(failed())?;
         }
         let directory = Self { disk, _lock: Some(lock) };
@@ -98,7 +98,7 @@ impl<D: Disk> BackupDirectory<D> {
         let text = self.disk.read(FORMAT).map_err(StoreError::file(format!("reading {FORMAT} in {dir}")))?;
         let Some(text) = text else { return refused(format!("{dir} holds no backups: {FORMAT} is missing")) };
         let text = String::from_utf8_lossy(&text).into_owned();
-        match text.strip_prefix(WORDS).and_then(|number| number.trim_end().parse::<u32>().ok()) {
+        match text.strip_prefix(FORMAT_PREFIX).and_then(|number| number.trim_end().parse::<u32>().ok()) {
             Some(BACKUP_FORMAT) => Ok(()),
             Some(found) if found > BACKUP_FORMAT => {
                 Err(StoreError::Newer { dir, found, known: BACKUP_FORMAT })

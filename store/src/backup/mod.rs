@@ -7,7 +7,7 @@
 //! DIR/backups/ID.sha256          SHA-256 of the manifest, as sha256sum writes it
 //! DIR/partial/SHA256             an object of which a part has arrived
 //! DIR/partial/MANIFEST           the manifest of the backup it is of
-//! DIR/blobs/                     photos, which `rakit backup --photos` copies
+//! DIR/blobs/                     attachments, which `rakit backup --photos` copies
 //! ```
 //!
 //! Invariant: a backup exists if and only if its manifest does. An object gets its name only after its bytes were read
@@ -31,7 +31,7 @@ pub const BACKUP_FORMAT: u32 = 1;
 /// Name of the file that holds the format number.
 const FORMAT: &str = "FORMAT";
 /// The text before the format number.
-const WORDS: &str = "rakit backup format ";
+const FORMAT_PREFIX: &str = "rakit backup format ";
 /// Directory of objects.
 const OBJECTS: &str = "objects";
 /// Directory of manifests.

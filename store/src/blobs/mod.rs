@@ -79,7 +79,7 @@ pub fn parse_name(name: &str) -> Option<AttachmentId> {
 
 struct Shared<F> {
     files: F,
-    book: TotalsTracker,
+    tracker: TotalsTracker,
     /// One lock per directory, held while its files are added, removed or counted.
     shards: Vec<Mutex<()>>,
     /// Directories that this process has created or synced.
@@ -110,10 +110,10 @@ impl<F: BlobFiles> Blobs<F> {
     pub fn open(files: F) -> Result<Self, StoreError> {
         files.remove_tree(STAGING).map_err(failed("clearing", STAGING))?;
         let damaged = files.list(DAMAGED).map_err(failed("reading", DAMAGED))?.len();
-        let book = TotalsTracker::open(&files)?;
+        let tracker = TotalsTracker::open(&files)?;
         let shared = Shared {
             files,
-            book,
+            tracker,
             shards: (0..SHARDS).map(|_| Mutex::new(())).collect(),
             made: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
             prepared: Mutex::new(false),
@@ -185,7 +185,7 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// Replaces the metadata, for example after a later scan. Returns whether the attachment exists.
     pub fn set_about(&self, id: AttachmentId, about: &AttachmentMetadata) -> Result<bool, StoreError> {
-        check_about(about)?;
+        check_metadata(about)?;
         self.rewrite(id, |record| BlobRecord { about: about.clone(), ..record })
     }
 
@@ -213,16 +213,16 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// Removes an attachment. Returns whether it existed.
     pub fn remove(&self, id: AttachmentId) -> Result<bool, StoreError> {
-        self.take_out(id, None)
+        self.remove_checked(id, None)
     }
 
     /// Removes an attachment unless it was stored or renewed since a log time. Check and removal are atomic, so a
     /// renewal is never lost.
     pub fn remove_unwanted(&self, id: AttachmentId, since: LogTime) -> Result<bool, StoreError> {
-        self.take_out(id, Some(since))
+        self.remove_checked(id, Some(since))
     }
 
-    fn take_out(&self, id: AttachmentId, unwanted_since: Option<LogTime>) -> Result<bool, StoreError> {
+    fn remove_checked(&self, id: AttachmentId, unwanted_since: Option<LogTime>) -> Result<bool, StoreError> {
         let path = path_of(id);
         let shard = shard_of(id);
         let _shard = self.shard(shard);
@@ -237,9 +237,9 @@ impl<F: BlobFiles> Blobs<F> {
             }
         }
         let size = self.size(&path)?;
-        self.shared.book.begin(files)?;
+        self.shared.tracker.begin(files)?;
         let removed = files.remove_tree(&path);
-        self.shared.book.end(shard, removed.is_ok().then_some(Change::Removed(size)));
+        self.shared.tracker.end(shard, removed.is_ok().then_some(Change::Removed(size)));
         removed.map_err(failed("removing", &path))?;
         Ok(true)
     }
@@ -257,9 +257,9 @@ impl<F: BlobFiles> Blobs<F> {
         let size = self.size(&path)?;
         let files = &self.shared.files;
         files.make_directory(DAMAGED).map_err(failed("making", DAMAGED))?;
-        self.shared.book.begin(files)?;
-        let moved = files.rename(&path, &aside(id));
-        self.shared.book.end(shard, moved.is_ok().then_some(Change::Removed(size)));
+        self.shared.tracker.begin(files)?;
+        let moved = files.rename(&path, &quarantine_path(id));
+        self.shared.tracker.end(shard, moved.is_ok().then_some(Change::Removed(size)));
         moved.map_err(failed("setting aside", &path))?;
         self.shared.damaged.fetch_add(1, Ordering::Relaxed);
         Ok(true)
@@ -288,7 +288,7 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// The number and total size of attachments.
     pub fn totals(&self) -> Totals {
-        self.shared.book.shown()
+        self.shared.tracker.current()
     }
 
     /// The number of quarantined attachments that have no intact copy yet.
@@ -298,7 +298,7 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// Recounts one more directory if the totals are not exact. Returns whether more remain.
     pub fn count_some(&self) -> Result<bool, StoreError> {
-        let Some(shard) = self.shared.book.to_count() else { return Ok(false) };
+        let Some(shard) = self.shared.tracker.next_to_count() else { return Ok(false) };
         let directory = directory(shard);
         let _shard = self.shard(shard);
         let names = self.shared.files.list(&directory).map_err(failed("reading", &directory))?;
@@ -307,13 +307,13 @@ impl<F: BlobFiles> Blobs<F> {
             count = count.saturating_add(1);
             bytes = bytes.saturating_add(self.size(&format!("{directory}/{name}"))?);
         }
-        self.shared.book.counted(shard, count, bytes);
-        Ok(self.shared.book.to_count().is_some())
+        self.shared.tracker.record_count(shard, count, bytes);
+        Ok(self.shared.tracker.next_to_count().is_some())
     }
 
     /// Saves the totals, so that the next start need not recount.
     pub fn save_totals(&self) -> Result<(), StoreError> {
-        self.shared.book.save(&self.shared.files)
+        self.shared.tracker.save(&self.shared.files)
     }
 
     /// Makes the directories that every writer needs, once.
@@ -352,11 +352,11 @@ impl<F: BlobFiles> Blobs<F> {
     }
 }
 
-fn aside(id: AttachmentId) -> String {
+fn quarantine_path(id: AttachmentId) -> String {
     format!("{DAMAGED}/{}", hex(&id.0))
 }
 
-fn check_about(about: &AttachmentMetadata) -> Result<(), StoreError> {
+fn check_metadata(about: &AttachmentMetadata) -> Result<(), StoreError> {
     match &about.scan {
         Some(scan) if scan.engine.len() > ENGINE_BYTES_MAX => {
             Err(StoreError::BlobRefused("the scanner's name is too long".to_owned()))

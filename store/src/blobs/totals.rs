@@ -37,11 +37,11 @@ pub(super) enum Change {
 }
 
 struct State {
-    shown: Totals,
+    current: Totals,
     /// Whether the file says that the numbers are exact.
     saved_exact: bool,
     /// Operations in progress, whose effect on the disk is not known yet.
-    under_way: u32,
+    in_progress: u32,
     /// The next directory to count and what was counted before it.
     recount: Option<(usize, Totals)>,
 }
@@ -57,40 +57,40 @@ impl TotalsTracker {
         let none = saved.is_none() && files.list(super::ROOT).map_err(failed())?.is_empty();
         let saved = saved.and_then(|frame| codec::decode_blob_totals(&frame).ok());
         let exact = none || saved.is_some_and(|totals| totals.exact);
-        let shown = Totals { exact, ..saved.unwrap_or_default() };
+        let current = Totals { exact, ..saved.unwrap_or_default() };
         let recount = (!exact).then(|| (0, Totals::default()));
-        Ok(Self(Mutex::new(State { shown, saved_exact: exact && !none, under_way: 0, recount })))
+        Ok(Self(Mutex::new(State { current, saved_exact: exact && !none, in_progress: 0, recount })))
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         locked(&self.0)
     }
 
-    pub(super) fn shown(&self) -> Totals {
-        self.state().shown
+    pub(super) fn current(&self) -> Totals {
+        self.state().current
     }
 
     /// Call before a change. Marks the file as inexact, and creates it if needed, so that a crash is noticed.
     pub(super) fn begin<F: BlobFiles>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.state();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
-            save(files, Totals { exact: false, ..state.shown })?;
+            save(files, Totals { exact: false, ..state.current })?;
             state.saved_exact = false;
         }
-        state.under_way = state.under_way.saturating_add(1);
+        state.in_progress = state.in_progress.saturating_add(1);
         Ok(())
     }
 
     /// Call after a change, with its effect on that directory, or `None` if the effect is unknown.
     pub(super) fn end(&self, shard: usize, change: Option<Change>) {
         let mut state = self.state();
-        state.under_way = state.under_way.saturating_sub(1);
+        state.in_progress = state.in_progress.saturating_sub(1);
         let Some(change) = change else {
-            state.shown.exact = false;
+            state.current.exact = false;
             state.recount = Some((0, Totals::default()));
             return;
         };
-        state.shown.add(change);
+        state.current.add(change);
         if let Some((next, counted)) = &mut state.recount
             && shard < *next
         {
@@ -104,19 +104,19 @@ impl TotalsTracker {
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             return Ok(());
         }
-        let exact = state.shown.exact && state.under_way == 0;
-        save(files, Totals { exact, ..state.shown })?;
+        let exact = state.current.exact && state.in_progress == 0;
+        save(files, Totals { exact, ..state.current })?;
         state.saved_exact = exact;
         Ok(())
     }
 
     /// The directory that is to be counted next, if any.
-    pub(super) fn to_count(&self) -> Option<usize> {
+    pub(super) fn next_to_count(&self) -> Option<usize> {
         self.state().recount.as_ref().map(|(next, _)| *next)
     }
 
     /// Records the count of a directory that did not change while it was counted.
-    pub(super) fn counted(&self, shard: usize, count: u64, bytes: u64) {
+    pub(super) fn record_count(&self, shard: usize, count: u64, bytes: u64) {
         let mut state = self.state();
         let Some((next, counted)) = &mut state.recount else { return };
         if *next != shard {
@@ -127,7 +127,7 @@ impl TotalsTracker {
         *next = next.saturating_add(1);
         if *next >= SHARDS {
             let counted = *counted;
-            state.shown = Totals { exact: true, ..counted };
+            state.current = Totals { exact: true, ..counted };
             state.recount = None;
         }
     }

@@ -12,7 +12,7 @@ use tally::units;
 use super::files::BlobFiles;
 use super::record;
 use super::totals::Change;
-use super::{Blobs, Condition, STAGING, aside, check_about, failed, path_of, shard_of};
+use super::{Blobs, Condition, STAGING, check_metadata, failed, path_of, quarantine_path, shard_of};
 use crate::error::StoreError;
 use crate::records::{AttachmentMetadata, BlobRecord};
 
@@ -92,7 +92,7 @@ impl<F: BlobFiles> BlobWriter<F> {
         about: &AttachmentMetadata,
         at: LogTime,
     ) -> Result<BlobRecord, StoreError> {
-        check_about(about)?;
+        check_metadata(about)?;
         let id = AttachmentId(std::mem::take(&mut self.hasher).finalize().into());
         if expected.is_some_and(|expected| expected != id) {
             return Err(StoreError::BlobRefused(format!("its SHA-256 is {}", hex(&id.0))));
@@ -102,10 +102,10 @@ impl<F: BlobFiles> BlobWriter<F> {
         self.buffer.extend_from_slice(&trailer);
         self.write_out()?;
         self.blobs.shared.files.sync_file(&self.path).map_err(failed("flushing", &self.path))?;
-        self.give_name(&record)
+        self.commit(&record)
     }
 
-    fn give_name(&mut self, record: &BlobRecord) -> Result<BlobRecord, StoreError> {
+    fn commit(&mut self, record: &BlobRecord) -> Result<BlobRecord, StoreError> {
         let blobs = self.blobs.clone();
         let (id, path) = (record.id, path_of(record.id));
         blobs.flush_directory(id)?;
@@ -122,24 +122,22 @@ impl<F: BlobFiles> BlobWriter<F> {
             Some(size) if size == record.size => Some(Change::None),
             Some(_) => None,
         };
-        let (files, book) = (&blobs.shared.files, &blobs.shared.book);
-        book.begin(files)?;
+        let (files, tracker) = (&blobs.shared.files, &blobs.shared.tracker);
+        tracker.begin(files)?;
         let renamed = files.rename(&self.path, &path);
-        book.end(shard, change.filter(|_| renamed.is_ok()));
+        tracker.end(shard, change.filter(|_| renamed.is_ok()));
         self.settled = renamed.is_ok();
         renamed.map_err(failed("renaming", &path))?;
-        forget_damaged(&blobs, id);
+        remove_quarantined(&blobs, id);
         Ok(record.clone())
     }
 }
 
 /// Removes the quarantined copy once an intact one has arrived.
-fn forget_damaged<F: BlobFiles>(blobs: &Blobs<F>, id: AttachmentId) {
+fn remove_quarantined<F: BlobFiles>(blobs: &Blobs<F>, id: AttachmentId) {
     let files = &blobs.shared.files;
-    let aside = aside(id);
-    if blobs.set_aside_count() > 0
-        && files.exists(&aside).unwrap_or(false)
-        && files.remove_tree(&aside).is_ok()
+    let path = quarantine_path(id);
+    if blobs.set_aside_count() > 0 && files.exists(&path).unwrap_or(false) && files.remove_tree(&path).is_ok()
     {
         blobs.shared.damaged.update(Ordering::AcqRel, Ordering::Acquire, |count| count.saturating_sub(1));
     }

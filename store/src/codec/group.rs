@@ -66,7 +66,7 @@ impl OpenGroup {
     }
 }
 
-/// Fills in the header, for which `bytes` begins with room.
+/// Fills in the header, in the space reserved at the start of `bytes`.
 fn with_header(mut bytes: Vec<u8>, salt: Salt, sequence: u64, entries_bytes: usize) -> Vec<u8> {
     if let Some((header, body)) = bytes.split_first_chunk_mut::<HEADER_BYTES>() {
         let (mut front, covered) = header.split_at_mut(COVERED_FROM);

@@ -3,16 +3,16 @@
 //! Invariant: [`read`] returns exactly the text given to [`write`], or `None`.
 
 /// Between the text and its checksum.
-const JOINT: &str = " crc32c ";
+const SEPARATOR: &str = " crc32c ";
 
 /// A line with its checksum.
 pub(crate) fn write(text: &str) -> Vec<u8> {
-    format!("{text}{JOINT}{:08x}\n", crc32c::crc32c(text.as_bytes())).into_bytes()
+    format!("{text}{SEPARATOR}{:08x}\n", crc32c::crc32c(text.as_bytes())).into_bytes()
 }
 
 /// The text of a line, if its checksum matches.
 pub(crate) fn read(line: &[u8]) -> Option<&str> {
-    let (text, _) = std::str::from_utf8(line).ok()?.rsplit_once(JOINT)?;
+    let (text, _) = std::str::from_utf8(line).ok()?.rsplit_once(SEPARATOR)?;
     (write(text) == line).then_some(text)
 }
 

@@ -11,11 +11,11 @@ pub const DATA_FORMAT: u32 = 1;
 /// Name of the file.
 pub(super) const FILE: &str = "FORMAT";
 /// The text before the format number.
-const WORDS: &str = "rakit data format ";
+const PREFIX: &str = "rakit data format ";
 
 /// The content of the file.
 pub(super) fn text() -> Vec<u8> {
-    line::write(&format!("{WORDS}{DATA_FORMAT}"))
+    line::write(&format!("{PREFIX}{DATA_FORMAT}"))
 }
 
 /// Refuses data that is missing, incomplete, or from a newer release.
@@ -33,7 +33,7 @@ pub(crate) fn check<D: Disk>(disk: &D) -> Result<(), StoreError> {
             StoreError::Incomplete { dir }
         });
     };
-    let number = line::read(&text).and_then(|text| text.strip_prefix(WORDS)?.parse::<u32>().ok());
+    let number = line::read(&text).and_then(|text| text.strip_prefix(PREFIX)?.parse::<u32>().ok());
     match number {
         Some(1..=DATA_FORMAT) => Ok(()),
         Some(found) if found > DATA_FORMAT => Err(StoreError::Newer { dir, found, known: DATA_FORMAT }),

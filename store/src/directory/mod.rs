@@ -58,7 +58,7 @@ pub(crate) fn lock<D: Disk>(disk: &D) -> Result<Arc<D::Lock>, StoreError> {
 /// Makes later reads show the disk instead of the page cache; see [`Disk::evict`]. Call it with the lock, before any
 /// file counts as durable.
 ///
-/// Photos and finished snapshots need none of it: they get their names after their flush. Nor do the databases: opening
+/// Attachments and finished snapshots need none of it: they get their names after their flush. Nor do the databases: opening
 /// one turns its write-ahead log into tables and writes a new manifest, both flushed.
 pub(crate) fn evict<D: Disk>(disk: &D) -> Result<(), StoreError> {
     ["", SEGMENTS, SNAPSHOTS].into_iter().try_for_each(|name| {

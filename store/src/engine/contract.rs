@@ -187,7 +187,7 @@ fn step() -> impl Strategy<Value = Step> {
 fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let mut model: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
-    let mut moments = Vec::new();
+    let mut snapshots = Vec::new();
     for step in steps {
         let mut batch = Batch::new();
         match *step {
@@ -203,12 +203,12 @@ fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
                 batch.delete_range([first], [end]);
                 model.retain(|key, _| key[0] < first || key[0] >= end);
             }
-            Step::Snapshot => moments.push((engine.snapshot(), model.clone())),
+            Step::Snapshot => snapshots.push((engine.snapshot(), model.clone())),
         }
         engine.write(&batch).unwrap();
     }
     assert_eq!(all(&engine), model.into_iter().collect::<Rows>());
-    for (snapshot, expected) in moments {
+    for (snapshot, expected) in snapshots {
         assert_eq!(all(&snapshot), expected.into_iter().collect::<Rows>());
     }
 }

@@ -65,11 +65,11 @@ impl Rows {
                 }
             }
         }
-        self.forget();
+        self.prune();
     }
 
     /// Removes versions that neither a snapshot nor the newest state can see.
-    fn forget(&mut self) {
+    fn prune(&mut self) {
         let oldest = self.pins.keys().next().copied().unwrap_or(self.sequence);
         while self.stale.front().is_some_and(|(sequence, _)| *sequence <= oldest) {
             let Some((_, key)) = self.stale.pop_front() else { return };
@@ -114,7 +114,7 @@ struct Durable {
 }
 
 impl Durable {
-    fn take_in(&mut self, batch: Batch) {
+    fn apply(&mut self, batch: Batch) {
         for change in batch.changes {
             match change {
                 Change::Put(key, value) => drop(self.rows.insert(key, value.into())),
@@ -141,7 +141,7 @@ struct Database {
     /// Set by tests: `flush` waits until this is taken and notified.
     hanging: Option<Arc<Condvar>>,
     syncs: u64,
-    plants: InjectedFaults,
+    faults: InjectedFaults,
 }
 
 impl Database {
@@ -150,12 +150,12 @@ impl Database {
             return Err(EngineError { operation, message: "injected".to_owned() });
         }
         self.syncs = self.syncs.saturating_add(1);
-        if self.plants.lies() {
+        if self.faults.lies() {
             return Ok(());
         }
-        let torn = self.pending.pop_if(|batch| self.plants.torn(batch).is_some());
+        let torn = self.pending.pop_if(|batch| self.faults.torn(batch).is_some());
         for batch in std::mem::replace(&mut self.pending, torn.into_iter().collect()) {
-            self.durable.take_in(batch);
+            self.durable.apply(batch);
         }
         self.durable.sequence = self.rows.sequence;
         Ok(())
@@ -166,14 +166,14 @@ impl Database {
         let mut durable = Durable { rows: self.durable.rows.clone(), sequence: self.durable.sequence };
         let mut rows = Rows::of(&durable.rows, durable.sequence);
         for (batch, place) in self.pending.iter().zip(0..) {
-            let left = if place < batches { Some(batch.clone()) } else { self.plants.torn(batch) };
+            let left = if place < batches { Some(batch.clone()) } else { self.faults.torn(batch) };
             if let Some(left) = left {
                 rows.apply(&left);
-                durable.take_in(left);
+                durable.apply(left);
             }
         }
         durable.sequence = rows.sequence;
-        Self { rows, durable, plants: self.plants.clone(), ..Self::default() }
+        Self { rows, durable, faults: self.faults.clone(), ..Self::default() }
     }
 }
 
@@ -206,12 +206,12 @@ impl MemoryEngine {
         locked(&self.database).pending.len()
     }
 
-    pub(super) fn plant(&self, plant: InjectedFault) {
-        locked(&self.database).plants.add(plant);
+    pub(super) fn inject(&self, fault: InjectedFault) {
+        locked(&self.database).faults.add(fault);
     }
 
-    pub(super) fn plants(&self) -> InjectedFaults {
-        locked(&self.database).plants.clone()
+    pub(super) fn faults(&self) -> InjectedFaults {
+        locked(&self.database).faults.clone()
     }
 
     /// Makes the next `sync` or `flush` fail.
@@ -233,7 +233,7 @@ impl MemoryEngine {
         locked(&self.database).syncs
     }
 
-    pub(super) fn holding(rows: BTreeMap<Vec<u8>, Bytes>) -> Self {
+    pub(super) fn with_rows(rows: BTreeMap<Vec<u8>, Bytes>) -> Self {
         let durable = Durable { rows, sequence: 1 };
         let database = Database { rows: Rows::of(&durable.rows, 1), durable, ..Database::default() };
         Self { database: Arc::new(Mutex::new(database)) }
@@ -243,7 +243,7 @@ impl MemoryEngine {
 impl Reader for MemoryEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
         let mut database = locked(&self.database);
-        if database.plants.hides(key) {
+        if database.faults.hides(key) {
             return Ok(None);
         }
         Ok(database.rows.versions.get(key).and_then(|versions| versions.last()?.1.clone()))
@@ -267,7 +267,7 @@ impl Engine for MemoryEngine {
 
     fn write(&self, batch: &Batch) -> Result<(), EngineError> {
         let mut database = locked(&self.database);
-        let batch = database.plants.cut(batch);
+        let batch = database.faults.cut(batch);
         database.rows.apply(&batch);
         database.pending.push(batch);
         Ok(())

@@ -24,7 +24,7 @@ struct Contents {
     files: BTreeMap<String, File>,
     databases: BTreeMap<String, MemoryEngine>,
     /// Injected faults, by prefix of the database name.
-    plants: Vec<(String, InjectedFault)>,
+    faults: Vec<(String, InjectedFault)>,
     /// Files whose syncs report success and do nothing.
     lying: Vec<String>,
     /// The next sync of a file with this prefix fails.
@@ -33,9 +33,9 @@ struct Contents {
 }
 
 impl Contents {
-    fn planted(&self, path: &str, engine: MemoryEngine) -> MemoryEngine {
-        let wanted = self.plants.iter().filter(|(begin, _)| path.starts_with(begin.as_str()));
-        wanted.for_each(|(_, plant)| engine.plant(plant.clone()));
+    fn with_faults(&self, path: &str, engine: MemoryEngine) -> MemoryEngine {
+        let matching = self.faults.iter().filter(|(begin, _)| path.starts_with(begin.as_str()));
+        matching.for_each(|(_, fault)| engine.inject(fault.clone()));
         engine
     }
 }
@@ -112,37 +112,37 @@ impl MemoryDisk {
         self.copy_with(&mut |_, _| 0)
     }
 
-    /// Like [`Self::copy`], but keeps some unsynced data. `luck` gets a path and its number of unsynced writes (for a
+    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` gets a path and its number of unsynced writes (for a
     /// database) or bytes (for a file), and returns how many reached the disk. Writes survive in order.
     #[must_use]
-    pub fn copy_with(&self, luck: &mut dyn FnMut(&str, usize) -> usize) -> Self {
+    pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = locked(&self.contents);
-        let (plants, lying) = (contents.plants.clone(), contents.lying.clone());
-        let mut copy = Contents { plants, lying, ..Contents::default() };
+        let (faults, lying) = (contents.faults.clone(), contents.lying.clone());
+        let mut copy = Contents { faults, lying, ..Contents::default() };
         for (path, file) in &contents.files {
-            let lucky = if file.durable.as_ref() == Some(&file.content) {
+            let kept = if file.durable.as_ref() == Some(&file.content) {
                 file.content.len()
             } else {
-                luck(path, file.content.len())
+                survivors(path, file.content.len())
             };
-            let Some(content) = file.torn(lucky) else { continue };
+            let Some(content) = file.torn(kept) else { continue };
             copy.files.insert(path.clone(), File::flushed(content));
         }
         for (path, engine) in &contents.databases {
             let pending = engine.pending();
-            let lucky = if pending == 0 { 0 } else { luck(path, pending) };
-            copy.databases.insert(path.clone(), engine.copy(lucky));
+            let kept = if pending == 0 { 0 } else { survivors(path, pending) };
+            copy.databases.insert(path.clone(), engine.copy(kept));
         }
         let space = Arc::new(Mutex::new(*locked(&self.space)));
         Self { contents: Arc::new(Mutex::new(copy)), space, owned: Arc::default() }
     }
 
     /// Injects a fault into all current and future databases whose name starts with `begin`.
-    pub fn plant(&self, begin: &str, plant: &InjectedFault) {
+    pub fn plant(&self, begin: &str, fault: &InjectedFault) {
         let mut contents = locked(&self.contents);
-        contents.plants.push((begin.to_owned(), plant.clone()));
-        let wanted = contents.databases.iter().filter(|(path, _)| path.starts_with(begin));
-        wanted.for_each(|(_, engine)| engine.plant(plant.clone()));
+        contents.faults.push((begin.to_owned(), fault.clone()));
+        let matching = contents.databases.iter().filter(|(path, _)| path.starts_with(begin));
+        matching.for_each(|(_, engine)| engine.inject(fault.clone()));
     }
 
     /// Injects a fault into a file: every sync after the first reports success and does nothing.
@@ -328,7 +328,7 @@ impl Disk for MemoryDisk {
             if found.is_some() {
                 return Err(refused("create", path, "is there already"));
             }
-            let engine = contents.planted(path, MemoryEngine::default());
+            let engine = contents.with_faults(path, MemoryEngine::default());
             contents.databases.insert(path.to_owned(), engine.clone());
             return Ok(engine);
         }
@@ -338,7 +338,7 @@ impl Disk for MemoryDisk {
         let rows_path = format!("{path}/{ROWS_FILE}");
         let file = contents.files.get(&rows_path).ok_or_else(|| refused("open", path, "is not there"))?;
         let rows = Self::parse_rows(&file.content).ok_or_else(|| refused("open", path, "is damaged"))?;
-        let engine = contents.planted(path, MemoryEngine::holding(rows));
+        let engine = contents.with_faults(path, MemoryEngine::with_rows(rows));
         if mode == OpenMode::Open {
             contents.databases.insert(path.to_owned(), engine.clone());
         }
@@ -352,9 +352,9 @@ impl Disk for MemoryDisk {
             bytes.extend_from_slice(&length.to_be_bytes());
             bytes.extend_from_slice(data);
         };
-        let plants = engine.plants();
+        let faults = engine.faults();
         engine.scan(&[], &[0xff; 64], Direction::Forward, &mut |key, value| {
-            if !plants.omits(key) {
+            if !faults.omits(key) {
                 part(key);
                 part(value);
             }

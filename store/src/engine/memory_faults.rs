@@ -30,14 +30,14 @@ const fn due(count: &mut u64, every: u64) -> bool {
 }
 
 impl InjectedFaults {
-    pub(super) fn add(&mut self, plant: InjectedFault) {
-        if !self.0.iter().any(|(present, _)| *present == plant) {
-            self.0.push((plant, 0));
+    pub(super) fn add(&mut self, fault: InjectedFault) {
+        if !self.0.iter().any(|(present, _)| *present == fault) {
+            self.0.push((fault, 0));
         }
     }
 
     pub(super) fn lies(&mut self) -> bool {
-        self.0.iter_mut().any(|(plant, count)| match plant {
+        self.0.iter_mut().any(|(fault, count)| match fault {
             InjectedFault::LyingFlush(honest) => {
                 *count = count.saturating_add(1);
                 *count > *honest
@@ -50,7 +50,7 @@ impl InjectedFaults {
     }
 
     pub(super) fn hides(&mut self, key: &[u8]) -> bool {
-        self.0.iter_mut().any(|(plant, count)| match plant {
+        self.0.iter_mut().any(|(fault, count)| match fault {
             InjectedFault::Hides(prefix, every) => key.starts_with(prefix) && due(count, *every),
             InjectedFault::LyingFlush(_)
             | InjectedFault::Drops(..)
@@ -62,14 +62,14 @@ impl InjectedFaults {
     pub(super) fn omits(&self, key: &[u8]) -> bool {
         self.0
             .iter()
-            .any(|(plant, _)| matches!(plant, InjectedFault::Omits(prefix) if key.starts_with(prefix)))
+            .any(|(fault, _)| matches!(fault, InjectedFault::Omits(prefix) if key.starts_with(prefix)))
     }
 
     /// The part of a batch that is written.
     pub(super) fn cut(&mut self, batch: &Batch) -> Batch {
         let mut written = batch.clone();
-        for (plant, count) in &mut self.0 {
-            if let InjectedFault::Drops(prefix, every) = plant {
+        for (fault, count) in &mut self.0 {
+            if let InjectedFault::Drops(prefix, every) = fault {
                 written.retain(|change| match change {
                     Change::Put(key, _) => !(key.starts_with(prefix) && due(count, *every)),
                     Change::Delete(_) | Change::DeleteRange(..) => true,
@@ -81,7 +81,7 @@ impl InjectedFaults {
 
     /// The part of an unsynced batch that survives a crash, if any.
     pub(super) fn torn(&self, batch: &Batch) -> Option<Batch> {
-        let torn = self.0.iter().find_map(|(plant, _)| match plant {
+        let torn = self.0.iter().find_map(|(fault, _)| match fault {
             InjectedFault::Tears(prefix) => Some(prefix),
             InjectedFault::LyingFlush(_)
             | InjectedFault::Drops(..)
@@ -108,10 +108,10 @@ mod tests {
         batch
     }
 
-    fn disk_with(plant: Option<InjectedFault>) -> (MemoryDisk, crate::engine::memory::MemoryEngine) {
+    fn disk_with(fault: Option<InjectedFault>) -> (MemoryDisk, crate::engine::memory::MemoryEngine) {
         let disk = MemoryDisk::new();
-        if let Some(plant) = plant {
-            disk.plant("log", &plant);
+        if let Some(fault) = fault {
+            disk.plant("log", &fault);
         }
         let engine = disk.open("log", Purpose::Log, OpenMode::Create).unwrap();
         (disk, engine)

@@ -122,7 +122,7 @@ pub type KeyRange = (Vec<u8>, Vec<u8>);
 pub type VisitAll<'a> = &'a mut dyn FnMut(&[u8], &[u8]);
 
 /// Adapts a callback so that it never ends the scan.
-pub(crate) fn to_the_end(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> ControlFlow<()> {
+pub(crate) fn without_break(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> ControlFlow<()> {
     |key, value| {
         visit(key, value);
         ControlFlow::Continue(())
@@ -146,7 +146,7 @@ pub trait Reader: Send + Sync {
 
     /// Visits the rows of many ranges, which must be in order and must not overlap.
     fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
-        let mut visit = to_the_end(visit);
+        let mut visit = without_break(visit);
         ranges.iter().try_for_each(|(lower, upper)| self.scan(lower, upper, Direction::Forward, &mut visit))
     }
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use rocksdb::{DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, ReadOptions, Snapshot};
 
-use crate::engine::{Direction, EngineError, KeyRange, Reader, Visit, VisitAll, to_the_end};
+use crate::engine::{Direction, EngineError, KeyRange, Reader, Visit, VisitAll, without_break};
 
 /// Converts a library error.
 pub(super) fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
@@ -74,7 +74,7 @@ pub(super) fn walk<D: DBAccess>(
 }
 
 self_cell::self_cell!(
-    struct Pinned {
+    struct PinnedSnapshot {
         owner: Arc<DB>,
         #[not_covariant]
         dependent: Snapshot,
@@ -83,13 +83,13 @@ self_cell::self_cell!(
 
 /// A snapshot of a database. Keeps the database open.
 pub struct RocksSnapshot {
-    pinned: Pinned,
+    pinned: PinnedSnapshot,
     damage: Damage,
 }
 
 impl RocksSnapshot {
     pub(super) fn of(database: Arc<DB>, damage: Damage) -> Self {
-        Self { pinned: Pinned::new(database, |database| database.snapshot()), damage }
+        Self { pinned: PinnedSnapshot::new(database, |database| database.snapshot()), damage }
     }
 }
 
@@ -135,7 +135,7 @@ impl Reader for RocksSnapshot {
                 }
                 match rows.status() {
                     Err(error) if error.kind() == ErrorKind::Incomplete => {
-                        self.scan(&unread, upper, Direction::Forward, &mut to_the_end(visit))?;
+                        self.scan(&unread, upper, Direction::Forward, &mut without_break(visit))?;
                     }
                     status => status.map_err(self.damage.failed("scan"))?,
                 }

@@ -12,14 +12,14 @@ pub(super) fn check<D: Disk>(disk: &D, report: &mut Report) {
         Err(error) => findings.wrong(format!("{SNAPSHOTS}: {error}")),
         Ok(names) => {
             for name in names.iter().filter(|name| *name != UNFINISHED) {
-                one(disk, name, &mut findings);
+                check_snapshot(disk, name, &mut findings);
             }
         }
     }
     report.add("snapshot files", findings);
 }
 
-fn one<D: Disk>(disk: &D, name: &str, findings: &mut Findings) {
+fn check_snapshot<D: Disk>(disk: &D, name: &str, findings: &mut Findings) {
     let manifest = match disk.read(&path(&[SNAPSHOTS, name, MANIFEST])) {
         Err(error) => return findings.wrong(format!("the manifest of snapshot {name}: {error}")),
         Ok(None) => return findings.wrong(format!("snapshot {name} has no manifest")),

@@ -38,7 +38,7 @@ impl<E: Engine> Source for Rows<'_, E> {
 
 /// Findings by what they are about.
 #[derive(Default)]
-struct Kinds {
+struct FindingsByKind {
     rows: Findings,
     sums: Findings,
     history: Findings,
@@ -46,7 +46,7 @@ struct Kinds {
     accounts: Findings,
 }
 
-impl Kinds {
+impl FindingsByKind {
     fn count(&mut self, key: &RowKey) {
         self.rows.count();
         match key {
@@ -117,9 +117,9 @@ pub(super) fn check<E: Engine>(engine: &E, log: Option<Ends>, report: &mut Repor
         ControlFlow::Continue(())
     }));
     let rows = Rows { engine, contests };
-    let mut kinds = Kinds::default();
+    let mut kinds = FindingsByKind::default();
     let found = walk(&rows, &mut kinds);
-    let Kinds { rows, sums, history, requests, accounts } = kinds;
+    let FindingsByKind { rows, sums, history, requests, accounts } = kinds;
     report.add("rows", rows);
     report.add("sums", sums);
     report.add("history", history);
@@ -129,14 +129,14 @@ pub(super) fn check<E: Engine>(engine: &E, log: Option<Ends>, report: &mut Repor
 }
 
 /// Checks every row against the invariants. Returns the hash sums, unless a row was unreadable.
-fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut Kinds) -> Option<StateSums> {
+fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut FindingsByKind) -> Option<StateSums> {
     let mut check = Check::new(rows);
-    let mut summing = SumsBuilder::default();
+    let mut builder = SumsBuilder::default();
     let mut last = Vec::new();
     // Use a snapshot, because the check looks up rows during the scan.
-    let moment = rows.engine.snapshot();
-    let scanned = walk_rows(&moment, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
-        summing.add(key, value);
+    let snapshot = rows.engine.snapshot();
+    let scanned = walk_rows(&snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
+        builder.add(key, value);
         last.clear();
         last.extend_from_slice(key);
         let Some(parsed) = keys::parse_row(key) else {
@@ -157,7 +157,7 @@ fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut Kinds) -> Option<StateSums> {
         return None;
     }
     kinds.take(check.finish());
-    Some(summing.finish())
+    Some(builder.finish())
 }
 
 /// Checks the state hash, the hash points, and that log and state fit together.
@@ -182,7 +182,7 @@ fn position<R: Reader>(reader: &R, found: Option<&StateSums>, log: Option<Ends>,
                 }
                 (Ok(_), Some(_)) => {}
             }
-            remembered(reader, index, &mut points);
+            check_hash_points(reader, index, &mut points);
             place.count();
             let purged = log.and_then(|log| log.purged).map_or(0, |purged| purged.index);
             let last = log.and_then(|log| log.last).map_or(0, |last| last.index);
@@ -199,7 +199,7 @@ fn position<R: Reader>(reader: &R, found: Option<&StateSums>, log: Option<Ends>,
     report.add("log and state", place);
 }
 
-fn remembered<R: Reader>(reader: &R, applied: u64, findings: &mut Findings) {
+fn check_hash_points<R: Reader>(reader: &R, applied: u64, findings: &mut Findings) {
     match read_points(reader) {
         Err(error) => findings.wrong(error.to_string()),
         Ok(points) => {

@@ -10,22 +10,22 @@ pub const FSYNC_BOUNDS_US: [u64; 14] = [
     10_000_000,
 ];
 /// The number of buckets.
-pub(super) const CLASSES: usize = FSYNC_BOUNDS_US.len() + 1;
+pub(super) const FSYNC_BUCKETS: usize = FSYNC_BOUNDS_US.len() + 1;
 
 #[derive(Debug, Default)]
-pub(super) struct Durations([AtomicU64; CLASSES]);
+pub(super) struct Durations([AtomicU64; FSYNC_BUCKETS]);
 
 impl Durations {
     /// Records one flush.
-    pub(super) fn note(&self, us: u64) {
-        let class = FSYNC_BOUNDS_US.partition_point(|bound| *bound < us);
-        if let Some(count) = self.0.get(class) {
+    pub(super) fn record(&self, us: u64) {
+        let bucket = FSYNC_BOUNDS_US.partition_point(|bound| *bound < us);
+        if let Some(count) = self.0.get(bucket) {
             count.fetch_add(1, Ordering::AcqRel);
         }
     }
 
     /// The count of each bucket.
-    pub(super) fn counts(&self) -> [u64; CLASSES] {
+    pub(super) fn counts(&self) -> [u64; FSYNC_BUCKETS] {
         self.0.each_ref().map(|count| count.load(Ordering::Acquire))
     }
 }
@@ -38,7 +38,7 @@ mod tests {
     fn duration_counts_in_first_bucket_that_fits() {
         let durations = Durations::default();
         for us in [0, 250, 251, 10_000_000, 10_000_001] {
-            durations.note(us);
+            durations.record(us);
         }
         let counts = durations.counts();
         assert_eq!((counts[0], counts[1], counts[13], counts[14]), (2, 1, 1, 1));

@@ -74,7 +74,7 @@ impl MarkFile {
     }
 
     /// Replaces the clock.
-    pub(crate) fn paced(self, now_us: fn() -> u64) -> Self {
+    pub(crate) fn with_clock(self, now_us: fn() -> u64) -> Self {
         Self { now_us, ..self }
     }
 

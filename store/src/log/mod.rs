@@ -28,8 +28,8 @@ use crate::keys;
 use crate::lock::locked;
 
 pub use crate::options::{Fatal, Flusher};
-use durations::CLASSES;
 pub use durations::FSYNC_BOUNDS_US;
+use durations::FSYNC_BUCKETS;
 pub(crate) use mark::MarkFile;
 pub(crate) use open::{create, create_at, inspect, open};
 use segments::{Appender, SegmentWriter, Spares};
@@ -56,7 +56,7 @@ pub struct LogStatistics {
     /// Flushes so far.
     pub fsyncs: u64,
     /// Flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one above the last.
-    pub fsync_counts: [u64; CLASSES],
+    pub fsync_counts: [u64; FSYNC_BUCKETS],
     /// Time all of them took, in microseconds.
     pub fsync_total_us: u64,
     /// Time the last one took, in microseconds.
@@ -65,7 +65,7 @@ pub struct LogStatistics {
     pub oldest_unsynced_ms: u64,
 }
 
-/// Where the log begins and ends, and its newest part. One lock, held for memory work and buffered writes.
+/// The positions of the log and its newest entries. One lock, held for memory work and buffered writes.
 struct Ends {
     state: LogState,
     vote: Option<Vote>,
@@ -113,7 +113,7 @@ impl<E: Engine> Log<E> {
         self.shared.identity
     }
 
-    /// Where it begins and ends.
+    /// The last purged and the last stored log id.
     pub fn state(&self) -> LogState {
         locked(&self.shared.ends).state
     }
@@ -220,7 +220,7 @@ impl<E: Engine> Log<E> {
             self.write_to_database(ends, |batch| batch.put(keys::PURGED, codec::encode_log_id(&through)))?;
             match &mut ends.segments {
                 Some(segments) => segments.index.cut_through(through.index),
-                None => self.shared.worker.add_chores(|chores| chores.purge_through = Some(through.index)),
+                None => self.shared.worker.add_tasks(|tasks| tasks.purge_through = Some(through.index)),
             }
             ends.tail.cut_through(through.index);
             ends.state.purged = Some(through);
@@ -247,7 +247,7 @@ impl<E: Engine> Log<E> {
         self.shared.worker.fail(what);
     }
 
-    /// With [`Flusher::Driven`]: one flush, its callbacks, and the chores that are due.
+    /// With [`Flusher::Driven`]: one flush, its callbacks, and the upkeep that is due.
     pub fn drive(&self) {
         sync::flush_once(&self.shared);
         upkeep::run_once(&self.shared, false);

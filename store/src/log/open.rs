@@ -115,7 +115,7 @@ pub(crate) fn open<E: Engine>(
         }),
         writer: Mutex::default(),
         spares: Spares::open(&disk).map_err(failed())?,
-        upkeep: Mutex::new(super::upkeep::Upkeep::new(file.paced(options.pace.now_us))),
+        upkeep: Mutex::new(super::upkeep::Upkeep::new(file.with_clock(options.pace.now_us))),
         worker: Worker::new(options.fatal, options.pace),
         engine,
         disk,

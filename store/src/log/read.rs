@@ -6,7 +6,7 @@ use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 
-use super::segments::Stretch;
+use super::segments::DiskRead;
 use super::{Log, damaged};
 use crate::engine::Engine;
 use crate::entry::LogEntry;
@@ -35,11 +35,11 @@ impl<E: Engine> Log<E> {
         bytes_max: usize,
     ) -> Result<Vec<LogEntry>, StoreError> {
         let mut found = ReadBatch::new(range.start, bytes_max);
-        while let Some(stretch) = self.next_stretch(source, range.end, &mut found) {
-            let read = stretch
+        while let Some(disk_read) = self.next_disk_read(source, range.end, &mut found) {
+            let read = disk_read
                 .visit((&self.shared.engine, &self.shared.disk), &mut |key, value| found.add(key, value));
             let read = found.error.take().map_or(read, Err);
-            let whole = found.next == stretch.entries.end && !stretch.entries.is_empty();
+            let whole = found.next == disk_read.entries.end && !disk_read.entries.is_empty();
             // Entries can be purged and deleted during the read. Each retry begins above the last one, so this ends.
             if !whole && self.state().purged.is_some_and(|purged| purged.index >= found.next) {
                 continue;
@@ -50,8 +50,8 @@ impl<E: Engine> Log<E> {
                 continue;
             }
             read?;
-            if found.begins_anywhere && found.entries.is_empty() && !stretch.entries.is_empty() {
-                found.next = stretch.entries.end;
+            if found.begins_anywhere && found.entries.is_empty() && !disk_read.entries.is_empty() {
+                found.next = disk_read.entries.end;
             } else if !whole {
                 break;
             }
@@ -60,7 +60,7 @@ impl<E: Engine> Log<E> {
     }
 
     /// The next entries to read from disk. `None` if memory has supplied the rest.
-    fn next_stretch(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<Stretch> {
+    fn next_disk_read(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<DiskRead> {
         let ends = locked(&self.shared.ends);
         let kept = ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1));
         if found.next < kept {
@@ -79,7 +79,7 @@ impl<E: Engine> Log<E> {
         let disk_end = in_memory.map_or(end, |first| first.min(end));
         if found.next < disk_end {
             let index = ends.segments.as_ref().map(|segments| &segments.index);
-            return Some(Stretch::of(index, found.next..disk_end));
+            return Some(DiskRead::of(index, found.next..disk_end));
         }
         let mut rest = ends.tail.from(found.next).take_while(|entry| entry.id.index < end);
         _ = rest.try_for_each(|entry| found.push(entry.clone()));
@@ -94,7 +94,7 @@ struct ReadBatch {
     bytes_max: usize,
     next: u64,
     begins_anywhere: bool,
-    /// The log's count of truncations when the last stretch was chosen.
+    /// The log's count of truncations when the last disk read was chosen.
     truncations: u64,
     error: Option<StoreError>,
 }

@@ -10,18 +10,18 @@ const PAGE_BYTES: usize = 256 * 1024;
 
 impl<E: Engine> Log<E> {
     /// Reads every unpurged entry.
-    pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
+    pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
         let last = self.state().last.map_or(0, |last| last.index);
-        let (mut turns, mut next) = (RowCounter::new(rest), 0);
+        let (mut counter, mut next) = (RowCounter::new(pause), 0);
         loop {
             let page = match self.read_from(Source::Disk, next..last.saturating_add(1), PAGE_BYTES) {
-                Ok(page) if page.is_empty() => return ScrubResult::Sound { index: last, rows: turns.rows },
+                Ok(page) if page.is_empty() => return ScrubResult::Sound { index: last, rows: counter.rows },
                 Ok(page) => page,
                 Err(error) => return ScrubResult::Wrong(format!("the log cannot be read: {error}")),
             };
             for entry in page {
                 next = entry.id.index.saturating_add(1);
-                if turns.turn().is_break() {
+                if counter.count_row().is_break() {
                     return ScrubResult::Interrupted;
                 }
             }

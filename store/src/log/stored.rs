@@ -5,7 +5,7 @@
 use std::ops::ControlFlow;
 
 use super::damaged;
-use super::segments::{Recovered, Stretch, recover};
+use super::segments::{DiskRead, RecoveredSegments, recover};
 use crate::codec::{self, CodecError, LogPositions, Mark};
 use crate::directory::{LOG, unopenable};
 use crate::engine::{Engine, Visit};
@@ -17,7 +17,7 @@ use crate::keys;
 pub(crate) struct StoredLog<E: Engine> {
     pub(super) database: E,
     pub(super) disk: E::Disk,
-    pub(super) segments: Option<Recovered>,
+    pub(super) segments: Option<RecoveredSegments>,
 }
 
 impl<E: Engine> StoredLog<E> {
@@ -71,12 +71,12 @@ impl<E: Engine> StoredLog<E> {
         let Some(index) = self.segments.as_ref().map(|segments| &segments.index) else { return Ok(()) };
         let mut next = index.first().map_or(u64::MAX, |held| held.max(first));
         while flow.is_continue() && next < index.end() {
-            let stretch = Stretch::of(Some(index), next..index.end());
-            stretch.visit((&self.database, &self.disk), &mut |key, value| {
+            let disk_read = DiskRead::of(Some(index), next..index.end());
+            disk_read.visit((&self.database, &self.disk), &mut |key, value| {
                 flow = visit(key, value);
                 flow
             })?;
-            next = stretch.entries.end;
+            next = disk_read.entries.end;
         }
         Ok(())
     }
@@ -92,7 +92,7 @@ impl<E: Engine> StoredLog<E> {
                 mark.sequence
             ));
         }
-        if older(vote, mark.vote) {
+        if is_older(vote, mark.vote) {
             return Some(format!("vote {vote:?} is older than {:?}", mark.vote));
         }
         let shorter = sequence == mark.sequence && last < mark.last;
@@ -102,7 +102,7 @@ impl<E: Engine> StoredLog<E> {
 
 /// Whether `vote` must have been saved before `than`. Within a term a node may vote for itself and then follow the
 /// elected leader, so the node voted for says nothing about the order.
-fn older(vote: Option<Vote>, than: Option<Vote>) -> bool {
+fn is_older(vote: Option<Vote>, than: Option<Vote>) -> bool {
     let order = |vote: Option<Vote>| vote.map(|vote| (vote.term, vote.committed));
     order(vote) < order(than)
 }

@@ -16,7 +16,7 @@ use crate::error::StoreError;
 use crate::keys;
 use crate::lock::locked;
 
-/// Shortest time between two rounds of chores. `SYNCED` may lag behind the log by as much.
+/// Shortest time between two rounds of upkeep. `SYNCED` may lag behind the log by as much.
 const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
 
 /// Runs one flush for all waiting callbacks, if there are any.
@@ -32,12 +32,12 @@ pub(super) fn flush_once<E: Engine>(shared: &Shared<E>) {
 }
 
 /// What a flush has made durable.
-enum Flushed {
+enum FlushOutcome {
     Database(Mark),
     Group { group: SealedGroup, opened_segment: bool },
 }
 
-/// Makes all writes durable and calls `done`. Chores come after it, because waking their thread takes time.
+/// Makes all writes durable and calls `done`. UpkeepTasks come after it, because waking their thread takes time.
 fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
     let worker = &shared.worker;
     let flushed = worker.timed(|| {
@@ -51,19 +51,19 @@ fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
         }
     };
     done(Ok(()));
-    worker.add_chores(|chores| match flushed {
-        Flushed::Database(mark) => chores.mark = Some(mark),
-        Flushed::Group { group, opened_segment } => {
+    worker.add_tasks(|tasks| match flushed {
+        FlushOutcome::Database(mark) => tasks.mark = Some(mark),
+        FlushOutcome::Group { group, opened_segment } => {
             let LogPositions { vote, last, first_segment, .. } = group.positions;
-            chores.mark = Some(Mark { generation: 0, sequence: group.sequence, vote, last });
-            chores.first_segment = Some(first_segment);
-            chores.empty_database = group.frees_database;
-            chores.refill |= opened_segment;
+            tasks.mark = Some(Mark { generation: 0, sequence: group.sequence, vote, last });
+            tasks.first_segment = Some(first_segment);
+            tasks.empty_database = group.frees_database;
+            tasks.refill |= opened_segment;
         }
     });
 }
 
-fn write_out<E: Engine>(shared: &Shared<E>) -> Result<Flushed, String> {
+fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
     let mut ends = locked(&shared.ends);
     let Ends { state, vote, committed, .. } = *ends;
     let Some(segments) = &mut ends.segments else {
@@ -71,7 +71,7 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<Flushed, String> {
         let mark = Mark { generation: 0, sequence: shared.engine.sequence(), vote, last: state.last };
         drop(ends);
         shared.engine.sync().map_err(|error| error.to_string())?;
-        return Ok(Flushed::Database(mark));
+        return Ok(FlushOutcome::Database(mark));
     };
     let group = segments.seal(LogPositions {
         vote,
@@ -91,7 +91,7 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<Flushed, String> {
     if let Some(segments) = &mut locked(&shared.ends).segments {
         segments.note_flushed();
     }
-    Ok(Flushed::Group { group, opened_segment })
+    Ok(FlushOutcome::Group { group, opened_segment })
 }
 
 /// Writes the commit position to the database if it has changed.
@@ -128,7 +128,7 @@ impl<E: Engine> Threads<E> {
         })?;
         let own = Arc::clone(shared);
         threads.spawn("rakit-log-upkeep", move || {
-            while own.worker.wait_for_chores(UPKEEP_PAUSE) {
+            while own.worker.wait_for_tasks(UPKEEP_PAUSE) {
                 upkeep::run_once(&own, false);
             }
         })?;

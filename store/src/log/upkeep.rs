@@ -7,13 +7,13 @@ use std::ops::ControlFlow;
 
 use super::Shared;
 use super::mark::{MARK_FILE, MarkFile};
-use super::segments::has_room;
-use super::worker::Chores;
+use super::segments::has_free_space;
+use super::worker::UpkeepTasks;
 use crate::engine::{Batch, Direction, Engine, EngineError};
 use crate::keys;
 use crate::lock::locked;
 
-/// What earlier chores have done.
+/// What earlier tasks have done.
 pub(super) struct Upkeep {
     mark: MarkFile,
     first_segment: u64,
@@ -25,26 +25,31 @@ impl Upkeep {
         Self { mark, first_segment: 0, database_empty: false }
     }
 
-    fn run<E: Engine>(&mut self, shared: &Shared<E>, chores: &Chores, closing: bool) -> Result<(), String> {
+    fn run<E: Engine>(
+        &mut self,
+        shared: &Shared<E>,
+        tasks: &UpkeepTasks,
+        closing: bool,
+    ) -> Result<(), String> {
         let Shared { engine, disk, spares, .. } = shared;
-        if let Some(mark) = chores.mark {
+        if let Some(mark) = tasks.mark {
             self.mark.record(disk, mark, closing).map_err(|error| format!("{MARK_FILE}: {error}"))?;
         }
         // The next start repeats the rest.
         if closing {
             return Ok(());
         }
-        if let Some(through) = chores.purge_through {
+        if let Some(through) = tasks.purge_through {
             delete(engine, keys::entry(through.saturating_add(1))).map_err(|error| error.to_string())?;
         }
-        if let Some(first_segment) = chores.first_segment.filter(|first| *first > self.first_segment) {
+        if let Some(first_segment) = tasks.first_segment.filter(|first| *first > self.first_segment) {
             spares.recycle(disk, first_segment).map_err(|error| format!("recycling a segment: {error}"))?;
             self.first_segment = first_segment;
         }
-        if let Some(segment_bytes) = shared.segment_bytes.filter(|_| chores.refill) {
+        if let Some(segment_bytes) = shared.segment_bytes.filter(|_| tasks.refill) {
             spares.refill(disk, segment_bytes);
         }
-        if chores.empty_database && !self.database_empty && has_room(disk) {
+        if tasks.empty_database && !self.database_empty && has_free_space(disk) {
             empty(engine).map_err(|error| error.to_string())?;
             self.database_empty = true;
         }
@@ -73,10 +78,10 @@ fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     Ok(())
 }
 
-/// Does the pending chores. When the log is `closing`, it only records the mark, durably.
+/// Does the pending tasks. When the log is `closing`, it only records the mark, durably.
 pub(super) fn run_once<E: Engine>(shared: &Shared<E>, closing: bool) {
-    let Some(chores) = shared.worker.take_chores().filter(|_| !shared.worker.failed()) else { return };
-    if let Err(message) = locked(&shared.upkeep).run(shared, &chores, closing) {
+    let Some(tasks) = shared.worker.take_tasks().filter(|_| !shared.worker.failed()) else { return };
+    if let Err(message) = locked(&shared.upkeep).run(shared, &tasks, closing) {
         shared.worker.fail(&message);
     }
 }

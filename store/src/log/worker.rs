@@ -15,7 +15,7 @@ use crate::lock::locked;
 
 /// Work that no answer waits for.
 #[derive(Default)]
-pub(super) struct Chores {
+pub(super) struct UpkeepTasks {
     /// The newest durable position, for `SYNCED`.
     pub(super) mark: Option<Mark>,
     /// The last entry to delete from the database.
@@ -31,7 +31,7 @@ pub(super) struct Chores {
 #[derive(Default)]
 struct Queues {
     callbacks: Vec<FlushCallback>,
-    chores: Option<Chores>,
+    tasks: Option<UpkeepTasks>,
     sync_waits: bool,
     upkeep_waits: bool,
     stopped: bool,
@@ -42,7 +42,7 @@ pub(super) struct Worker {
     wake_sync: Condvar,
     wake_upkeep: Condvar,
     fatal: Fatal,
-    pace: LogClock,
+    clock: LogClock,
     failed: AtomicBool,
     fsyncs: Durations,
     fsync_total_us: AtomicU64,
@@ -53,13 +53,13 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    pub(super) fn new(fatal: Fatal, pace: LogClock) -> Self {
+    pub(super) fn new(fatal: Fatal, clock: LogClock) -> Self {
         Self {
             queues: Mutex::default(),
             wake_sync: Condvar::new(),
             wake_upkeep: Condvar::new(),
             fatal,
-            pace,
+            clock,
             failed: AtomicBool::new(false),
             fsyncs: Durations::default(),
             fsync_total_us: AtomicU64::new(0),
@@ -84,13 +84,13 @@ impl Worker {
         if std::mem::take(&mut locked(&self.queues).sync_waits) {
             self.wake_sync.notify_one();
         }
-        (self.pace.on_work)();
+        (self.clock.on_work)();
     }
 
-    pub(super) fn add_chores(&self, add: impl FnOnce(&mut Chores)) {
+    pub(super) fn add_tasks(&self, add: impl FnOnce(&mut UpkeepTasks)) {
         let waits = {
             let mut queues = locked(&self.queues);
-            add(queues.chores.get_or_insert_default());
+            add(queues.tasks.get_or_insert_default());
             std::mem::take(&mut queues.upkeep_waits)
         };
         if waits {
@@ -98,12 +98,12 @@ impl Worker {
         }
     }
 
-    pub(super) fn take_chores(&self) -> Option<Chores> {
-        locked(&self.queues).chores.take()
+    pub(super) fn take_tasks(&self) -> Option<UpkeepTasks> {
+        locked(&self.queues).tasks.take()
     }
 
     fn now_us(&self) -> u64 {
-        (self.pace.now_us)()
+        (self.clock.now_us)()
     }
 
     /// Reports a disk failure to the hook, once.
@@ -122,7 +122,7 @@ impl Worker {
         let begun = self.now_us();
         let result = flush();
         let took = self.now_us().saturating_sub(begun);
-        self.fsyncs.note(took);
+        self.fsyncs.record(took);
         self.fsync_total_us.fetch_add(took, Ordering::AcqRel);
         self.fsync_last_us.store(took, Ordering::Release);
         self.oldest_flushing_us.store(0, Ordering::Release);
@@ -153,12 +153,12 @@ impl Worker {
         !queues.callbacks.is_empty()
     }
 
-    /// Rests for a pause, then waits for chores; `false` once the log is closing.
-    pub(super) fn wait_for_chores(&self, pause: Duration) -> bool {
+    /// Rests for a pause, then waits for tasks; `false` once the log is closing.
+    pub(super) fn wait_for_tasks(&self, pause: Duration) -> bool {
         let rested =
             self.wake_upkeep.wait_timeout_while(locked(&self.queues), pause, |queues| !queues.stopped);
         let mut queues = rested.unwrap_or_else(PoisonError::into_inner).0;
-        while queues.chores.is_none() && !queues.stopped {
+        while queues.tasks.is_none() && !queues.stopped {
             queues.upkeep_waits = true;
             queues = self.wake_upkeep.wait(queues).unwrap_or_else(PoisonError::into_inner);
         }

@@ -53,7 +53,7 @@ fn decide_all<E: Engine>(
 }
 
 /// Adds a hash point, and drops the oldest beyond the limit.
-fn remember(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chunk) {
+fn add_hash_point(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chunk) {
     chunk.add(&keys::hash_point(point.index), Some(&codec::encode_sums(&point.sums)));
     points.push(point);
     for dropped in points.drain(..points.len().saturating_sub(POINTS_MAX)) {
@@ -66,7 +66,7 @@ fn master_data(ledger: Option<&Row>) -> MasterData {
 }
 
 /// The catalog after a round; `None` if a stored contest has changed, so that it must be read again.
-fn followed_catalog<E: Engine>(
+fn updated_catalog<E: Engine>(
     before: &View<E>,
     round: &Round<'_, E>,
     contests: &Contests,
@@ -105,7 +105,7 @@ impl<E: Engine> Machine<E> {
 
     fn run_round(&self, core: &mut Core<E>, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
         let view = self.view();
-        let StateSnapshot { stored, buffer, lookup, contests, catalog, .. } = &*view.moment;
+        let StateSnapshot { stored, buffer, lookup, contests, catalog, .. } = &*view.state;
         let base = Base {
             rows: buffer.over(&core.engine),
             index: view.index(),
@@ -115,8 +115,8 @@ impl<E: Engine> Machine<E> {
             catalog,
         };
         let mut round = Round::new(base, entries.len());
-        let (mut applied, mut sums) = (view.applied().clone(), view.moment.sums.clone());
-        let (mut points, mut chunks) = (Arc::clone(&view.moment.points), Vec::new());
+        let (mut applied, mut sums) = (view.applied().clone(), view.state.sums.clone());
+        let (mut points, mut chunks) = (Arc::clone(&view.state.points), Vec::new());
         let before = round.row(&RowKey::Ledger).map_err(|source| {
             round.failure.take().unwrap_or(StoreError::Rules { index: view.index(), source: source.into() })
         })?;
@@ -140,7 +140,7 @@ impl<E: Engine> Machine<E> {
             if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
                 let mut chunk = round.encode(&mut sums);
                 let point = SumsPoint { index: id.index, sums: sums.clone() };
-                remember(Arc::make_mut(&mut points), point, &mut chunk);
+                add_hash_point(Arc::make_mut(&mut points), point, &mut chunk);
                 chunks.push(chunk);
             }
         }
@@ -152,7 +152,7 @@ impl<E: Engine> Machine<E> {
         // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
-        let catalog = followed_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());
+        let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());
         let catalog = catalog.map_or_else(|| read_catalog(&buffer.over(&core.engine), &contests), Ok)?;
         let (stored, lookup) = (Arc::clone(stored), Arc::clone(lookup));
         let next = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
@@ -164,15 +164,15 @@ impl<E: Engine> Machine<E> {
 
     /// Updates the dirty regions, the new attachments and the caches, then publishes the view.
     fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
-        let (mut dirty, mut named) = (locked(&self.shared.dirty), locked(&self.shared.named));
+        let (mut dirty, mut attachments) = (locked(&self.shared.dirty), locked(&self.shared.attachments));
         if rehearsal_changed {
             *dirty = DirtyRegions::ALL;
         }
         for (key, slot) in round.changed() {
             dirty.add(key);
-            named.add(key);
+            attachments.add(key);
             next.lookup.change(key, slot, next.index());
         }
-        self.shared.moment.store(Arc::new(next));
+        self.shared.state.store(Arc::new(next));
     }
 }

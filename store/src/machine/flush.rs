@@ -69,20 +69,20 @@ impl<E: Engine> Machine<E> {
         let shared = &*self.shared;
         let (engine, closed, entries, bytes) = {
             let core = locked(&shared.core);
-            let closed = Arc::new(shared.moment.load().closed(core.failure.is_some())?);
-            shared.moment.store(Arc::clone(&closed));
+            let closed = Arc::new(shared.state.load().closed(core.failure.is_some())?);
+            shared.state.store(Arc::clone(&closed));
             (core.engine.clone(), closed, self.entries_since_flush(), self.bytes_since_flush())
         };
         engine.ingest(&mut closed.buffer.rows((&[], &keys::ROWS_END), Direction::Forward))?;
         let stored =
             FlushedState { snapshot: engine.snapshot(), id: closed.applied.id, sums: closed.sums.clone() };
         let _core = locked(&shared.core);
-        let mut next = StateSnapshot::clone(&shared.moment.load());
+        let mut next = StateSnapshot::clone(&shared.state.load());
         // A snapshot may have replaced the database meanwhile.
         if Arc::ptr_eq(&next.stored, &closed.stored) {
             next.stored = Arc::new(stored);
             next.buffer.forget(&closed.buffer);
-            shared.moment.store(Arc::new(next));
+            shared.state.store(Arc::new(next));
             shared.entries_since_flush.fetch_sub(entries, Ordering::AcqRel);
             shared.bytes_since_flush.fetch_sub(bytes, Ordering::AcqRel);
         }
@@ -108,7 +108,7 @@ impl<E: Engine> Machine<E> {
 
     /// The last entry that is durable in the state. A restart resumes there or later.
     pub fn persisted_applied(&self) -> Option<LogId> {
-        self.shared.moment.load().stored.id
+        self.shared.state.load().stored.id
     }
 
     /// Applied entries that are not durable in the state yet.

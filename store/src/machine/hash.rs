@@ -133,12 +133,12 @@ impl SumsBuilder {
 
 /// The sums over all rows, by reading them.
 pub(crate) fn recompute<R: Reader>(rows: &R) -> Result<StateSums, StoreError> {
-    let mut summing = SumsBuilder::default();
+    let mut builder = SumsBuilder::default();
     rows.scan(&keys::ROWS_FIRST, &keys::ROWS_END, Direction::Forward, &mut |key, value| {
-        summing.add(key, value);
+        builder.add(key, value);
         ControlFlow::Continue(())
     })?;
-    Ok(summing.finish())
+    Ok(builder.finish())
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 //! view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
+mod attachments;
 mod buffer;
 mod cache;
 mod derived;
@@ -11,7 +12,6 @@ mod dirty;
 mod filter;
 mod flush;
 mod hash;
-mod named;
 mod open;
 mod preload;
 pub(crate) mod quarantine;
@@ -33,10 +33,10 @@ use bytes::Bytes;
 use tally::Levels;
 
 pub use crate::records::{BUCKETS, StateSums};
+pub use attachments::NewAttachments;
 pub use dirty::Dirty;
 pub use hash::{HashPoint, Sums, SumsPoint, bucket_name};
 pub(crate) use hash::{SumsBuilder, recompute, sums};
-pub use named::NewAttachments;
 pub(crate) use open::{
     check_level, check_level_of, create, open, read_applied, read_ledger, read_points, read_sums,
 };
@@ -53,7 +53,7 @@ use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::lock::locked;
 use crate::options::StateMemory;
-use crate::snapshot::Library;
+use crate::snapshot::SnapshotDirectory;
 use dirty::DirtyRegions;
 use recent::RecentSums;
 use view::StateSnapshot;
@@ -94,9 +94,9 @@ struct Shared<E: Engine> {
     levels: Levels,
     memory: StateMemory,
     core: Mutex<Core<E>>,
-    moment: ArcSwap<StateSnapshot<E>>,
+    state: ArcSwap<StateSnapshot<E>>,
     dirty: Mutex<DirtyRegions>,
-    named: Mutex<NewAttachments>,
+    attachments: Mutex<NewAttachments>,
     /// Held by a flush. Keeps the error of a failed one.
     flushing: Mutex<Option<EngineError>>,
     /// Directories of states replaced by snapshots, each with a handle that shows whether it is still open.
@@ -104,7 +104,7 @@ struct Shared<E: Engine> {
     entries_since_flush: AtomicU64,
     bytes_since_flush: AtomicU64,
     quarantine: ArcSwapOption<String>,
-    library: Library<E>,
+    snapshots: SnapshotDirectory<E>,
     blobs: Blobs<E::Disk>,
     /// Held until the last clone is gone.
     _lock: Arc<<E::Disk as Disk>::Lock>,
@@ -134,29 +134,29 @@ impl<E: Engine> Machine<E> {
 
     /// The applied position and membership.
     pub fn applied(&self) -> AppliedPosition {
-        self.shared.moment.load().applied.clone()
+        self.shared.state.load().applied.clone()
     }
 
     /// The newest view.
     pub fn view(&self) -> View<E> {
-        View::of(self.shared.moment.load_full())
+        View::of(self.shared.state.load_full())
     }
 
     /// Hash of all rows now.
     pub fn state_hash(&self) -> HashPoint {
-        self.shared.moment.load_full().hash()
+        self.shared.state.load_full().hash()
     }
 
     /// The sums at the last 64 hash points, oldest first: after each entry in which the leader marked time.
     pub fn hash_points(&self) -> Arc<Vec<SumsPoint>> {
-        Arc::clone(&self.shared.moment.load().points)
+        Arc::clone(&self.shared.state.load().points)
     }
 
     /// The hash of all rows, by reading them all: slow. Equals [`Self::state_hash`] of the same index, or the
     /// state is damaged.
     pub fn recompute_hash(&self) -> Result<HashPoint, StoreError> {
-        let moment = self.shared.moment.load_full();
-        Ok(HashPoint { index: moment.index(), hash: recompute(&moment.rows())?.hash })
+        let state = self.shared.state.load_full();
+        Ok(HashPoint { index: state.index(), hash: recompute(&state.rows())?.hash })
     }
 
     /// Takes the regions invalidated since the last call.
@@ -172,7 +172,7 @@ impl<E: Engine> Machine<E> {
 
     /// Takes the attachments that forms referenced since the last call.
     pub fn take_named(&self) -> NewAttachments {
-        std::mem::take(&mut *locked(&self.shared.named))
+        std::mem::take(&mut *locked(&self.shared.attachments))
     }
 
     /// The attachment store. It is in the same directory but not part of the state.
@@ -185,8 +185,8 @@ impl<E: Engine> Machine<E> {
         locked(&self.shared.core).engine.clone()
     }
 
-    pub(crate) fn library(&self) -> &Library<E> {
-        &self.shared.library
+    pub(crate) fn snapshots(&self) -> &SnapshotDirectory<E> {
+        &self.shared.snapshots
     }
 
     pub(crate) fn disk(&self) -> &E::Disk {

@@ -29,7 +29,7 @@ use crate::keys;
 use crate::lock::locked;
 use crate::options::StateMemory;
 use crate::records::StateSums;
-use crate::snapshot::Library;
+use crate::snapshot::SnapshotDirectory;
 
 /// Sizes a table of the write buffer for the keys between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
@@ -137,9 +137,9 @@ fn core<E: Engine>(
     let stored = Arc::new(FlushedState { snapshot: engine.snapshot(), id: applied.id, sums: sums.clone() });
     let buffer = Buffer::new(memory.buffer_bytes_max / BUFFER_BYTES_PER_KEY, xxh3_64(&identity.incarnation));
     let (lookup, applied) = (Arc::new(Lookup::new(memory)), AppliedPosition::of(&applied));
-    let moment = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
+    let state = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
     let recent = RecentSums::new(memory.recent_sums_bytes_max);
-    Ok((Core { engine, directory, recent, failure: None }, Arc::new(moment)))
+    Ok((Core { engine, directory, recent, failure: None }, Arc::new(state)))
 }
 
 /// Refuses a database of a level that this build does not know.
@@ -176,8 +176,8 @@ pub(crate) fn open<E: Engine>(
     (levels, memory): (Levels, StateMemory),
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Machine<E>, StoreError> {
-    let (core, moment) = core(engine, (disk.root(), directory), (levels, memory), &identity)?;
-    let library = Library::open(disk)?;
+    let (core, state) = core(engine, (disk.root(), directory), (levels, memory), &identity)?;
+    let snapshots = SnapshotDirectory::open(disk)?;
     let blobs = Blobs::open(disk.clone())?;
     let shared = Shared {
         disk: disk.clone(),
@@ -185,15 +185,15 @@ pub(crate) fn open<E: Engine>(
         levels,
         memory,
         dirty: Mutex::new(DirtyRegions::ALL),
-        named: Mutex::new(NewAttachments::Any),
-        moment: ArcSwap::new(moment),
+        attachments: Mutex::new(NewAttachments::Any),
+        state: ArcSwap::new(state),
         core: Mutex::new(core),
         flushing: Mutex::default(),
         retired: Mutex::default(),
         entries_since_flush: AtomicU64::new(0),
         bytes_since_flush: AtomicU64::new(0),
         quarantine: ArcSwapOption::new(super::quarantine::read(disk)?.map(Arc::new)),
-        library,
+        snapshots,
         blobs,
         _lock: lock,
     };
@@ -208,7 +208,7 @@ impl<E: Engine> Machine<E> {
 
     /// Switches to another state database, which must be durable already. The old one closes with its last view.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
-        let (fresh, moment) = core(
+        let (fresh, state) = core(
             engine,
             (self.disk().root(), directory),
             (self.levels(), self.shared.memory),
@@ -220,8 +220,8 @@ impl<E: Engine> Machine<E> {
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
         *locked(&self.shared.dirty) = DirtyRegions::ALL;
-        *locked(&self.shared.named) = NewAttachments::Any;
-        self.shared.moment.store(moment);
+        *locked(&self.shared.attachments) = NewAttachments::Any;
+        self.shared.state.store(state);
         Ok(self.applied())
     }
 }

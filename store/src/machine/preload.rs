@@ -16,13 +16,13 @@ impl<E: Engine> Machine<E> {
     /// Reads the next rows into memory. Call it regularly, from a thread that may block, until
     /// [`Self::is_preloaded`]. Preloading restarts after a snapshot is installed.
     pub fn preload(&self) -> Result<(), StoreError> {
-        let moment = self.shared.moment.load_full();
-        let (lookup, mut left) = (&moment.lookup, self.shared.memory.preload_rows);
+        let state = self.shared.state.load_full();
+        let (lookup, mut left) = (&state.lookup, self.shared.memory.preload_rows);
         let mut next = locked(&lookup.unread);
         for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
             let Some(first) = next.clone() else { return Ok(()) };
             let mut paused = None;
-            moment.rows().survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {
+            state.rows().survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {
                 if left == 0 {
                     paused = Some(key.to_vec());
                     return ControlFlow::Break(());
@@ -34,7 +34,7 @@ impl<E: Engine> Machine<E> {
                     && let Some(key @ RowKey::Station(_)) = keys::parse_row(key)
                     && let Ok(Row::Station(station)) = codec::decode_row(&key, value)
                 {
-                    lookup.stations.offer(&station, moment.index());
+                    lookup.stations.offer(&station, state.index());
                 }
                 ControlFlow::Continue(())
             })?;
@@ -50,6 +50,6 @@ impl<E: Engine> Machine<E> {
 
     /// Whether [`Self::preload`] has read all rows.
     pub fn is_preloaded(&self) -> bool {
-        self.shared.moment.load().lookup.filter.is_complete()
+        self.shared.state.load().lookup.filter.is_complete()
     }
 }

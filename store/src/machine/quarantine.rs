@@ -13,14 +13,14 @@ use crate::machine::Machine;
 /// Name of the file in the data directory.
 pub(crate) const FILE: &str = "QUARANTINE";
 /// The text before the reason.
-const WORDS: &str = "rakit quarantine 1\n";
+const PREFIX: &str = "rakit quarantine 1\n";
 
 /// Reads the quarantine reason of a directory. A malformed file also means quarantine.
 pub(crate) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
     let text = disk.read(FILE).map_err(StoreError::file(format!("reading {FILE}")))?;
     Ok(text.map(|text| {
         let text = String::from_utf8_lossy(&text);
-        text.strip_prefix(WORDS).unwrap_or(&text).trim().to_owned()
+        text.strip_prefix(PREFIX).unwrap_or(&text).trim().to_owned()
     }))
 }
 
@@ -42,7 +42,7 @@ impl<E: Engine> Machine<E> {
         }
         // Memory first: a disk that refuses the file must not let the state be served.
         self.shared.quarantine.store(Some(Arc::new(reason.to_owned())));
-        let text = format!("{WORDS}{reason}\n");
+        let text = format!("{PREFIX}{reason}\n");
         self.disk().write_whole(FILE, text.as_bytes()).map_err(StoreError::file(format!("writing {FILE}")))
     }
 

@@ -19,12 +19,12 @@ pub fn differing_parts(one: &StateSums, other: &StateSums) -> String {
 impl<E: Engine> Machine<E> {
     /// Reads every row of the last flush. Each checksum must hold, and the rows must add up to the running sums of that
     /// index.
-    pub fn scrub(&self, rest: Rest<'_>) -> ScrubResult {
+    pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
         // A view would keep its write buffer in memory for the whole pass.
-        let stored = Arc::clone(&self.shared.moment.load().stored);
+        let stored = Arc::clone(&self.shared.state.load().stored);
         let index = stored.id.map_or(0, |id| id.index);
-        let mut turns = RowCounter::new(rest);
-        let mut summing = SumsBuilder::default();
+        let mut counter = RowCounter::new(pause);
+        let mut builder = SumsBuilder::default();
         let mut wrong = None;
         let mut interrupted = false;
         let scanned = walk(&stored.snapshot, &keys::ROWS_FIRST, &keys::ROWS_END, &mut |key, value| {
@@ -37,10 +37,10 @@ impl<E: Engine> Machine<E> {
                 wrong = Some(format!("the key {key:02x?} at index {index} is not valid in this data format"));
                 return ControlFlow::Break(());
             }
-            summing.add(key, value);
-            let turn = turns.turn();
-            interrupted = turn.is_break();
-            turn
+            builder.add(key, value);
+            let flow = counter.count_row();
+            interrupted = flow.is_break();
+            flow
         });
         if interrupted {
             return ScrubResult::Interrupted;
@@ -51,9 +51,9 @@ impl<E: Engine> Machine<E> {
         if let Some(wrong) = wrong {
             return ScrubResult::Wrong(wrong);
         }
-        let found = summing.finish();
+        let found = builder.finish();
         if found == stored.sums {
-            return ScrubResult::Sound { index, rows: turns.rows };
+            return ScrubResult::Sound { index, rows: counter.rows };
         }
         let parts = differing_parts(&found, &stored.sums);
         ScrubResult::Wrong(format!(

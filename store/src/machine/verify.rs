@@ -23,19 +23,22 @@ impl<E: Engine> Machine<E> {
         self.disk().damage()
     }
 
-    /// The first failed flush of a photo, a snapshot's file or a directory. The caller must stop the node.
+    /// The first failed flush of an attachment, a snapshot's file or a directory. The caller must stop the node.
     pub fn failed_flush(&self) -> Option<String> {
         self.disk().failed_flush()
     }
 
-    /// Starts one pass over all rows and snapshots, which runs while `go_on` returns true.
-    pub fn verify_in_background(&self, go_on: impl Fn() -> bool + Send + 'static) -> Result<(), StoreError> {
+    /// Starts one pass over all rows and snapshots, which runs while `should_continue` returns true.
+    pub fn verify_in_background(
+        &self,
+        should_continue: impl Fn() -> bool + Send + 'static,
+    ) -> Result<(), StoreError> {
         let machine = self.clone();
         let spawned = std::thread::Builder::new().name("rakit-verify".to_owned()).spawn(move || {
             if rustix::process::setpriority_process(None, NICENESS).is_err() {
                 tracing::warn!("cannot lower the priority of the verification thread");
             }
-            match machine.verify(&go_on) {
+            match machine.verify(&should_continue) {
                 Ok(files) => files.iter().for_each(|file| {
                     tracing::error!(file, "a damaged snapshot was removed; check the disk");
                 }),
@@ -46,7 +49,7 @@ impl<E: Engine> Machine<E> {
     }
 
     /// Reads all flushed rows and all snapshots. Removes damaged snapshots and returns their damaged files.
-    pub fn verify(&self, go_on: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
+    pub fn verify(&self, should_continue: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
         let mut bytes: usize = 0;
         self.engine().survey(&[], &[0xff; 64], &mut |key, value| {
             bytes = bytes.saturating_add(key.len()).saturating_add(value.len());
@@ -54,9 +57,9 @@ impl<E: Engine> Machine<E> {
                 bytes = 0;
                 std::thread::park_timeout(STRIDE_PAUSE);
             }
-            if go_on() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            if should_continue() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
-        let damaged = self.library().verify(go_on)?;
+        let damaged = self.snapshots().verify(should_continue)?;
         if !damaged.is_empty() {
             // Lagging followers need a new snapshot: a remaining one may end before the purged entries.
             self.build_snapshot()?;

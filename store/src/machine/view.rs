@@ -55,33 +55,33 @@ impl<E: Engine> StateSnapshot<E> {
 
 /// A consistent view of the state. Keeps its write buffer in memory while it lives: hold it for one request.
 pub struct View<E: Engine> {
-    pub(super) moment: Arc<StateSnapshot<E>>,
+    pub(super) state: Arc<StateSnapshot<E>>,
 }
 
 impl<E: Engine> Clone for View<E> {
     fn clone(&self) -> Self {
-        Self { moment: Arc::clone(&self.moment) }
+        Self { state: Arc::clone(&self.state) }
     }
 }
 
 impl<E: Engine> View<E> {
-    pub(super) fn of(moment: Arc<StateSnapshot<E>>) -> Self {
-        Self { moment }
+    pub(super) fn of(state: Arc<StateSnapshot<E>>) -> Self {
+        Self { state }
     }
 
     /// Log index of the view.
     pub fn index(&self) -> u64 {
-        self.moment.index()
+        self.state.index()
     }
 
     /// The applied position and membership of this view.
     pub fn applied(&self) -> &AppliedPosition {
-        &self.moment.applied
+        &self.state.applied
     }
 
     /// Hash of the state at [`Self::index`].
     pub fn state_hash(&self) -> HashPoint {
-        self.moment.hash()
+        self.state.hash()
     }
 }
 
@@ -89,15 +89,15 @@ impl<E: Engine> StateQueries for View<E> {
     type Error = StoreError;
 
     fn index(&self) -> u64 {
-        self.moment.index()
+        self.state.index()
     }
 
     fn row(&self, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        self.moment.lookup.row(&self.moment.rows(), self.index(), key)
+        self.state.lookup.row(&self.state.rows(), self.index(), key)
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
-        between(&self.moment.rows(), (first, last), visit)
+        between(&self.state.rows(), (first, last), visit)
     }
 
     fn rows_in(
@@ -105,7 +105,7 @@ impl<E: Engine> StateQueries for View<E> {
         ranges: &[(RowKey, RowKey)],
         visit: &mut dyn FnMut(RowKey, Row),
     ) -> Result<(), StoreError> {
-        within(&self.moment.rows(), ranges, visit)
+        within(&self.state.rows(), ranges, visit)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {
@@ -114,14 +114,14 @@ impl<E: Engine> StateQueries for View<E> {
     }
 
     fn contests(&self) -> Result<Vec<Arc<Contest>>, StoreError> {
-        Ok(self.moment.contests.values().filter(|contest| !contest.status.retired).cloned().collect())
+        Ok(self.state.contests.values().filter(|contest| !contest.status.retired).cloned().collect())
     }
 
     fn contest(&self, contest: &ContestId) -> Result<Option<Arc<Contest>>, StoreError> {
-        Ok(self.moment.contests.get(contest).cloned())
+        Ok(self.state.contests.get(contest).cloned())
     }
 
     fn catalog(&self) -> &Catalog {
-        &self.moment.catalog
+        &self.state.catalog
     }
 }

@@ -71,9 +71,9 @@ pub fn restore<D: Disk>(
     disk: &D,
     backup: &BackupDirectory<D>,
     verified: &VerifiedBackup,
-    succession: &EpochPlan,
+    plan: &EpochPlan,
 ) -> Result<NewEpoch, StoreError> {
-    establish(disk, succession, |state, _| {
+    establish(disk, plan, |state, _| {
         for object in &verified.manifest.objects {
             match object.kind {
                 ObjectKind::State => {
@@ -91,18 +91,14 @@ pub fn restore<D: Disk>(
 }
 
 /// Creates data on an empty disk from a survivor's state and its whole log.
-pub fn recover<D: Disk>(
-    disk: &D,
-    survivor: &Survivor<D>,
-    succession: &EpochPlan,
-) -> Result<NewEpoch, StoreError> {
-    establish(disk, succession, |state, lock| survivor.bring(disk, state, lock))
+pub fn recover<D: Disk>(disk: &D, survivor: &Survivor<D>, plan: &EpochPlan) -> Result<NewEpoch, StoreError> {
+    establish(disk, plan, |state, lock| survivor.copy_and_replay(disk, state, lock))
 }
 
 /// `fill` creates a state database in a directory and returns the sums of its rows.
 fn establish<D: Disk>(
     disk: &D,
-    succession: &EpochPlan,
+    plan: &EpochPlan,
     fill: impl FnOnce(&str, &std::sync::Arc<D::Lock>) -> Result<Sums, StoreError>,
 ) -> Result<NewEpoch, StoreError> {
     directory::refuse_occupied(disk)?;
@@ -110,27 +106,27 @@ fn establish<D: Disk>(
     let state = directory::state_directory(1);
     disk.make_directory(&state).map_err(StoreError::file(format!("making {state}")))?;
     let before = fill(&state, &held)?;
-    let record = EpochRecord { hash: before.state, ..succession.record.clone() };
+    let record = EpochRecord { hash: before.state, ..plan.record.clone() };
     let position = leap(LogId { term: record.term, index: record.index });
     let engine = disk.open(&state, Purpose::State, OpenMode::Open)?;
-    let copied = rewrite(&engine, succession, record)?;
+    let copied = rewrite(&engine, plan, record)?;
     if copied.content != before.content || copied.forms != before.forms {
         let why = "the rows of the count changed while they were copied".to_owned();
         return Err(StoreError::BackupRefused(why));
     }
-    let state_hash = if succession.end_sessions { end_sessions(&engine)? } else { copied.state };
+    let state_hash = if plan.end_sessions { end_sessions(&engine)? } else { copied.state };
     let sums = Sums { state: state_hash, ..copied };
-    set_applied(&engine, succession, position, state_hash)?;
-    let vote = Vote { term: position.term, node: succession.identity.node, committed: false };
+    set_applied(&engine, plan, position, state_hash)?;
+    let vote = Vote { term: position.term, node: plan.identity.node, committed: false };
     let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::Create)?;
-    log::create_at(&log_engine, disk, &succession.identity, (vote, position))?;
-    directory::complete(disk, &state, &succession.identity)?;
+    log::create_at(&log_engine, disk, &plan.identity, (vote, position))?;
+    directory::complete(disk, &state, &plan.identity)?;
     Ok(NewEpoch { position, sums })
 }
 
 /// Replaces the rows that a new epoch does not inherit.
-fn rewrite<E: Engine>(engine: &E, succession: &EpochPlan, record: EpochRecord) -> Result<Sums, StoreError> {
-    let EpochPlan { identity, name, next_node, .. } = succession;
+fn rewrite<E: Engine>(engine: &E, plan: &EpochPlan, record: EpochRecord) -> Result<Sums, StoreError> {
+    let EpochPlan { identity, name, next_node, .. } = plan;
     let ledger = Ledger {
         cluster: identity.cluster,
         epoch: identity.epoch,

@@ -21,7 +21,7 @@ use crate::identity::Identity;
 use crate::log::StoredLog;
 use crate::machine::{self, Sums, read_applied, read_ledger, sums};
 use crate::options::StateMemory;
-use crate::snapshot::incidental;
+use crate::snapshot::is_info_log_or_lock;
 use crate::{codec, directory, keys, log};
 
 /// Entries read or applied at once.
@@ -108,8 +108,8 @@ impl<D: Disk> Survivor<D> {
     }
 
     /// Visits the entries that the state lacks.
-    fn replay(&self, show: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>) -> Result<(), StoreError> {
-        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, self.report.last.index, show))
+    fn replay(&self, visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>) -> Result<(), StoreError> {
+        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, self.report.last.index, visit))
     }
 
     /// The result of the examination.
@@ -136,13 +136,18 @@ impl<D: Disk> Survivor<D> {
     }
 
     /// Copies its state to a directory of another disk and applies its whole log, if that is usable.
-    pub(super) fn bring(&self, disk: &D, state: &str, lock: &Arc<D::Lock>) -> Result<Sums, StoreError> {
+    pub(super) fn copy_and_replay(
+        &self,
+        disk: &D,
+        state: &str,
+        lock: &Arc<D::Lock>,
+    ) -> Result<Sums, StoreError> {
         if !self.report.faults.is_empty() && !self.report.state_only {
             return Err(StoreError::BackupRefused(self.report.faults.join("; ")));
         }
         let failed = StoreError::file(format!("reading {}", self.state));
         for name in self.disk.list(&self.state).map_err(failed)? {
-            if !incidental(&name) {
+            if !is_info_log_or_lock(&name) {
                 copy(&self.disk, &format!("{}/{name}", self.state), disk, &format!("{state}/{name}"))?;
             }
         }
@@ -213,7 +218,7 @@ fn continue_with_log<D: Disk>(
             match entry.payload {
                 Payload::Blank => {}
                 Payload::Membership(frame) => membership = frame,
-                Payload::Proposal(frame) => note(&mut ledger, entry.id.index, &frame)?,
+                Payload::Proposal(frame) => apply_to_ledger(&mut ledger, entry.id.index, &frame)?,
             }
         }
         Ok(())
@@ -267,7 +272,7 @@ fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
 }
 
 /// Applies an entry's effect on the ledger fields that the report shows.
-fn note(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), StoreError> {
+fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), StoreError> {
     let proposal =
         codec::decode_proposal(frame).map_err(|source| StoreError::Undecodable { index, source })?;
     ledger.log_time = log_time(ledger.log_time, proposal.header.proposed_at);
@@ -288,7 +293,7 @@ fn walk<E: Engine>(
     log: &StoredLog<E>,
     first: u64,
     last: u64,
-    mut show: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
+    mut visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
 ) -> Result<(), StoreError> {
     let mut next = first;
     while next <= last {
@@ -320,7 +325,7 @@ fn walk<E: Engine>(
         if round.is_empty() {
             return Err(StoreError::LogBroken { index: next, detail: "an entry is missing" });
         }
-        show(round)?;
+        visit(round)?;
     }
     Ok(())
 }

@@ -47,7 +47,7 @@ pub(crate) fn name_allowed(name: &str) -> bool {
 }
 
 /// Whether a file is the database's own info log or lock, which holds no rows.
-pub(crate) fn incidental(name: &str) -> bool {
+pub(crate) fn is_info_log_or_lock(name: &str) -> bool {
     name.starts_with("LOG") || name == "LOCK"
 }
 

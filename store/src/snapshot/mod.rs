@@ -2,13 +2,13 @@
 //!
 //! Invariant: a snapshot directory is complete if and only if it has its manifest, which is written last.
 
-mod library;
+mod directory;
 mod manifest;
 
 pub use crate::records::{Manifest, ManifestFile, SnapshotMeta};
-pub(crate) use library::Library;
-pub use library::SnapshotHandle;
-pub(crate) use manifest::{digest, incidental, name_allowed};
+pub(crate) use directory::SnapshotDirectory;
+pub use directory::SnapshotHandle;
+pub(crate) use manifest::{digest, is_info_log_or_lock, name_allowed};
 
 /// Largest chunk that is read or written at once, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 8 * 1024 * 1024;

@@ -25,7 +25,7 @@ use tally::station::{CountKind, StationKind};
 
 use crate::codec::golden;
 use crate::elections::contest;
-use crate::world::{
+use crate::fixture::{
     entries, form, founding, machine_with, memory, ppwp, proposal, state_memory, station, submission,
 };
 

@@ -12,14 +12,14 @@ use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{LogTime, NodeId, SessionId, hex};
 use tally::query::StateQueries as _;
 
-use crate::world::{
+use crate::fixture::{
     IDENTITY, apply, entries, flushed, founding, memory, ppwp, reports, rocks, station, wait,
 };
 
 const NEXT: Identity =
     Identity { cluster: [8; 16], epoch: 2, node: 1_004, incarnation: [3; 16], edge: false };
 
-fn succession(cause: EpochCause, last: LogId) -> EpochPlan {
+fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
     let record = EpochRecord {
         cause,
         at: LogTime(5),
@@ -45,22 +45,22 @@ fn succession(cause: EpochCause, last: LogId) -> EpochPlan {
 
 /// Fetches the missing bytes in small chunks and returns their number.
 fn fetch<E: Engine, D: Disk>(from: &BackupSource<E>, to: &mut BackupDirectory<D>) -> u64 {
-    let mut brought = 0;
+    let mut fetched_bytes = 0;
     for object in &from.manifest().objects {
         let ObjectProgress::Partly(mut offset) = to.placed(object).unwrap() else { continue };
         while offset < object.size {
             let chunk = from.read(&object.sha256, offset, 1_000).unwrap();
             to.write(object, offset, &chunk).unwrap();
             let length = u64::try_from(chunk.len()).unwrap();
-            (offset, brought) = (offset + length, brought + length);
+            (offset, fetched_bytes) = (offset + length, fetched_bytes + length);
         }
         to.finish_object(object).unwrap();
     }
     assert_eq!(to.finish(from.manifest()).unwrap().sha256(), from.manifest().sha256());
-    brought
+    fetched_bytes
 }
 
-fn rows_and_epoch<E: Engine>(machine: &Machine<E>, last: LogId) {
+fn check_rows_and_epoch<E: Engine>(machine: &Machine<E>, last: LogId) {
     let view = machine.view();
     let ledger = view.ledger().unwrap();
     assert_eq!((ledger.cluster, ledger.epoch, ledger.name.as_str()), (NEXT.cluster, 2, "pulih"));
@@ -97,10 +97,10 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
     assert_eq!((verified.sums.state, verified.sums.forms), (manifest.meta.hash, 4));
 
     let last = manifest.meta.applied.unwrap();
-    let made = restore(&target, &directory, &verified, &succession(EpochCause::Restored, last)).unwrap();
+    let made = restore(&target, &directory, &verified, &epoch_plan(EpochCause::Restored, last)).unwrap();
     assert_eq!(made.sums.content, verified.sums.content, "the count is the same");
     assert_ne!(made.sums.state, verified.sums.state, "the ledger is not");
-    let again = restore(&target, &directory, &verified, &succession(EpochCause::Restored, last));
+    let again = restore(&target, &directory, &verified, &epoch_plan(EpochCause::Restored, last));
     assert!(matches!(again, Err(StoreError::NotEmpty { .. })));
 
     let (log, machine) = open_on(&target, None, Options::default()).unwrap();
@@ -108,7 +108,7 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
     assert_eq!((log.state().purged, log.state().last), (Some(leap(last)), Some(leap(last))));
     assert_eq!(log.vote().unwrap().map(|vote| (vote.term, vote.committed)), Some((leap(last).term, false)));
     assert_eq!(log.committed().unwrap(), Some(leap(last)));
-    rows_and_epoch(&machine, last);
+    check_rows_and_epoch(&machine, last);
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn restore_ends_sessions_on_request() {
     let backup = source.build_backup().unwrap();
     fetch(&backup, &mut directory);
     let verified = directory.verify_rows(backup.manifest(), &MemoryDisk::new()).unwrap();
-    let plan = succession(EpochCause::Restored, backup.manifest().meta.applied.unwrap());
+    let plan = epoch_plan(EpochCause::Restored, backup.manifest().meta.applied.unwrap());
     let target = MemoryDisk::new();
     let made = restore(&target, &directory, &verified, &EpochPlan { end_sessions: true, ..plan }).unwrap();
     assert_eq!(made.sums.content, verified.sums.content);
@@ -209,7 +209,7 @@ fn verification_names_backup_file_with_flipped_byte() {
 }
 
 /// The state was flushed, more is in the log only, and the process died.
-fn outlived<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) {
+fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) {
     let (log, machine) = create_on(disk, identity, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
     let entries = entries(1, &all);
@@ -231,12 +231,12 @@ fn outlived<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) 
     assert_eq!((report.applied, report.last), (flushed.unwrap_or_default(), last));
     assert_eq!((report.committed, report.name.as_str()), (entries[5].id, "Pemilu 2024"));
     assert_eq!(report.next_node, NodeId(4));
-    let made = recover(target, &survivor, &succession(EpochCause::Recovered, last)).unwrap();
+    let made = recover(target, &survivor, &epoch_plan(EpochCause::Recovered, last)).unwrap();
     assert_eq!(made.sums.forms, 6, "what was only in the log is there");
     assert_eq!(Survivor::examine(target.clone()).unwrap().report().last, leap(last));
     drop(survivor);
     let (_log, machine) = open_on(target, None, Options::default()).unwrap();
-    rows_and_epoch(&machine, last);
+    check_rows_and_epoch(&machine, last);
     drop(machine);
     let (_log, before) = open_on(disk, None, Options::default()).unwrap();
     assert_eq!(before.applied().id, flushed, "what it was made from is as it was");
@@ -247,11 +247,11 @@ fn outlived<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) 
 fn recovery_applies_whole_log_of_survivor() {
     let place = tempfile::tempdir().unwrap();
     let disk = |name: &str| RocksDisk::new(&place.path().join(name));
-    outlived(&disk("old"), &disk("new"), &IDENTITY, 4);
+    check_recovery(&disk("old"), &disk("new"), &IDENTITY, 4);
     // Nothing of its state was flushed before it died.
-    outlived(&disk("young"), &disk("of young"), &IDENTITY, 0);
+    check_recovery(&disk("young"), &disk("of young"), &IDENTITY, 0);
     // An edge is a survivor like any other.
-    outlived(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);
+    check_recovery(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);
 }
 
 #[test]
@@ -294,7 +294,7 @@ fn survivor_with_log_gap_recovers_from_state_only() {
     assert!(survivor.report().faults[0].contains("index 6"), "{:?}", survivor.report());
     let target = RocksDisk::new(&place.path().join("new"));
     assert_eq!((survivor.report().state_only, survivor.report().last), (true, entries[3].id));
-    let made = recover(&target, &survivor, &succession(EpochCause::Recovered, entries[3].id)).unwrap();
+    let made = recover(&target, &survivor, &epoch_plan(EpochCause::Recovered, entries[3].id)).unwrap();
     assert_eq!(made.position, leap(entries[3].id));
     open_on(&target, None, Options::default()).unwrap();
 }

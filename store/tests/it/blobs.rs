@@ -66,7 +66,7 @@ fn check_totals<F: BlobFiles>(blobs: &Blobs<F>) -> Totals {
 }
 
 /// Exercises every attachment operation on a disk.
-fn life<D: Disk>(disk: &D) {
+fn check_lifecycle<D: Disk>(disk: &D) {
     let blobs = Blobs::open(disk.clone()).unwrap();
     assert_eq!(blobs.totals(), Totals { count: 0, bytes: 0, exact: true });
     let lengths = [0, 1, 65_536, 65_537, 400_000, 1_500_000];
@@ -113,13 +113,13 @@ fn life<D: Disk>(disk: &D) {
 
 #[test]
 fn attachment_lifecycle_works_in_memory() {
-    life(&MemoryDisk::new());
+    check_lifecycle(&MemoryDisk::new());
 }
 
 #[test]
 fn attachment_lifecycle_works_on_disk() {
     let directory = tempfile::tempdir().unwrap();
-    life(&RocksDisk::new(directory.path()));
+    check_lifecycle(&RocksDisk::new(directory.path()));
 }
 
 #[test]
@@ -182,14 +182,14 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
 
 /// A disk that stops after some steps: before or after the last of them was done.
 #[derive(Clone)]
-struct Stopping {
+struct FailingDisk {
     disk: MemoryDisk,
     left: Arc<AtomicU64>,
     last_is_done: bool,
     steps: Arc<AtomicU64>,
 }
 
-impl Stopping {
+impl FailingDisk {
     fn step(&self, action: impl FnOnce(&MemoryDisk) -> io::Result<()>) -> io::Result<()> {
         self.steps.fetch_add(1, Ordering::Relaxed);
         match self.left.load(Ordering::Relaxed) {
@@ -204,7 +204,7 @@ impl Stopping {
     }
 }
 
-impl BlobFiles for Stopping {
+impl BlobFiles for FailingDisk {
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         self.steps.fetch_add(1, Ordering::Relaxed);
         Disk::list(&self.disk, directory)
@@ -246,8 +246,8 @@ impl BlobFiles for Stopping {
 /// of steps.
 fn stop_at_every_step(
     prepare: impl Fn(&MemoryDisk),
-    action: impl Fn(&Blobs<Stopping>) -> Result<(), StoreError>,
-    look: impl Fn(&Blobs<MemoryDisk>, bool),
+    action: impl Fn(&Blobs<FailingDisk>) -> Result<(), StoreError>,
+    verify: impl Fn(&Blobs<MemoryDisk>, bool),
 ) -> u64 {
     let mut stops = 0;
     for last_is_done in [false, true] {
@@ -255,13 +255,13 @@ fn stop_at_every_step(
             let disk = MemoryDisk::new();
             prepare(&disk);
             let counter = Arc::new(AtomicU64::new(u64::MAX));
-            let stopping = Stopping {
+            let failing = FailingDisk {
                 disk: disk.clone(),
                 left: Arc::clone(&counter),
                 last_is_done,
                 steps: Arc::default(),
             };
-            let blobs = Blobs::open(stopping).unwrap();
+            let blobs = Blobs::open(failing).unwrap();
             counter.store(left, Ordering::Relaxed);
             let done = action(&blobs).is_ok();
             let stopped = counter.load(Ordering::Relaxed) == 0;
@@ -270,7 +270,7 @@ fn stop_at_every_step(
             disk.crash();
             let blobs = Blobs::open(disk.clone()).unwrap();
             assert!(Disk::list(&disk, "blobs/staging").unwrap().is_empty());
-            look(&blobs, done);
+            verify(&blobs, done);
             check_totals(&blobs);
             if !stopped {
                 break;
@@ -290,19 +290,19 @@ fn attachment_operations_are_atomic_across_crashes() {
         put(&blobs, &other, 1).unwrap();
         blobs.save_totals().unwrap();
     };
-    let store = |blobs: &Blobs<Stopping>| put(blobs, &bytes, 1).map(drop);
+    let store = |blobs: &Blobs<FailingDisk>| put(blobs, &bytes, 1).map(drop);
     let stops = stop_at_every_step(old, store, |blobs, done| {
         let condition = blobs.check(id).unwrap();
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
         assert_eq!(blobs.check(other_id).unwrap(), Condition::Whole);
     });
     assert!(stops > 12, "{stops} stops");
-    let remove = |blobs: &Blobs<Stopping>| blobs.remove(other_id).map(drop);
+    let remove = |blobs: &Blobs<FailingDisk>| blobs.remove(other_id).map(drop);
     stop_at_every_step(old, remove, |blobs, done| {
         let condition = blobs.check(other_id).unwrap();
         assert!(condition == Condition::Absent || (condition == Condition::Whole && !done), "{condition:?}");
     });
-    let renew = |blobs: &Blobs<Stopping>| blobs.renew(other_id, LogTime(8)).map(drop);
+    let renew = |blobs: &Blobs<FailingDisk>| blobs.renew(other_id, LogTime(8)).map(drop);
     stop_at_every_step(old, renew, |blobs, done| {
         let stored_at = blobs.record(other_id).unwrap().unwrap().stored_at.0;
         assert!(stored_at == 8 || (stored_at == 1 && !done), "{stored_at}");
@@ -312,7 +312,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         old(disk);
         flip(disk, &path(other_id), 7);
     };
-    let aside = |blobs: &Blobs<Stopping>| {
+    let aside = |blobs: &Blobs<FailingDisk>| {
         blobs.set_aside(other_id)?;
         put(blobs, &other, 2).map(drop)
     };
@@ -320,7 +320,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         let condition = blobs.check(other_id).unwrap();
         assert!(condition == Condition::Whole || !done, "{condition:?}");
     });
-    let save = |blobs: &Blobs<Stopping>| {
+    let save = |blobs: &Blobs<FailingDisk>| {
         put(blobs, &bytes, 1)?;
         blobs.save_totals()?;
         blobs.remove(other_id)?;
@@ -337,7 +337,8 @@ fn disk_operations_do_not_grow_with_attachment_count() {
     let disk = MemoryDisk::new();
     let left = Arc::new(AtomicU64::new(u64::MAX));
     let steps = Arc::new(AtomicU64::new(0));
-    let blobs = Blobs::open(Stopping { disk, left, last_is_done: false, steps: Arc::clone(&steps) }).unwrap();
+    let blobs =
+        Blobs::open(FailingDisk { disk, left, last_is_done: false, steps: Arc::clone(&steps) }).unwrap();
     // The first write creates the shared directories.
     put(&blobs, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)

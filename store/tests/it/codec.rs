@@ -25,7 +25,7 @@ use tally::row::{Row, RowKey};
 use tally::rules::{Flag, RuleId, Severity};
 use tally::station::TallyState;
 
-use crate::world::{form, founding, ppwp, proposal, proposals, reports, station, submission};
+use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
 
 /// A proposal with each command that the founding and the reports do not have.
 fn every_command() -> Vec<Proposal> {

@@ -21,7 +21,7 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
-use crate::world::{apply, founding, memory, ppwp, proposal, reports, rocks, station};
+use crate::fixture::{apply, founding, memory, ppwp, proposal, reports, rocks, station};
 
 fn complain(number: u64) -> Command {
     let complaint = NewComplaint {
@@ -139,7 +139,7 @@ fn complaints_match_golden_bytes() {
 }
 
 /// Stations 0, 1 and 2 lie in three villages; the first two have an open complaint, the third an answered one.
-fn a_region_shows_what_waits<E: Engine>(machine: &Machine<E>) {
+fn check_open_complaints<E: Engine>(machine: &Machine<E>) {
     let at = |number: u64| 1_707_890_500_000 + number;
     let reported: Vec<Proposal> = founding().into_iter().chain(reports(3)).collect();
     apply(machine, 1, &reported);
@@ -149,7 +149,7 @@ fn a_region_shows_what_waits<E: Engine>(machine: &Machine<E>) {
     proposals.push(proposal(200_000, vec![Item { request: None, command: answer(2) }]));
     apply(machine, 8, &proposals);
     let villages = (0..3).map(|number| (ppwp(), station(number).village())).collect();
-    assert_eq!(machine.take_dirty(), Dirty::Regions(villages), "their pages are looked at again");
+    assert_eq!(machine.take_dirty(), Dirty::Regions(villages), "their pages are checked again");
     let view = machine.view();
     let place = |number| ComplaintPosition { station: station(number), contest: ppwp() };
     let shown = |region: &str, after, limit| {
@@ -173,7 +173,7 @@ fn a_region_shows_what_waits<E: Engine>(machine: &Machine<E>) {
 #[test]
 fn open_complaints_are_paged_by_region_on_both_engines() {
     let (_disk, (_log, machine)) = memory();
-    a_region_shows_what_waits(&machine);
+    check_open_complaints(&machine);
     let (_rocks, (_log, machine)) = rocks();
-    a_region_shows_what_waits(&machine);
+    check_open_complaints(&machine);
 }

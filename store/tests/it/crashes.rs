@@ -13,8 +13,8 @@ use store::{
     create_on, open_on,
 };
 
-use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{IDENTITY, LEVELS_NEXT, apply, entries, founding, memory, raise_level, reports};
+use crate::fixture::{IDENTITY, LEVELS_NEXT, apply, entries, founding, memory, raise_level, reports};
+use crate::steps::{CrashMode, StepDisk, Steps};
 
 /// More steps than anything here takes.
 const STEPS_MAX: u64 = 200;
@@ -35,7 +35,7 @@ fn at_every_step(
 ) -> u64 {
     for limit in 0..STEPS_MAX {
         let disk = prepare();
-        let steps = Steps::new(limit, Death::Errors);
+        let steps = Steps::new(limit, CrashMode::Errors);
         let done = work(&StepDisk { inner: disk.clone(), steps: steps.clone() });
         let over = steps.over();
         assert!(over || done.is_ok(), "step {limit}: {done:?}");
@@ -91,7 +91,7 @@ fn install<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>) -> Result<(
 }
 
 /// The old state or the new one, whole; and the new one once it is installed again.
-fn old_or_new<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>, step: u64) {
+fn check_old_or_new_state<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>, step: u64) {
     let meta = &source.manifest().meta;
     {
         let (_log, machine) =
@@ -121,14 +121,17 @@ fn snapshot_install_is_atomic_across_crashes() {
         drop(create_on(&disk, &OTHER, driven()).unwrap());
         disk
     };
-    let steps =
-        at_every_step(prepare, |disk| install(disk, &source), |disk, step| old_or_new(disk, &source, step));
+    let steps = at_every_step(
+        prepare,
+        |disk| install(disk, &source),
+        |disk, step| check_old_or_new_state(disk, &source, step),
+    );
     assert!(steps >= 12, "only {steps} steps were found");
 }
 
 /// A node's life in short: entries, votes, state, snapshots, a purge, a level. `acknowledged` is the last entry
 /// whose callback came. The log moves to segments before the entry at the place `segments_from`.
-fn live<D: Disk>(
+fn run_workload<D: Disk>(
     disk: &D,
     all: &[LogEntry],
     segments_from: usize,
@@ -200,7 +203,8 @@ fn log_and_state_stay_consistent_after_any_crash() {
         assert_eq!(machine.verify(&|| true).unwrap(), Vec::<String>::new(), "step {step}");
     };
     for segments_from in [0, 4, 8, usize::MAX] {
-        let steps = at_every_step(prepare, |disk| live(disk, &all, segments_from, &acknowledged), check);
+        let steps =
+            at_every_step(prepare, |disk| run_workload(disk, &all, segments_from, &acknowledged), check);
         assert!(steps >= 18, "only {steps} steps were found");
     }
 }
@@ -221,7 +225,7 @@ fn child_installs_snapshot_until_killed() {
     let (source, target) = places(&directory);
     let (_log, machine) = open_on(&RocksDisk::new(&source), None, driven()).unwrap();
     let snapshot = machine.current_snapshot().unwrap();
-    let disk = StepDisk { inner: RocksDisk::new(&target), steps: Steps::new(limit, Death::Kill) };
+    let disk = StepDisk { inner: RocksDisk::new(&target), steps: Steps::new(limit, CrashMode::Kill) };
     install(&disk, &snapshot).unwrap();
 }
 
@@ -248,7 +252,7 @@ fn snapshot_install_survives_kills_on_real_disk() {
             .unwrap();
         assert!(child.success() || child.signal() == Some(9), "step {limit}: {child}");
         let (_log, machine) = open_on(&RocksDisk::new(&source), None, driven()).unwrap();
-        old_or_new(&RocksDisk::new(&target), &machine.current_snapshot().unwrap(), limit);
+        check_old_or_new_state(&RocksDisk::new(&target), &machine.current_snapshot().unwrap(), limit);
         std::fs::remove_dir_all(&target).unwrap();
         if child.success() {
             assert!(limit >= 12, "only {limit} steps were found");

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use store::{LogEntry, Options, RocksDisk, create_on, open_on};
 
-use crate::world::{IDENTITY, entries, flushed, founding, reports, wait};
+use crate::fixture::{IDENTITY, entries, flushed, founding, reports, wait};
 
 /// The damage done to a file.
 #[derive(Clone, Copy, Debug)]
@@ -25,11 +25,11 @@ enum Damage {
 
 /// The result of opening a damaged directory.
 #[derive(Debug)]
-enum Fate {
+enum OpenOutcome {
     /// The directory is refused, with this message.
-    Refused(String),
+    Refusal(String),
     /// It opens, and reading it finds this.
-    Found(String),
+    Finding(String),
     /// Everything is there.
     Whole,
 }
@@ -116,7 +116,7 @@ fn files(root: &Path, below: &Path, found: &mut Vec<PathBuf>) {
 }
 
 #[expect(clippy::disallowed_methods, reason = "damage need not be durable")]
-fn hurt(path: &Path, damage: Damage) {
+fn damage_file(path: &Path, damage: Damage) {
     let mut bytes = fs::read(path).unwrap();
     let at = |thousandths: usize| bytes.len() * thousandths / 1000;
     match damage {
@@ -134,16 +134,18 @@ fn hurt(path: &Path, damage: Damage) {
 }
 
 /// Opens a directory, brings the state up to the log as a start does, and compares everything.
-fn fate(directory: &Path, fixture: &Fixture) -> Fate {
+fn open_and_check(directory: &Path, fixture: &Fixture) -> OpenOutcome {
     let disk = RocksDisk::new(directory);
     let (log, machine) = match open_on(&disk, None, Options::default()) {
         Ok(opened) => opened,
-        Err(error) => return Fate::Refused(error.to_string()),
+        Err(error) => return OpenOutcome::Refusal(error.to_string()),
     };
     if let Err(error) = store::check_together(&log, &machine) {
-        return Fate::Refused(error.to_string());
+        return OpenOutcome::Refusal(error.to_string());
     }
-    let found = |error: store::StoreError| Fate::Found(machine.damage().unwrap_or_else(|| error.to_string()));
+    let found = |error: store::StoreError| {
+        OpenOutcome::Finding(machine.damage().unwrap_or_else(|| error.to_string()))
+    };
     let kept = &fixture.entries[usize::try_from(PURGED).unwrap()..];
     match log.read(0, u64::MAX, usize::MAX) {
         Ok(read) => assert_eq!(read, kept, "entries changed without a word"),
@@ -161,13 +163,13 @@ fn fate(directory: &Path, fixture: &Fixture) -> Fate {
     assert_eq!(machine.state_hash().hash, fixture.hash, "rows were lost without a word");
     match machine.verify(&|| true) {
         Err(error) => found(error),
-        Ok(files) if files.is_empty() => Fate::Whole,
+        Ok(files) if files.is_empty() => OpenOutcome::Whole,
         Ok(files) => {
             assert!(
                 machine.current_snapshot().is_some(),
                 "a new snapshot takes the place of the damaged one"
             );
-            Fate::Found(files.join(", "))
+            OpenOutcome::Finding(files.join(", "))
         }
     }
 }
@@ -227,7 +229,7 @@ fn damaged_file_is_reported_or_harmless() {
         let kind = kind(path);
         for damage in damages.iter().copied() {
             copy(fixture.place.path(), &directory);
-            hurt(&directory.join(path), damage);
+            damage_file(&directory.join(path), damage);
             let name = path.file_name().unwrap().to_str().unwrap();
             // A cut or missing write-ahead log shows by what is not there, and a pointer by where it leads.
             let named = |text: &str| {
@@ -235,17 +237,17 @@ fn damaged_file_is_reported_or_harmless() {
                     || (kind == "log/wal" && text.contains("log/ with"))
                     || (name == "CURRENT" && text.contains("/MANIFEST-"))
             };
-            match fate(&directory, &fixture) {
-                Fate::Refused(text) => {
+            match open_and_check(&directory, &fixture) {
+                OpenOutcome::Refusal(text) => {
                     assert!(named(&text), "{damage:?} of {}: {text}", path.display());
                     assert!(text.contains("join again under a new number"), "{text}");
                     noticed += 1;
                 }
-                Fate::Found(text) => {
+                OpenOutcome::Finding(text) => {
                     assert!(named(&text), "{damage:?} of {}: {text}", path.display());
                     noticed += 1;
                 }
-                Fate::Whole => {
+                OpenOutcome::Whole => {
                     assert!(
                         may_be_harmless(&kind, damage),
                         "{damage:?} of {} was not noticed",

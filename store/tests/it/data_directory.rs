@@ -5,7 +5,7 @@ use store::{
     ExpectedIdentity, Identity, MemoryDisk, NextStep, Options, RocksDisk, StoreError, create_on, open_on,
 };
 
-use crate::world::{IDENTITY, memory};
+use crate::fixture::{IDENTITY, memory};
 
 fn refusal<D: Disk>(disk: &D, expected: Option<&ExpectedIdentity>) -> StoreError {
     let error = open_on(disk, expected, Options::default()).map(|_| ()).unwrap_err();

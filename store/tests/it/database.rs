@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::world::IDENTITY;
+use crate::fixture::IDENTITY;
 
 #[test]
 fn rocksdb_build_has_hardware_crc_and_compression() {

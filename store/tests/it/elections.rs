@@ -9,7 +9,7 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::station::StationKind;
 
-use crate::world::{STATIONS, apply, form, founding, memory, proposal, station, submission};
+use crate::fixture::{STATIONS, apply, form, founding, memory, proposal, station, submission};
 
 /// Identifier, region, and the party of each option. The last contest overlaps the first two.
 const CONTESTS: [(&str, &str, [u32; 3]); 4] = [

@@ -13,7 +13,7 @@ use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 use tally::station::Tally;
 
-use crate::world::{
+use crate::fixture::{
     OpenStore, STATIONS, apply, entries, flushed, founding, mark, memory, ppwp, reports, rocks, wait,
 };
 
@@ -190,7 +190,7 @@ fn scrub_stopped_at_a_pause_reports_interruption() {
     let mut rest = || ControlFlow::Continue(());
     assert!(matches!(machine.scrub(&mut rest), ScrubResult::Sound { index: 14, rows } if rows > 40));
     let accounts = usize::try_from(store::scrub::ROWS_BETWEEN_RESTS).unwrap();
-    apply(&machine, 15, &[crate::world::accounts(accounts)]);
+    apply(&machine, 15, &[crate::fixture::accounts(accounts)]);
     machine.flush().unwrap();
     let mut stop = || ControlFlow::Break(());
     assert_eq!(machine.scrub(&mut stop), ScrubResult::Interrupted);

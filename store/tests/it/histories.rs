@@ -10,7 +10,7 @@ use tally::fuzzing::history;
 use tally::outcome::Outcome;
 
 use crate::codec::golden;
-use crate::world::{entries, machine_with};
+use crate::fixture::{entries, machine_with};
 
 const SEEDS: u32 = 48;
 /// About 150 entries.
@@ -18,7 +18,7 @@ const SCRIPT_BLOCKS: u32 = 48;
 /// All commands, steps on a form, amendments and commands of the transparency log.
 const COMMAND_KINDS: usize = 47;
 
-fn generated(level: u32, seed: u32) -> Vec<Proposal> {
+fn generate(level: u32, seed: u32) -> Vec<Proposal> {
     let block = |number: u32| Sha256::digest([level, seed, number].map(u32::to_be_bytes).concat());
     history(level, &(0..SCRIPT_BLOCKS).flat_map(block).collect::<Vec<u8>>())
 }
@@ -37,10 +37,10 @@ fn kind_of(command: &Command) -> String {
 }
 
 /// The digest of all answers and hashes at a level, and the kinds of commands that were accepted.
-fn played(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
+fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
     let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
     for seed in 0..SEEDS {
-        let (machine, proposals) = (machine_with(memory), generated(level, seed));
+        let (machine, proposals) = (machine_with(memory), generate(level, seed));
         // A hash is recorded after every twelfth entry, where rounds of all sizes end.
         for (proposals, entries) in proposals.chunks(12).zip(entries(1, &proposals).chunks(12)) {
             let answers = entries.chunks(round).flat_map(|part| machine.apply(part.to_vec()).unwrap());
@@ -60,7 +60,7 @@ fn played(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<S
 
 #[test]
 fn answers_and_hashes_match_golden_digests_at_each_level() {
-    let levels = (1..=tally::LEVEL_NEWEST).map(|level| played(level, StateMemory::default(), 4));
+    let levels = (1..=tally::LEVEL_NEWEST).map(|level| replay(level, StateMemory::default(), 4));
     let (digests, accepted): (Vec<_>, Vec<_>) = levels.unzip();
     assert_eq!(accepted.last().unwrap().len(), COMMAND_KINDS, "{:?}", accepted.last());
     golden("histories", &digests);

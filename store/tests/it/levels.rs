@@ -18,7 +18,9 @@ use tally::row::{NodeRelease, Row, RowKey};
 use tally::seats::{ConstituencySeats, SeatPlan};
 
 use crate::codec::golden;
-use crate::world::{IDENTITY, LEVEL_NEXT, LEVELS_NEXT, OpenStore, entries, founding, proposal, raise_level};
+use crate::fixture::{
+    IDENTITY, LEVEL_NEXT, LEVELS_NEXT, OpenStore, entries, founding, proposal, raise_level,
+};
 
 fn newer() -> Options {
     Options { levels: LEVELS_NEXT, ..Options::default() }

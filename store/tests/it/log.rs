@@ -11,8 +11,8 @@ use store::{
     open_on,
 };
 
-use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{IDENTITY, flushed, memory, wait};
+use crate::fixture::{IDENTITY, flushed, memory, wait};
+use crate::steps::{CrashMode, StepDisk, Steps};
 
 pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
     let payload = match size {
@@ -350,7 +350,7 @@ fn read_during_appends_misses_no_entry() {
 
 #[test]
 fn entries_purged_during_a_read_are_left_out() {
-    let steps = Steps::new(u64::MAX, Death::Errors);
+    let steps = Steps::new(u64::MAX, CrashMode::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     // Nearly everything is read from the database.
     let options = Options { tail_bytes_max: 1, ..driven() };

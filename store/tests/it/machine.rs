@@ -17,11 +17,11 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
-use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{
+use crate::fixture::{
     IDENTITY, STATIONS, apply, entries, founding, machine_with, mark, memory, ppwp, proposals, reports,
     rocks, state_memory, station,
 };
+use crate::steps::{CrashMode, StepDisk, Steps};
 
 fn model_of(proposals: &[Proposal]) -> (Model, Vec<Vec<Answer>>) {
     let mut model = Model::default();
@@ -127,7 +127,7 @@ proptest! {
 
 #[test]
 fn failed_write_stops_machine_without_scrub_finding() {
-    let steps = Steps::new(u64::MAX, Death::Errors);
+    let steps = Steps::new(u64::MAX, CrashMode::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
@@ -219,7 +219,7 @@ fn change_feed_page_never_splits_an_index() {
     let (_disk, (_log, machine)) = memory();
     apply(&machine, 1, &founding());
     let items = reports(5).into_iter().flat_map(|proposal| proposal.items).collect();
-    apply(&machine, 5, &[crate::world::proposal(60, items)]);
+    apply(&machine, 5, &[crate::fixture::proposal(60, items)]);
     apply(&machine, 6, &reports(7)[5..]);
     let view = machine.view();
     let page = |after, limit| {

@@ -11,10 +11,10 @@ use tally::query::StateQueries as _;
 use tally::sample::item;
 use tally::station::StationKind;
 
-use crate::steps::{Death, StepDisk, Steps};
-use crate::world::{
+use crate::fixture::{
     IDENTITY, STATIONS, apply, entries, founding, machine_with, memory, proposal, reports, rocks, station,
 };
+use crate::steps::{CrashMode, StepDisk, Steps};
 
 /// A report without a photo for each station, each under a key of its own.
 fn keyed_reports() -> Vec<Proposal> {
@@ -34,7 +34,7 @@ fn keyed_reports() -> Vec<Proposal> {
 
 #[test]
 fn first_form_reads_nothing_from_the_database() {
-    let steps = Steps::new(u64::MAX, Death::Errors);
+    let steps = Steps::new(u64::MAX, CrashMode::Errors);
     let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
     let (_log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     apply(&machine, 1, &founding());

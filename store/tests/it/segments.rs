@@ -7,9 +7,9 @@ use store::{
     Flusher, Log, LogEntry, LogId, MemoryDisk, MemoryEngine, Options, StoreError, create_on, open_on,
 };
 
+use crate::fixture::IDENTITY;
 use crate::log::entry;
-use crate::steps::{Death, StepDisk, Steps};
-use crate::world::IDENTITY;
+use crate::steps::{CrashMode, StepDisk, Steps};
 
 const SEGMENT_BYTES: u32 = 4_096;
 /// Fills three segments and a part of the fourth.
@@ -144,7 +144,7 @@ fn full_disk_limits_spare_segments() {
 fn read_survives_truncation_that_frees_its_segment() {
     let (disk, log) = filled(0);
     drop(log);
-    let steps = Steps::new(u64::MAX, Death::Errors);
+    let steps = Steps::new(u64::MAX, CrashMode::Errors);
     let (log, _machine) = open_on(&StepDisk { inner: disk, steps: steps.clone() }, None, options()).unwrap();
     let truncating = log.clone();
     steps.before_scan(move || {

@@ -8,7 +8,7 @@ use store::{
 
 use tally::query::StateQueries as _;
 
-use crate::world::{IDENTITY, apply, founding, memory, ppwp, reports, rocks, station};
+use crate::fixture::{IDENTITY, apply, founding, memory, ppwp, reports, rocks, station};
 
 const OTHER: Identity = Identity { cluster: [7; 16], epoch: 1, node: 3, incarnation: [8; 16], edge: false };
 
@@ -49,10 +49,10 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     transfer(&built, &mut receiving);
     let received = receiving.finish().unwrap();
     assert_eq!(machine.applied().id, None, "nothing is installed yet");
-    let beside = machine.receive_snapshot(wire(built.manifest())).map(|_| ());
+    let concurrent = machine.receive_snapshot(wire(built.manifest())).map(|_| ());
     assert!(
-        matches!(beside, Err(StoreError::SnapshotRefused(_))),
-        "it would take the files away: {beside:?}"
+        matches!(concurrent, Err(StoreError::SnapshotRefused(_))),
+        "it would take the files away: {concurrent:?}"
     );
     let applied = machine.install_snapshot(received).unwrap();
     assert_eq!(applied.id, built.manifest().meta.applied);

@@ -17,7 +17,7 @@ use store::engine::{
 
 /// What happens at the fatal step.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Death {
+pub(crate) enum CrashMode {
     /// Every call fails from then on. The test then simulates a power loss.
     Errors,
     /// `kill -9` of this process.
@@ -32,17 +32,17 @@ pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
     gets: Arc<AtomicU64>,
-    death: Death,
+    mode: CrashMode,
     before_scan: Arc<Mutex<Option<Hook>>>,
 }
 
 impl Steps {
-    pub(crate) fn new(limit: u64, death: Death) -> Self {
+    pub(crate) fn new(limit: u64, mode: CrashMode) -> Self {
         let steps = Self {
             taken: Arc::default(),
             limit: Arc::default(),
             gets: Arc::default(),
-            death,
+            mode,
             before_scan: Arc::default(),
         };
         steps.arm(limit);
@@ -85,7 +85,7 @@ impl Steps {
         if self.taken.fetch_add(1, Ordering::SeqCst) < self.limit.load(Ordering::SeqCst) {
             return Ok(());
         }
-        if let Death::Kill = self.death {
+        if let CrashMode::Kill = self.mode {
             rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL)?;
         }
         Err(io::Error::other("dead"))

@@ -21,11 +21,11 @@ const FILL_BYTES: usize = 4_096;
 /// Bytes between two flushes while prefilling, so that the log's own flush never waits behind much more.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
 /// Free bytes below which the log takes no space that it can do without.
-const ROOM_BYTES_MIN: u64 = 64 * 1024 * 1024;
+const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
-/// Whether the disk has room for spares and other optional files.
-pub(in crate::log) fn has_room<D: Disk>(disk: &D) -> bool {
-    disk.space().is_ok_and(|space| space.free_bytes >= ROOM_BYTES_MIN)
+/// Whether the disk has space for spares and other optional files.
+pub(in crate::log) fn has_free_space<D: Disk>(disk: &D) -> bool {
+    disk.space().is_ok_and(|space| space.free_bytes >= FREE_BYTES_MIN)
 }
 
 /// The numbers of the segments on a disk, in order.
@@ -44,7 +44,7 @@ impl Spares {
 
     /// Turns the segments before `first_segment` into spares, or deletes them.
     pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
-        let spares_max = if has_room(disk) { SPARES_MAX } else { 1 };
+        let spares_max = if has_free_space(disk) { SPARES_MAX } else { 1 };
         for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
             if locked(&self.0).len() < spares_max {
                 let spare = format!("{DIRECTORY}/{SPARE_PREFIX}{segment:010}");
@@ -59,7 +59,7 @@ impl Spares {
 
     /// Fills a new spare with zeros if there is none. Without one the next segment grows, which is only slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
-        if !locked(&self.0).is_empty() || !has_room(disk) {
+        if !locked(&self.0).is_empty() || !has_free_space(disk) {
             return;
         }
         let spare = format!("{DIRECTORY}/{SPARE_PREFIX}new");

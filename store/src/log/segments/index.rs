@@ -94,14 +94,14 @@ impl SegmentIndex {
 }
 
 /// Entries that one read of the disk returns.
-pub(in crate::log) struct Stretch {
+pub(in crate::log) struct DiskRead {
     pub(in crate::log) entries: Range<u64>,
     /// Their values in one segment; empty if they are in the log database.
     locations: Vec<Location>,
 }
 
-impl Stretch {
-    /// The first stretch of some entries.
+impl DiskRead {
+    /// The first read for a range of entries.
     pub(in crate::log) fn of(index: Option<&SegmentIndex>, entries: Range<u64>) -> Self {
         let in_database =
             |end: u64| Self { entries: entries.start..entries.end.min(end), locations: Vec::new() };

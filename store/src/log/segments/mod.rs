@@ -9,9 +9,9 @@ mod files;
 mod index;
 mod recovery;
 
-pub(super) use files::{SegmentWriter, Spares, has_room};
-pub(super) use index::{Place, SegmentIndex, Stretch};
-pub(super) use recovery::{Recovered, recover};
+pub(super) use files::{SegmentWriter, Spares, has_free_space};
+pub(super) use index::{DiskRead, Place, SegmentIndex};
+pub(super) use recovery::{RecoveredSegments, recover};
 
 use crate::codec::LogPositions;
 use crate::codec::group::{OpenGroup, SEQUENCE_BEFORE_FIRST, Salt};
@@ -48,7 +48,11 @@ pub(super) struct Appender {
 
 impl Appender {
     /// Continues recovered segments, or begins the first.
-    pub(super) fn new(recovered: Option<Recovered>, incarnation: [u8; 16], segment_bytes: u32) -> Self {
+    pub(super) fn new(
+        recovered: Option<RecoveredSegments>,
+        incarnation: [u8; 16],
+        segment_bytes: u32,
+    ) -> Self {
         let first = || (SegmentIndex::default(), Place { segment: 1, offset: 0 }, SEQUENCE_BEFORE_FIRST);
         let (index, end, sequence) =
             recovered.map_or_else(first, |found| (found.index, found.end, found.sequence));

@@ -1,4 +1,4 @@
-//! Reads all segments at opening, and tells a torn tail from a loss.
+//! Reads all segments at opening, and distinguishes a torn tail from a loss.
 //!
 //! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
 //! group that is followed by another is a loss, and so is a missing segment. `SYNCED` shows the loss of the last groups.
@@ -14,7 +14,7 @@ use crate::engine::Disk;
 use crate::error::StoreError;
 
 /// The log after its last intact group.
-pub(in crate::log) struct Recovered {
+pub(in crate::log) struct RecoveredSegments {
     pub(in crate::log) index: SegmentIndex,
     pub(in crate::log) positions: LogPositions,
     pub(in crate::log) sequence: u64,
@@ -26,7 +26,7 @@ pub(in crate::log) struct Recovered {
     first_segment: u64,
 }
 
-impl Recovered {
+impl RecoveredSegments {
     /// The file of the last group.
     pub(in crate::log) fn last_file(&self) -> String {
         path(self.end.segment)
@@ -67,10 +67,10 @@ impl Recovered {
 pub(in crate::log) fn recover<D: Disk>(
     disk: &D,
     incarnation: &[u8; 16],
-) -> Result<Option<Recovered>, StoreError> {
+) -> Result<Option<RecoveredSegments>, StoreError> {
     let failed = |file: &str| StoreError::file(format!("reading {}", disk.root().join(file).display()));
     let damaged = |segment: u64, source| damaged_file(disk, &path(segment), source);
-    let mut found: Option<Recovered> = None;
+    let mut found: Option<RecoveredSegments> = None;
     for segment in segments(disk).map_err(failed(DIRECTORY))? {
         let bytes = disk.read(&path(segment)).map_err(failed(&path(segment)))?.unwrap_or_default();
         let (salt, mut rest, mut place) =
@@ -84,7 +84,7 @@ pub(in crate::log) fn recover<D: Disk>(
                 return Err(damaged(lacking.max(before.end.segment), CodecError::Short));
             }
             rest = rest.get(group.bytes..).unwrap_or_default();
-            let recovered = Recovered::after(found, place, group);
+            let recovered = RecoveredSegments::after(found, place, group);
             place = recovered.end;
             found = Some(recovered);
         }

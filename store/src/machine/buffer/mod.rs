@@ -14,7 +14,7 @@ use bytes::Bytes;
 
 pub(super) use self::table::Chunk;
 use self::table::Table;
-use crate::engine::{Direction, EngineError, KeyRange, Reader, SortedRow, Visit, VisitAll, to_the_end};
+use crate::engine::{Direction, EngineError, KeyRange, Reader, SortedRow, Visit, VisitAll, without_break};
 
 /// A table, as far as one buffer sees it.
 #[derive(Clone)]
@@ -151,7 +151,7 @@ impl<R: Reader> Reader for BufferedReader<'_, R> {
     fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
         let newer =
             ranges.iter().flat_map(|(lower, upper)| self.buffer.rows((lower, upper), Direction::Forward));
-        merge((newer, Direction::Forward), &mut to_the_end(visit), |visit| {
+        merge((newer, Direction::Forward), &mut without_break(visit), |visit| {
             self.stored.scan_ranges(ranges, &mut |key, value| {
                 let _never_ends = visit(key, value);
             })

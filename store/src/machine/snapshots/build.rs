@@ -7,7 +7,7 @@ use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::lock::locked;
 use crate::machine::Machine;
-use crate::snapshot::{Manifest, STATE, SnapshotHandle, UNFINISHED, digest, incidental, path};
+use crate::snapshot::{Manifest, STATE, SnapshotHandle, UNFINISHED, digest, is_info_log_or_lock, path};
 
 impl<E: Engine> Machine<E> {
     /// Builds a snapshot, or returns the newest if it is current. Applying continues meanwhile. Reads all files once:
@@ -29,9 +29,9 @@ impl<E: Engine> Machine<E> {
         &self,
         good_enough: impl FnOnce(Option<LogId>) -> bool,
     ) -> Result<SnapshotHandle<E>, StoreError> {
-        let library = self.library();
-        let _building = locked(&library.building);
-        let newest = library.newest();
+        let snapshots = self.snapshots();
+        let _building = locked(&snapshots.building);
+        let newest = snapshots.newest();
         if let Some(newest) = newest.filter(|newest| good_enough(newest.manifest().meta.applied)) {
             return Ok(newest);
         }
@@ -47,21 +47,21 @@ impl<E: Engine> Machine<E> {
         let meta = describe(&disk.open(&state, Purpose::State, OpenMode::ReadOnly)?, &self.identity())?;
         let mut files = Vec::new();
         for name in disk.list(&state).map_err(failed())? {
-            if !incidental(&name) {
+            if !is_info_log_or_lock(&name) {
                 files.push(digest(disk, &path(&[&state, &name]), &name)?);
             }
         }
         let last = meta.applied.unwrap_or_default();
         let name = |number: u32| format!("{:020}-{:010}-{number}", last.index, last.term);
-        let id = (1..u32::MAX).map(name).find(|id| !library.holds(id));
+        let id = (1..u32::MAX).map(name).find(|id| !snapshots.holds(id));
         let id = id.ok_or_else(|| StoreError::SnapshotRefused("no unused name is available".to_owned()))?;
         let manifest = Manifest { id, meta, files };
-        library.finish(&manifest)?;
-        library.publish(manifest)
+        snapshots.finish(&manifest)?;
+        snapshots.publish(manifest)
     }
 
     /// The newest whole snapshot on this node.
     pub fn current_snapshot(&self) -> Option<SnapshotHandle<E>> {
-        self.library().newest()
+        self.snapshots().newest()
     }
 }

@@ -27,7 +27,7 @@ impl<E: Engine> Machine<E> {
         let applied = self.replace(engine, directory)?;
         // The snapshot's hash was recomputed from its rows on receipt.
         self.end_quarantine()?;
-        self.library().publish(manifest.clone())?;
+        self.snapshots().publish(manifest.clone())?;
         disk.remove_tree(&path(&[STAGING, &manifest.id])).map_err(failed())?;
         Ok(applied)
     }

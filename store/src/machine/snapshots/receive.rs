@@ -1,7 +1,7 @@
 //! Receiving a snapshot, chunk by chunk, and verifying it.
 //!
 //! Invariant: a received snapshot is trusted only after every file digest and the hash of the rows match the manifest.
-//! Until it is installed, only the staging directory and the library change. No other snapshot is received during
+//! Until it is installed, only the staging directory and the list of snapshots change. No other snapshot is received during
 //! verification and installation, because it would delete the staged files.
 
 use std::io::ErrorKind;
@@ -15,7 +15,9 @@ use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
 use crate::error::StoreError;
 use crate::lock::locked;
 use crate::machine::{Machine, check_level, read_applied, read_sums, recompute};
-use crate::snapshot::{CHUNK_BYTES_MAX, MANIFEST, Manifest, STATE, UNFINISHED, digest, incidental, path};
+use crate::snapshot::{
+    CHUNK_BYTES_MAX, MANIFEST, Manifest, STATE, UNFINISHED, digest, is_info_log_or_lock, path,
+};
 use crate::{codec, keys};
 
 /// A received file is flushed in steps of this size. The kernel would write gigabytes at once, and every flush of a
@@ -64,7 +66,7 @@ impl<E: Engine> Machine<E> {
         if let Err(error) = Manifest::decode(&encoded) {
             return refused(format!("its manifest: {error}"));
         }
-        let Some(_claim) = self.library().claim_staging() else { return busy() };
+        let Some(_claim) = self.snapshots().claim_staging() else { return busy() };
         let disk = self.disk();
         let failed = || StoreError::file("preparing to receive a snapshot");
         let manifest_path = path(&[STAGING, &manifest.id, MANIFEST]);
@@ -140,14 +142,14 @@ impl<E: Engine> IncomingSnapshot<E> {
     /// Verifies files and rows, and writes this node's identity into the database. Slow: call it from a thread that may
     /// block. A file that does not match the manifest is removed, so that the next attempt fetches it again.
     pub fn finish(self) -> Result<VerifiedSnapshot<E>, StoreError> {
-        let Some(claim) = self.machine.library().claim_staging() else { return busy() };
+        let Some(claim) = self.machine.snapshots().claim_staging() else { return busy() };
         {
-            let library = self.machine.library();
-            let _building = locked(&library.building);
-            library.sweep()?;
+            let snapshots = self.machine.snapshots();
+            let _building = locked(&snapshots.building);
+            snapshots.sweep()?;
             self.verify_files()?;
             self.verify_rows()?;
-            if !library.holds(&self.manifest.id) {
+            if !snapshots.holds(&self.manifest.id) {
                 self.keep_copy()?;
             }
             self.take_ownership()?;
@@ -176,7 +178,7 @@ impl<E: Engine> IncomingSnapshot<E> {
             }
         }
         for name in disk.list(&directory).map_err(failed())? {
-            if self.manifest.file(&name).is_none() && !incidental(&name) {
+            if self.manifest.file(&name).is_none() && !is_info_log_or_lock(&name) {
                 return refused(format!("{name} is not part of it"));
             }
         }
@@ -206,7 +208,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         disk.make_directory(&unfinished).map_err(failed())?;
         disk.duplicate(&staged(&self.manifest.id), &path(&[&unfinished, STATE])).map_err(failed())?;
         disk.remove_tree(&path(&[SNAPSHOTS, &self.manifest.id])).map_err(failed())?;
-        self.machine.library().finish(&self.manifest)
+        self.machine.snapshots().finish(&self.manifest)
     }
 
     /// Replaces the sender's identity with this node's. Durable before anything points to the database.

@@ -57,7 +57,7 @@ impl<E: Engine> SnapshotHandle<E> {
 }
 
 /// The list of this node's complete snapshots, and the locks for adding one.
-pub(crate) struct Library<E: Engine> {
+pub(crate) struct SnapshotDirectory<E: Engine> {
     disk: E::Disk,
     /// Oldest first.
     kept: Mutex<Vec<Arc<StoredSnapshot<E>>>>,
@@ -67,7 +67,7 @@ pub(crate) struct Library<E: Engine> {
     staged: Mutex<Weak<()>>,
 }
 
-impl<E: Engine> Library<E> {
+impl<E: Engine> SnapshotDirectory<E> {
     /// Finds the complete snapshots on a disk and removes incomplete ones.
     pub(crate) fn open(disk: &E::Disk) -> Result<Self, StoreError> {
         let failed = || StoreError::file("reading the snapshots");
@@ -90,14 +90,14 @@ impl<E: Engine> Library<E> {
             }
         }
         kept.sort_by_key(|snapshot| snapshot.manifest.meta.applied);
-        let library = Self {
+        let snapshots = Self {
             disk: disk.clone(),
             kept: Mutex::new(kept),
             building: Mutex::new(()),
             staged: Mutex::new(Weak::new()),
         };
-        library.trim()?;
-        Ok(library)
+        snapshots.trim()?;
+        Ok(snapshots)
     }
 
     /// Claims the staging directory for one received snapshot until the result is dropped. `None` if it is claimed
@@ -157,14 +157,14 @@ impl<E: Engine> Library<E> {
     }
 
     /// Reads all snapshots and removes those that do not match their manifests. Returns the damaged files.
-    pub(crate) fn verify(&self, go_on: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
+    pub(crate) fn verify(&self, should_continue: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
         let _building = locked(&self.building);
         let kept: Vec<_> = locked(&self.kept).clone();
         let mut damaged = Vec::new();
         for snapshot in kept {
             let manifest = &snapshot.manifest;
             for file in &manifest.files {
-                if !go_on() {
+                if !should_continue() {
                     return Ok(damaged);
                 }
                 let path = path(&[SNAPSHOTS, &manifest.id, STATE, &file.name]);
