@@ -91,7 +91,7 @@ mod tests {
     use crate::region::StationCode;
 
     #[test]
-    fn one_o_clock_comes_earlier_in_the_east() {
+    fn local_hour_follows_station_time_zone() {
         // 14 February 2024 is day 19,767.
         let at = |code| local_hour(StationCode::parse(code).unwrap(), Day(19_767), 13);
         assert_eq!(at("3175091001087"), Some(LogTime(1_707_890_400_000)));

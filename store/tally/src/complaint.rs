@@ -220,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_numbers_read_back() {
+    fn kinds_and_verdicts_round_trip() {
         for kind in ComplaintKind::ALL {
             assert_eq!(ComplaintKind::from_number(kind.number()), Some(kind));
             assert_eq!(ComplaintKind::parse(kind.name()), Some(kind));
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_bounded_in_bytes_and_steer_nothing() {
+    fn text_rejects_excess_bytes_and_control_characters() {
         assert!(text_allowed("", 0) && text_allowed("41 terbaca 91 \u{2013} lihat foto", 40));
         assert!(!text_allowed("\u{e9}\u{e9}", 3), "four bytes are no three");
         for steering in ["a\nb", "\u{1b}[2J", "\0", "\u{7f}", "\u{85}", "\u{202e}14", "\u{2066}", "\u{2028}"]
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn each_complaint_and_each_answer_is_another_version() {
+    fn version_grows_with_each_complaint_or_answer() {
         let version = |all, open| Complaints { all, open }.version();
         assert_eq!([version(0, 0), version(1, 1), version(1, 0), version(2, 1)], [0, 1, 2, 3]);
     }

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_form() {
+    fn whole_form_matches_digest_vector() {
         let json = concat!(
             "{\"ballots\":{\"received\":299,\"returned\":0,\"unused\":46,\"used\":253},",
             "\"disabled\":{\"female\":2,\"male\":1,\"total\":3},\"invalid\":6,",
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_form_with_parts_not_known() {
+    fn partial_form_matches_digest_vector() {
         let form = Form {
             votes: [103, 104, 19].into(),
             valid: Some(226),
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn options_sort_by_byte_whatever_their_order_on_the_ballot() {
+    fn canonical_json_sorts_options_by_byte() {
         let first = fixtures::contest().options[0].clone();
         let options = ["9", "10", "B", "a"].map(|id| ContestOption { id: id.into(), ..first.clone() });
         let contest = Contest { options: options.into(), ..fixtures::contest() };

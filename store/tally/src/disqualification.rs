@@ -88,18 +88,18 @@ mod tests {
     }
 
     #[test]
-    fn the_votes_of_a_candidate_on_a_list_go_to_the_party() {
+    fn disqualified_list_candidate_votes_go_to_party() {
         assert_eq!(counted(&["Ani"]), [0, 21, 300, 4_000, 50_000]);
     }
 
     #[test]
-    fn a_party_loses_the_votes_of_its_candidates_too() {
+    fn disqualified_party_loses_its_candidates_votes() {
         assert_eq!(counted(&["Dua"]), [1, 20, 0, 0, 50_000]);
         assert_eq!(counted(&["Ani", "Satu"]), [0, 0, 300, 4_000, 50_000]);
     }
 
     #[test]
-    fn the_votes_of_a_candidate_without_a_list_are_void() {
+    fn disqualified_candidate_without_list_has_void_votes() {
         assert_eq!(counted(&["Cici"]), [1, 20, 300, 4_000, 0]);
     }
 }

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fraction_decides_and_a_tie_does_not() {
+    fn quotients_compare_exactly_and_ties_win_no_seat() {
         assert_eq!(parties(&allocate(&[100, 301], 2).winners), [(1, 1), (1, 3)]);
         let tie = allocate(&[100, 300], 2);
         assert_eq!(parties(&tie.winners), [(1, 1)]);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn exactly_four_percent_is_enough() {
+    fn exactly_four_percent_reaches_threshold() {
         let plan =
             SeatPlan { election: ContestId::FIRST, threshold_basis_points: 400, constituencies: Vec::new() };
         assert_eq!([1_000, 1_001, 151_793_293].map(|votes| plan.votes_needed(votes)), [40, 41, 6_071_732]);

@@ -131,17 +131,17 @@ mod tests {
     use super::replay::replay;
 
     #[test]
-    fn kept_commands_break_nothing() {
+    fn commands_fuzz_corpus_replays_cleanly() {
         replay("tally_commands", super::commands);
     }
 
     #[test]
-    fn kept_forms_break_nothing() {
+    fn forms_fuzz_corpus_replays_cleanly() {
         replay("tally_forms", super::forms);
     }
 
     #[test]
-    fn kept_names_break_nothing() {
+    fn names_fuzz_corpus_replays_cleanly() {
         replay("tally_names", super::names);
     }
 }

@@ -186,7 +186,7 @@ mod tests {
     use crate::tests::fixtures::whole_form;
 
     #[test]
-    fn every_box_of_a_form_can_be_set() {
+    fn edit_can_set_every_box() {
         let form = whole_form();
         for (field, count) in form.boxes() {
             let boxes = vec![(field, count + 1)];
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_digit_is_changed_taken_away_or_added() {
+    fn one_digit_edits_replace_remove_or_insert() {
         let counts: Vec<u32> = one_digit(Field::VALID, 41).iter().map(|edit| edit.boxes[0].1).collect();
         assert!([91, 40, 4, 1, 141, 401, 410].iter().all(|count| counts.contains(count)), "{counts:?}");
         // "01" has a leading zero, so it is not proposed.
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_digits_make_no_two_edits() {
+    fn repeated_digits_yield_no_duplicate_edits() {
         let mut counts: Vec<u32> = one_digit(Field::VALID, 114).iter().map(|edit| edit.boxes[0].1).collect();
         let all = counts.len();
         counts.dedup();
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn the_work_grows_with_the_boxes_and_not_faster() {
+    fn edit_count_stays_small_with_many_options() {
         let count = |options: usize| {
             let form =
                 Form { votes: vec![120; options], valid: Some(7), invalid: Some(9), ..Form::default() };
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn no_box_is_made_to_hold_more_than_it_can() {
+    fn edits_stay_within_box_limit() {
         let form = whole_form();
         let most = |count_max: u32| {
             let edits = edits(&form, &all_named(&form), count_max);

@@ -98,19 +98,19 @@ mod tests {
     }
 
     #[test]
-    fn a_form_whose_sums_hold_needs_no_repair() {
+    fn consistent_form_needs_no_repair() {
         assert_eq!(proposed(&whole_form()), vec![]);
     }
 
     #[test]
-    fn a_digit_too_many_is_taken_away() {
+    fn repair_removes_extra_digit() {
         // 3175091001100: 897 for 97.
         let found = proposed(&counted([897, 106, 27], 230));
         assert_eq!(found.first(), Some(&(vec![(Field::VOTES, 97)], Slip::ExtraDigit)));
     }
 
     #[test]
-    fn a_misread_digit_is_read_again() {
+    fn repair_replaces_misread_digit() {
         // 1310022008014: 59 for 69.
         let found = proposed(&counted([42, 59, 2], 113));
         let second = Field::VOTES + 1;
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn more_sums_that_hold_come_first() {
+    fn repair_fixing_most_sums_ranks_first() {
         // The valid votes were misread. That breaks R07 and R08, and only this box fixes both.
         let form = Form { valid: Some(241), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn two_boxes_that_were_swapped_are_put_right() {
+    fn repair_undoes_swapped_boxes() {
         let mut form = whole_form();
         // Votes of the second pair and the invalid ones.
         form.invalid = Some(38);
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_proposed_that_breaks_a_row_that_held() {
+    fn repair_keeps_consistent_rows_consistent() {
         // On paper a row does not add up; another one, and with it a column, was misread.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_proposed_that_breaks_another_rule() {
+    fn repair_breaks_no_other_rule() {
         // 247 valid votes and 253 in all: with 256 in all R08 would hold, and R09 and R10 would not.
         let form = Form { invalid: Some(9), ..whole_form() };
         let found = repairs(&form, &contest(), &station());

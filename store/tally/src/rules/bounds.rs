@@ -23,7 +23,7 @@ mod tests {
     use crate::tests::fixtures;
 
     #[test]
-    fn six_digits_read_into_three_boxes_are_out_of_bounds_at_home() {
+    fn six_digit_count_exceeds_station_bounds() {
         // 1101032017005: 141113 women and men in one box.
         let row =
             [213, 30, 6, 298, 166, 132, 252, 139, 113, 2, 2, 0, 0, 0, 0, 254, 141_113, 113, 249, 5, 254];
@@ -37,7 +37,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_count_is_in_bounds() {
+    fn count_at_limit_is_in_bounds() {
         let mut form = fixtures::whole_form();
         form.votes[2] = 999;
         assert_eq!(check(&form, StationKind::Home).count(), 0);

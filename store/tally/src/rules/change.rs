@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn r27_a_large_change_or_another_leader() {
+    fn r27_flags_large_change_or_new_leader() {
         // 2171101004176: 302, 404 and 849 were 103, 104 and 19.
         assert_eq!(fields(&reported([302, 404, 849]), [103, 104, 19]), Some([256, 257, 258].into()));
         // 1310022008014: 59 was 69.
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn r27_any_change_after_a_certification_or_before_an_approval() {
+    fn r27_flags_any_change_to_certified_or_unapproved_form() {
         let certified = Tally { certified: Some(Level::District), ..reported([42, 59, 2]) };
         assert_eq!(fields(&certified, [42, 60, 2]), Some([256, 257, 258].into()));
         let pending = Tally { approval_pending: true, ..reported([42, 59, 2]) };

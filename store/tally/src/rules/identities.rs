@@ -87,7 +87,7 @@ mod tests {
     use crate::tests::fixtures::{grave, grave_of, published, whole_form};
 
     #[test]
-    fn r07_a_small_difference_asks_and_a_large_one_holds() {
+    fn r07_small_difference_needs_confirmation_large_one_holds() {
         // 1101022018003: the votes make 210, written is 220.
         let row = [203, 4, 3, 231, 107, 124, 222, 103, 119, 0, 0, 0, 2, 1, 1, 224, 104, 120, 220, 4, 224];
         assert_eq!(grave(row), [(7, Confirm, [22, 256, 257, 258].into())]);
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn r07_holds_from_a_difference_of_fifty_on() {
+    fn r07_holds_from_difference_of_fifty() {
         let severity = |missing: u32| {
             let mut form = whole_form();
             form.votes[0] -= missing;
@@ -107,21 +107,21 @@ mod tests {
     }
 
     #[test]
-    fn r08_valid_and_invalid_votes_miss_the_total() {
+    fn r08_flags_wrong_sum_of_valid_and_invalid() {
         // 1102142009002: 202 and 16 are not 215.
         let row = [103, 96, 3, 239, 112, 127, 215, 109, 106, 0, 0, 0, 0, 0, 0, 215, 109, 106, 202, 16, 215];
         assert_eq!(grave(row), [(8, Confirm, [22, 23, 24].into())]);
     }
 
     #[test]
-    fn r09_fewer_votes_than_voters() {
+    fn r09_flags_fewer_votes_than_voters() {
         // 1101012001001: 239 voters, 166 votes.
         let row = [144, 19, 2, 284, 139, 145, 236, 110, 126, 1, 0, 1, 2, 2, 0, 239, 112, 127, 165, 1, 166];
         assert_eq!(grave(row), [(9, Confirm, [14, 24].into())]);
     }
 
     #[test]
-    fn r10_votes_and_ballot_papers_used_differ() {
+    fn r10_flags_total_differing_from_used_ballots() {
         // 1101012001003, a sound row, with a part II (never published) whose sum holds.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         assert_eq!(grave(row), []);
@@ -131,14 +131,14 @@ mod tests {
     }
 
     #[test]
-    fn r11_a_column_of_the_turnout_does_not_add_up() {
+    fn r11_flags_wrong_turnout_column_sum() {
         // 1101012001002: 133, 2 and 1 women are 136, written is 137; men 115, 0 and 2 are 117, written 116.
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         assert_eq!(grave(row), [(11, Confirm, [3, 4, 6, 7, 9, 10, 12, 13].into())]);
     }
 
     #[test]
-    fn r12_men_and_women_are_not_all() {
+    fn r12_flags_wrong_sum_of_male_and_female() {
         // 1101102012001: 736 for 116 men on the voter list.
         let row = [190, 9, 3, 223, 736, 107, 202, 101, 101, 2, 1, 1, 0, 0, 0, 204, 102, 102, 202, 2, 204];
         assert_eq!(grave(row), [(12, Confirm, [0, 1, 2].into())]);
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn r13_ballot_papers_do_not_add_up() {
+    fn r13_flags_wrong_ballot_sum() {
         // 1101012001003 again, its part II one paper short.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         let mut form = published(row);
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_that_are_not_known_skip_their_rules() {
+    fn rules_skip_unknown_form_parts() {
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         let mut form = published(row);
         form.turnout = None;

@@ -75,14 +75,14 @@ mod tests {
     use crate::tests::fixtures::{contest, grave, grave_of, published, station, whole_form};
 
     #[test]
-    fn r14_more_voters_of_the_roll_than_are_on_it() {
+    fn r14_flags_turnout_above_voter_list() {
         // 1101022018001: 101 men of 107 and 113 women of 112 voted.
         let row = [193, 17, 2, 219, 107, 112, 214, 101, 113, 0, 0, 0, 0, 0, 0, 214, 101, 113, 212, 2, 214];
         assert_eq!(grave(row), [(14, Confirm, [1, 4].into())]);
     }
 
     #[test]
-    fn r15_more_votes_than_papers_that_should_have_been_sent() {
+    fn r15_holds_more_votes_than_ballots() {
         // 1101022011006: 260 votes, 253 listed voters and 6 spare papers.
         let row = [228, 28, 3, 253, 134, 119, 253, 134, 119, 0, 0, 0, 7, 3, 4, 260, 137, 123, 259, 1, 260];
         assert_eq!(grave(row), [(15, Hold, [2, 24].into())]);
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn r15_spare_papers_are_rounded_up() {
+    fn r15_rounds_spare_ballots_up() {
         // 251 listed voters: 5.02 spare papers round up to 6.
         let votes = |total: u32| {
             let mut form = published([0; 21]);
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_a_roll_of_302_voters() {
+    fn r17_holds_voter_list_above_300() {
         // 5104042004002.
         let row = [4, 172, 73, 302, 157, 145, 256, 136, 120, 6, 5, 1, 0, 0, 0, 262, 141, 121, 249, 13, 262];
         assert_eq!(grave(row), [(17, Hold, [2].into())]);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_more_votes_than_papers_at_any_station() {
+    fn r17_holds_vote_sum_above_station_size() {
         // 1174052004013: 146, 69 and 222 votes, 218 voters.
         let row = [146, 69, 222, 290, 135, 155, 218, 103, 115, 3, 2, 1, 0, 0, 0, 221, 105, 116, 218, 3, 221];
         let votes = [256, 257, 258];
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_more_votes_for_one_option_than_the_grid_has_room_for() {
+    fn r17_holds_option_votes_above_tally_grid() {
         let mut form = whole_form();
         form.votes = [0, 301, 0].into();
         let found = grave_of(&form);

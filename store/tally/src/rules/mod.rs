@@ -154,18 +154,18 @@ mod tests {
     use crate::tests::fixtures;
 
     #[test]
-    fn rules_stand_in_the_order_of_their_numbers() {
+    fn rules_are_sorted_by_number() {
         assert!(RULES.is_sorted_by_key(|rule| rule.id));
         assert!(RULES.iter().all(|rule| rule.severity <= rule.severity_max));
     }
 
     #[test]
-    fn a_sound_form_has_no_flags() {
+    fn consistent_form_has_no_flags() {
         assert_eq!(check(&fixtures::whole_form(), &fixtures::contest(), &fixtures::station()), []);
     }
 
     #[test]
-    fn a_rule_left_out_in_a_region_is_not_asked_there() {
+    fn exemption_skips_rule_only_in_its_region() {
         let mut form = fixtures::whole_form();
         form.votes[0] += 1;
         let rule = check(&form, &fixtures::contest(), &fixtures::station())[0].rule;
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_come_in_the_order_of_rules_and_fields_in_the_order_of_boxes() {
+    fn flags_are_sorted_by_rule_and_field() {
         // 1407032002007, as published on the way: nearly every box was misread.
         let row = [
             62, 222, 25, 255, 135, 121, 154, 131, 833, 888, 400, 8, 415, 847, 888, 203, 178, 101, 204, 0, 204,

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn r25_a_station_unlike_its_village() {
+    fn r25_flags_outlier_in_village() {
         // 2171101004176 as it was read, 302, 404 and 849, in a village that votes 103 to 104 to 19.
         let usual: Vec<Form> = (0..8).map(|off| votes([103 + off, 104 - off, 19 + off / 2])).collect();
         let misread = votes([30, 40, 184]);
@@ -134,14 +134,14 @@ mod tests {
     }
 
     #[test]
-    fn r25_alike_to_the_vote_is_no_measure() {
+    fn r25_tolerates_small_deviation_from_identical_neighbours() {
         let usual: Vec<Form> = (0..12).map(|_| votes([200, 20, 30])).collect();
         assert_eq!(found(&votes([195, 22, 33]), &village(&usual), false), []);
         assert_eq!(found(&votes([100, 70, 80]), &village(&usual), false), [(25, Severity::Note)]);
     }
 
     #[test]
-    fn r26_the_same_numbers_at_two_stations_of_a_village() {
+    fn r26_flags_identical_forms_in_village() {
         let form = whole_form();
         assert_eq!(found(&form, &village(slice::from_ref(&form)), false), [(26, Severity::Note)]);
         let mut another = form.clone();
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn r26_a_photo_of_another_station_holds() {
+    fn r26_holds_attachment_of_another_station() {
         assert_eq!(found(&whole_form(), &Neighbourhood::default(), true), [(26, Severity::Hold)]);
     }
 }

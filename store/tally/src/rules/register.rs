@@ -39,7 +39,7 @@ mod tests {
     }
 
     #[test]
-    fn r16_another_roll_is_noted_and_one_far_off_held() {
+    fn r16_notes_small_register_difference_holds_large_one() {
         assert_eq!(found(293), None);
         assert_eq!(found(294), Some(Note));
         // 293 is 1.503 times 195, and 1.495 times 196.
@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn r16_is_not_asked_where_the_register_is_not_known() {
+    fn r16_is_skipped_without_register() {
         let station = Station { registered: None, ..station() };
         assert_eq!(check(&published(ROW), &contest(), &station), []);
     }

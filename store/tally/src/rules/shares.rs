@@ -49,7 +49,7 @@ mod tests {
     use crate::tests::fixtures::{flags, flags_of, whole_form};
 
     #[test]
-    fn r22_all_votes_for_one_option() {
+    fn r22_flags_all_votes_for_one_option() {
         let mut form = whole_form();
         let sum = form.votes_sum();
         form.votes = [0, u32::try_from(sum).unwrap(), 0].into();
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn r23_as_many_voters_as_the_roll_has() {
+    fn r23_flags_full_or_very_low_turnout() {
         // 1101102012002: 233 of 233, 2 of them special voters.
         let row = [190, 40, 3, 233, 116, 117, 231, 115, 116, 0, 0, 0, 2, 1, 1, 233, 116, 117, 233, 0, 233];
         assert_eq!(flags(row), [(23, Note, [2, 14].into())]);
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn r24_many_invalid_votes_and_many_special_voters() {
+    fn r24_flags_many_invalid_votes_or_special_voters() {
         let row = [150, 20, 10, 233, 116, 117, 201, 100, 101, 0, 0, 0, 0, 0, 0, 201, 100, 101, 180, 21, 201];
         assert_eq!(flags(row), [(24, Note, [23, 24].into())]);
         let row = [150, 20, 10, 233, 116, 117, 157, 78, 79, 0, 0, 0, 24, 12, 12, 181, 90, 91, 180, 1, 181];

@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn r28_a_form_from_before_the_count() {
+    fn r28_flags_form_from_before_poll_end() {
         assert!(noted(POLL_END - 1, None));
         assert!(!noted(POLL_END, None));
         assert!(noted(POLL_END, Some(MIDNIGHT - 1)));

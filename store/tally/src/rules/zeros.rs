@@ -23,7 +23,7 @@ mod tests {
     use crate::tests::fixtures::{grave, grave_of, published, whole_form};
 
     #[test]
-    fn r21_a_form_of_zeros() {
+    fn r21_holds_form_of_zeros() {
         let form = Form { votes: vec![0; 3], ..Form::default() };
         assert_eq!(grave_of(&form), [(21, Hold, [256, 257, 258].into())]);
         let all = grave_of(&published([0; 21]));
@@ -31,7 +31,7 @@ mod tests {
     }
 
     #[test]
-    fn r21_voters_but_no_votes() {
+    fn r21_holds_turnout_without_votes() {
         // 1101042014003: 211 voters, votes for the options, and zeros below.
         let row = [183, 18, 5, 250, 118, 132, 209, 91, 118, 1, 0, 1, 1, 1, 0, 211, 92, 119, 0, 0, 0];
         let votes = [22, 256, 257, 258];
@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn r21_is_not_asked_of_votes_without_a_total() {
+    fn r21_is_skipped_without_total() {
         let mut form = whole_form();
         form.total = None;
         assert_eq!(grave_of(&form), []);

@@ -64,7 +64,7 @@ fn last_event(world: &World) -> AuditEvent {
 }
 
 #[test]
-fn a_code_opens_one_session_and_a_lost_answer_can_be_asked_for_again() {
+fn activation_code_opens_one_session_and_allows_retry() {
     let mut world = World::new();
     world.accept(ADMIN, Command::DefineAccounts([with_code("kpps-1", HERE)].into()));
     world.accept(Principal::System, activate(50, 1));
@@ -87,7 +87,7 @@ fn a_code_opens_one_session_and_a_lost_answer_can_be_asked_for_again() {
 }
 
 #[test]
-fn a_session_ends_when_it_is_not_used() {
+fn idle_session_expires() {
     let mut world = World::new();
     world.accept(ADMIN, Command::DefineAccounts([with_code("kpps-1", HERE)].into()));
     world.accept(Principal::System, activate(50, 1));
@@ -109,7 +109,7 @@ fn a_session_ends_when_it_is_not_used() {
 }
 
 #[test]
-fn a_second_factor_counts_each_step_once() {
+fn second_factor_accepts_each_step_once() {
     let mut world = World::new();
     let factor = SecondFactor { secret: [9; 20].into(), last_step: 100 };
     let short = SecondFactor { secret: [9; 8].into(), last_step: 100 };
@@ -139,7 +139,7 @@ fn a_second_factor_counts_each_step_once() {
 }
 
 #[test]
-fn a_chosen_password_takes_the_old_ones_place_and_ends_all_sessions() {
+fn password_change_replaces_hash_and_ends_sessions() {
     let mut world = World::new();
     let change = |before: &str| Command::SetPassword {
         before: Some(before.into()),
@@ -154,7 +154,7 @@ fn a_chosen_password_takes_the_old_ones_place_and_ends_all_sessions() {
 }
 
 #[test]
-fn an_admin_governs_those_who_work_on_forms_in_their_scope() {
+fn admin_manages_only_form_roles_in_scope() {
     let mut world = World::new();
     let admin = account_definition("admin-wilayah", Role::Admin, "11");
     world.accept(ADMIN, Command::DefineAccounts([admin].into()));
@@ -189,7 +189,7 @@ fn an_admin_governs_those_who_work_on_forms_in_their_scope() {
 }
 
 #[test]
-fn a_super_admin_of_a_province_takes_over_nobody_of_another() {
+fn province_super_admin_cannot_take_over_foreign_account() {
     let mut world = World::new();
     world.accept(
         ADMIN,
@@ -201,7 +201,7 @@ fn a_super_admin_of_a_province_takes_over_nobody_of_another() {
 }
 
 #[test]
-fn a_new_account_needs_a_credential_and_a_change_can_keep_it() {
+fn only_existing_account_can_keep_its_credential() {
     let mut world = World::new();
     let kept = |scope| AccountDefinition {
         credential: NewCredential::Kept,
@@ -214,7 +214,7 @@ fn a_new_account_needs_a_credential_and_a_change_can_keep_it() {
 }
 
 #[test]
-fn the_audit_log_says_who_changed_what() {
+fn audit_log_records_actor_and_change() {
     let mut world = World::new();
     let before = audit(&world).len();
     world.accept(ADMIN, Command::DefineAccounts([account_definition("baru", Role::Officer, "12")].into()));
@@ -232,7 +232,7 @@ fn the_audit_log_says_who_changed_what() {
 }
 
 #[test]
-fn what_a_node_saw_enters_the_log_only_from_the_system() {
+fn observations_are_audited_only_from_the_system() {
     let mut world = World::new();
     let seen = Observation {
         sighting: RejectionKind::SignInFailed,

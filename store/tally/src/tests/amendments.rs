@@ -46,7 +46,7 @@ fn register(world: &mut World, voters: u32) -> TallyState {
 }
 
 #[test]
-fn amendments_need_their_level_a_reason_and_the_scope() {
+fn amendments_require_level_reason_and_scope() {
     let withdraw = |code| Amendment::WithdrawStation { station: station(code), merged_into: None };
     assert_eq!(World::new().refusal(ADMIN, amend(withdraw(FIRST))), Refusal::LevelTooLow { level: 1 });
     let mut world = at_level_4();
@@ -66,7 +66,7 @@ fn amendments_need_their_level_a_reason_and_the_scope() {
 }
 
 #[test]
-fn a_corrected_contest_keeps_each_vote_with_its_option() {
+fn contest_correction_keeps_votes_with_their_options() {
     let mut world = at_level_4();
     let mut shorter = fixtures::contest();
     shorter.options.pop();
@@ -104,7 +104,7 @@ fn a_corrected_contest_keeps_each_vote_with_its_option() {
 }
 
 #[test]
-fn a_withdrawn_station_keeps_its_form_for_its_return() {
+fn withdrawn_station_gets_form_back_when_restored() {
     let mut world = at_level_4();
     world.accept(OFFICER, report_of(FIRST, whole()));
     world.accept(Principal::Public, complaint_of(FIRST, 1));
@@ -127,7 +127,7 @@ fn a_withdrawn_station_keeps_its_form_for_its_return() {
 }
 
 #[test]
-fn a_moved_station_counts_once_and_keeps_history_and_photo() {
+fn moved_station_counts_once_and_keeps_history() {
     let mut world = at_level_4();
     let photographed = Submission { attachments: [AttachmentId([1; 32])].into(), ..whole() };
     world.accept(OFFICER, report_of(FIRST, photographed.clone()));
@@ -155,7 +155,7 @@ fn a_moved_station_counts_once_and_keeps_history_and_photo() {
 }
 
 #[test]
-fn r16_follows_the_register_and_respects_what_people_decided() {
+fn r16_reevaluation_respects_manual_decisions() {
     let roll = whole().form.registered.unwrap().total;
     let mut world = World::new();
     register(&mut world, 0);
@@ -177,7 +177,7 @@ fn r16_follows_the_register_and_respects_what_people_decided() {
 }
 
 #[test]
-fn nothing_of_a_rehearsal_enters_the_real_count() {
+fn rehearsal_forms_never_enter_real_count() {
     let mut world = at_level_4();
     let marked = || report_of(FIRST, Submission { count_kind: CountKind::Rehearsal, ..whole() });
     obstructed(&mut world, marked(), Obstacle::RehearsalOver);

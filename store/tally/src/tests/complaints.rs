@@ -71,7 +71,7 @@ fn forms(world: &World) -> Vec<(RowKey, Row)> {
 }
 
 #[test]
-fn a_complaint_is_kept_and_answered_and_touches_no_number() {
+fn complaint_and_answer_leave_forms_unchanged() {
     let mut world = reported();
     let before = forms(&world);
     let taken =
@@ -90,7 +90,7 @@ fn a_complaint_is_kept_and_answered_and_touches_no_number() {
 }
 
 #[test]
-fn each_goes_to_the_audit_log_without_its_words() {
+fn complaints_are_audited_without_their_text() {
     let mut world = reported();
     world.accept(PUBLIC, complaint_of(HERE, 1));
     let complained = world.index;
@@ -108,7 +108,7 @@ fn each_goes_to_the_audit_log_without_its_words() {
 }
 
 #[test]
-fn a_form_has_bounds_of_open_ones_and_of_all() {
+fn form_limits_open_and_total_complaints() {
     let mut world = reported();
     for number in 1..=COMPLAINTS_OPEN_MAX {
         assert_eq!(receipt(world.accept(PUBLIC, complaint_of(HERE, 1))).number, number);
@@ -126,7 +126,7 @@ fn a_form_has_bounds_of_open_ones_and_of_all() {
 }
 
 #[test]
-fn what_cannot_be_said_of_the_form_is_refused() {
+fn invalid_complaint_is_refused() {
     let mut world = reported();
     let kind = ComplaintKind::WrongNumber;
     let long = "\u{e9}".repeat(COMPLAINT_BYTES_MAX / 2 + 1);
@@ -149,7 +149,7 @@ fn what_cannot_be_said_of_the_form_is_refused() {
 }
 
 #[test]
-fn only_the_form_that_was_seen_is_complained_about() {
+fn complaint_requires_current_revision() {
     let mut world = reported();
     let stale = |refusal| matches!(refusal, Refusal::StaleRevision { .. });
     assert!(stale(world.refusal(PUBLIC, complaint_of(ELSEWHERE, 1))), "there is no form");
@@ -162,7 +162,7 @@ fn only_the_form_that_was_seen_is_complained_about() {
 }
 
 #[test]
-fn an_answer_is_given_once_by_an_official_in_scope() {
+fn complaint_is_answered_once_by_official_in_scope() {
     let mut world = reported();
     world.accept(PUBLIC, complaint_of(HERE, 1));
     assert_eq!(world.refusal(CERTIFIER, answer_of(HERE, 2)), Refusal::ComplaintUnknown);
@@ -182,7 +182,7 @@ fn an_answer_is_given_once_by_an_official_in_scope() {
 }
 
 #[test]
-fn a_retry_tells_the_first_receipt_and_nobody_meets_the_keys_of_others() {
+fn complaint_retry_replays_first_receipt() {
     let mut world = reported();
     let first = world.submit(PUBLIC, Some(request(1, 1)), complaint_of(HERE, 1));
     let again = world.submit(PUBLIC, Some(request(1, 1)), complaint_of(HERE, 1));
@@ -201,7 +201,7 @@ fn a_retry_tells_the_first_receipt_and_nobody_meets_the_keys_of_others() {
 proptest! {
     /// Whatever comes in whatever order, the bounds hold and no form changes.
     #[test]
-    fn no_order_of_complaints_and_answers_breaks_the_counts(steps in vec((any::<bool>(), 0_u32..14), 0..60)) {
+    fn complaints_and_answers_in_any_order_keep_invariants(steps in vec((any::<bool>(), 0_u32..14), 0..60)) {
         let mut world = reported();
         let before = forms(&world);
         for (complains, number) in steps {

@@ -18,7 +18,7 @@ fn nation(names: &[&str]) -> Command {
 }
 
 #[test]
-fn a_result_is_stored_replaced_and_removed() {
+fn earlier_result_is_stored_replaced_and_removed() {
     let mut world = at_level(5);
     let steps: [(&[&str], _); 5] = [
         (&["A"], (1, 0, 0)),
@@ -33,7 +33,7 @@ fn a_result_is_stored_replaced_and_removed() {
 }
 
 #[test]
-fn it_needs_its_level_an_admin_and_plain_names() {
+fn earlier_result_requires_level_admin_and_valid_names() {
     assert_eq!(at_level(4).refusal(ADMIN, nation(&["A"])), Refusal::LevelTooLow { level: 4 });
     let mut world = at_level(5);
     assert_eq!(world.refusal(OFFICER, nation(&["A"])), Refusal::Forbidden);

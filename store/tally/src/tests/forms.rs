@@ -40,7 +40,7 @@ fn held(votes: u32) -> Submission {
 }
 
 #[test]
-fn a_report_enters_all_regions_above_its_station() {
+fn report_adds_to_all_ancestor_regions() {
     let mut world = World::new();
     let outcome = world.accept(OFFICER, report_of(HERE, form(150)));
     let Outcome::Tallied { receipt, state, flags, first, .. } = outcome else { panic!("no receipt") };
@@ -73,7 +73,7 @@ fn a_report_enters_all_regions_above_its_station() {
 }
 
 #[test]
-fn a_correction_takes_the_old_form_out_and_keeps_it_in_the_history() {
+fn correction_replaces_sums_and_keeps_history() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, form(150)));
     let submission = Submission { count_kind: CountKind::Recount, ..form(160) };
@@ -92,7 +92,7 @@ fn a_correction_takes_the_old_form_out_and_keeps_it_in_the_history() {
 }
 
 #[test]
-fn a_form_that_a_rule_holds_is_checked_again_by_a_correction() {
+fn correction_reevaluates_hold_by_rule() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     assert_eq!((world.tally(HERE).state, world.votes("0")), (TallyState::Held, 0));
@@ -105,7 +105,7 @@ fn a_form_that_a_rule_holds_is_checked_again_by_a_correction() {
 }
 
 #[test]
-fn a_form_held_by_hand_stays_held_until_it_is_released() {
+fn manual_hold_lasts_until_release() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, form(150)));
     let digest = world.tally(HERE).digest;
@@ -129,7 +129,7 @@ fn a_form_held_by_hand_stays_held_until_it_is_released() {
 }
 
 #[test]
-fn a_form_that_a_rule_holds_can_be_released_and_keeps_its_flags() {
+fn release_of_rule_hold_keeps_flags() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     world.accept(CERTIFIER, release_of(HERE, 1));
@@ -139,7 +139,7 @@ fn a_form_that_a_rule_holds_can_be_released_and_keeps_its_flags() {
 }
 
 #[test]
-fn an_item_sees_what_the_items_before_it_in_the_entry_did() {
+fn item_sees_effects_of_earlier_items_in_entry() {
     let mut world = World::new();
     let commands = [
         report_of(HERE, form(150)),
@@ -176,7 +176,7 @@ fn damaged_sums_stop_the_decision_instead_of_wrapping() {
 }
 
 #[test]
-fn node_numbers_are_given_out_once() {
+fn node_numbers_are_allocated_once() {
     let mut world = World::new();
     let next = world.accept(Principal::Operator, Command::AllocateNode);
     assert_eq!(next, Outcome::NodeAllocated(NodeId(4)));

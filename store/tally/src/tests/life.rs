@@ -50,7 +50,7 @@ fn review(world: &mut World, reader: usize, votes: u32) -> (TallyState, Vec<Fiel
 }
 
 #[test]
-fn a_second_reading_that_is_the_same_reviews_the_form() {
+fn matching_second_reading_marks_form_reviewed() {
     let mut world = reported();
     assert_eq!(review(&mut world, 0, 202), (TallyState::Reviewed, Vec::new()));
     let event = world.event(HERE, 2);
@@ -63,7 +63,7 @@ fn a_second_reading_that_is_the_same_reviews_the_form() {
 }
 
 #[test]
-fn two_readings_that_differ_are_disputed_counted_and_flagged() {
+fn differing_second_reading_marks_form_disputed() {
     let mut world = reported();
     assert_eq!(review(&mut world, 0, 207), (TallyState::Disputed, [Field(256)].into()));
     assert_eq!(world.votes("0"), 202);
@@ -75,7 +75,7 @@ fn two_readings_that_differ_are_disputed_counted_and_flagged() {
 }
 
 #[test]
-fn a_third_reading_decides_for_the_one_it_equals() {
+fn matching_third_reading_settles_dispute() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 202).0, TallyState::Reviewed);
@@ -94,7 +94,7 @@ fn a_third_reading_decides_for_the_one_it_equals() {
 }
 
 #[test]
-fn a_third_reading_that_equals_none_decides_nothing() {
+fn unmatched_third_reading_keeps_dispute_open() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 203).0, TallyState::Disputed);
@@ -104,7 +104,7 @@ fn a_third_reading_that_equals_none_decides_nothing() {
 }
 
 #[test]
-fn nobody_reads_twice() {
+fn review_requires_another_reviewer_in_scope() {
     let mut world = World::new();
     world.accept(ADMIN, report_of(HERE, handed_in(202)));
     assert_eq!(world.refusal(ADMIN, review_of(HERE, 1, read(202))), Refusal::SamePerson);
@@ -119,7 +119,7 @@ fn nobody_reads_twice() {
 }
 
 #[test]
-fn who_agreed_with_a_form_does_not_settle_a_dispute_about_it() {
+fn earlier_reviewer_cannot_settle_dispute_from_level_2() {
     for level in [1, 2] {
         let mut world = reported();
         if level == 2 {
@@ -140,7 +140,7 @@ fn who_agreed_with_a_form_does_not_settle_a_dispute_about_it() {
 }
 
 #[test]
-fn a_reading_is_a_whole_form_in_bounds() {
+fn review_rejects_partial_oversized_or_stale_reading() {
     let mut world = reported();
     let missing = Form { disabled: None, ..read(202) };
     let refused = world.refusal(READERS[0], review_of(HERE, 1, missing));
@@ -151,7 +151,7 @@ fn a_reading_is_a_whole_form_in_bounds() {
 }
 
 #[test]
-fn a_held_form_is_read_and_stays_held() {
+fn review_leaves_held_form_held() {
     let mut world = reported();
     world.accept(CERTIFIER, hold_of(HERE, 1));
     assert_eq!(review(&mut world, 0, 207).0, TallyState::Held);
@@ -181,7 +181,7 @@ fn certification_goes_up_level_by_level() {
 }
 
 #[test]
-fn a_certified_form_that_is_held_and_released_is_certified_again() {
+fn certification_survives_hold_and_release() {
     let mut world = reported();
     world.accept(CERTIFIER, certification_of(HERE, 1, None));
     world.accept(CERTIFIER, hold_of(HERE, 1));
@@ -191,7 +191,7 @@ fn a_certified_form_that_is_held_and_released_is_certified_again() {
 }
 
 #[test]
-fn a_correction_after_a_certification_says_why_and_is_approved_by_somebody_else() {
+fn correction_after_certification_needs_reason_and_approval() {
     let mut world = World::new();
     world.accept(ADMIN, report_of(HERE, handed_in(202)));
     world.accept(CERTIFIER, certification_of(HERE, 1, None));
@@ -214,7 +214,7 @@ fn a_correction_after_a_certification_says_why_and_is_approved_by_somebody_else(
 }
 
 #[test]
-fn a_large_correction_waits_for_an_approval_and_a_small_one_does_not() {
+fn only_large_correction_needs_approval() {
     let mut world = reported();
     world.accept(OFFICER, correction_of(HERE, 1, handed_in(203)));
     let refused = world.refusal(CERTIFIER, approval_of(HERE, 2));
@@ -230,7 +230,7 @@ fn a_large_correction_waits_for_an_approval_and_a_small_one_does_not() {
 }
 
 #[test]
-fn a_contest_can_want_a_reason_for_every_correction() {
+fn contest_can_require_reason_for_corrections() {
     let mut world = reported();
     let contest = Contest { reason_required: true, ..fixtures::contest() };
     world.model.put(RowKey::Contest(ppwp()), Row::Contest(contest.into()));
@@ -244,7 +244,7 @@ fn a_contest_can_want_a_reason_for_every_correction() {
 }
 
 #[test]
-fn a_photo_of_another_station_holds_the_form() {
+fn attachment_of_another_station_holds_form() {
     let mut world = World::new();
     let photo = Vec::from([crate::ids::AttachmentId([5; 32])]);
     let with_photo = |votes| Submission { attachments: photo.clone(), ..handed_in(votes) };
@@ -271,7 +271,7 @@ fn a_photo_of_another_station_holds_the_form() {
 }
 
 #[test]
-fn a_step_without_a_reason_is_refused() {
+fn certify_and_hold_reject_blank_reason() {
     let mut world = reported();
     let (contest, station) = (ppwp(), super::world::station(HERE));
     let reason = alloc::string::String::from("  ");

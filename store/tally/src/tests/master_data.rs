@@ -38,7 +38,7 @@ fn region_row(world: &World, code: &str) -> Region {
 }
 
 #[test]
-fn the_nation_comes_with_the_first_province() {
+fn first_province_creates_nation() {
     let mut world = World::empty();
     world.accept(Principal::Operator, super::world::found("Pemilu 2024"));
     let regions = Command::DefineRegions(["11", "1101"].map(region_definition).into());
@@ -51,7 +51,7 @@ fn the_nation_comes_with_the_first_province() {
 }
 
 #[test]
-fn a_region_needs_its_parent_and_a_name() {
+fn region_requires_parent_and_name() {
     let mut world = World::new();
     let child_first = Command::DefineRegions(["13", "130101", "1301"].map(region_definition).into());
     assert_eq!(conflict(&mut world, child_first), DefinitionProblem::ParentUnknown { position: 1 });
@@ -95,7 +95,7 @@ fn stations_are_counted_in_every_region_above() {
 }
 
 #[test]
-fn a_station_needs_its_village_and_a_kind_that_goes_with_its_code() {
+fn station_requires_village_and_matching_kind() {
     let mut world = World::new();
     let villageless = [station_definition("1101012001009"), station_definition("1101012009001")];
     let problem = conflict(&mut world, Command::DefineStations(villageless.into()));
@@ -114,7 +114,7 @@ fn a_station_needs_its_village_and_a_kind_that_goes_with_its_code() {
 }
 
 #[test]
-fn thousands_of_stations_in_one_command() {
+fn one_command_defines_thousands_of_stations() {
     let mut world = World::new();
     let numbers = (1..900).flat_map(|number| {
         ["1101012001", "1101012002", "1201012001"].map(|village| {
@@ -129,7 +129,7 @@ fn thousands_of_stations_in_one_command() {
 }
 
 #[test]
-fn a_contest_is_defined_once() {
+fn contest_redefinition_must_be_identical() {
     let mut world = World::new();
     let same = Contest { index: 99, ..fixtures::contest() };
     assert_eq!(world.accept(ADMIN, Command::DefineContest(same)), defined(0, 0, 1));
@@ -138,7 +138,7 @@ fn a_contest_is_defined_once() {
 }
 
 #[test]
-fn a_contest_needs_regions_options_and_names() {
+fn contest_requires_regions_options_and_names() {
     let mut world = World::new();
     let new = || Contest { id: ContestId::parse("baru").unwrap(), ..fixtures::contest() };
     let mut define = |change: &dyn Fn(&mut Contest)| {
@@ -158,7 +158,7 @@ fn a_contest_needs_regions_options_and_names() {
 }
 
 #[test]
-fn master_data_is_for_operators_and_super_admins_within_their_scope() {
+fn master_data_requires_operator_or_super_admin_in_scope() {
     let mut world = World::new();
     let regions = |code| Command::DefineRegions([region_definition(code)].into());
     for principal in [OFFICER, Principal::System] {
@@ -185,7 +185,7 @@ fn master_data_is_for_operators_and_super_admins_within_their_scope() {
 }
 
 #[test]
-fn accounts_get_numbers_in_order_and_keep_them() {
+fn account_numbers_are_sequential_and_stable() {
     let mut world = World::new();
     let definitions = [
         account_definition("petugas", Role::Officer, "11"),
@@ -210,7 +210,7 @@ fn accounts_get_numbers_in_order_and_keep_them() {
 }
 
 #[test]
-fn the_last_active_super_admin_stays() {
+fn last_active_super_admin_cannot_be_removed() {
     let mut world = World::new();
     let off = |username, scope| {
         let mut definition = account_definition(username, Role::SuperAdmin, scope);

@@ -38,7 +38,7 @@ fn photos_of(code: &str, revision: u32, photo: u8) -> Command {
 }
 
 #[test]
-fn below_level_5_no_photo_follows() {
+fn late_attachments_require_level_5() {
     let mut world = at_level(4);
     world.accept(OFFICER, report_of(FIRST, ahead()));
     assert_eq!(world.tally(FIRST).flags, []);
@@ -46,7 +46,7 @@ fn below_level_5_no_photo_follows() {
 }
 
 #[test]
-fn a_form_counts_at_once_and_takes_its_photos_once() {
+fn counted_form_accepts_late_attachments_once() {
     let mut world = at_level(5);
     world.accept(OFFICER, report_of(FIRST, ahead()));
     assert!(world.tally(FIRST).awaits_photos() && !world.tally(FIRST).flagged() && world.votes("0") > 0);
@@ -62,7 +62,7 @@ fn a_form_counts_at_once_and_takes_its_photos_once() {
 }
 
 #[test]
-fn the_photo_of_another_station_holds_also_when_it_comes_late() {
+fn late_attachment_of_another_station_holds_form() {
     let mut world = at_level(5);
     for code in [FIRST, OTHER] {
         world.accept(ADMIN, report_of(code, ahead()));
@@ -79,7 +79,7 @@ fn the_photo_of_another_station_holds_also_when_it_comes_late() {
 }
 
 #[test]
-fn a_required_photo_may_follow_but_certification_waits_for_it() {
+fn certification_waits_for_required_attachment() {
     let mut world = at_level(5);
     let amendment = Amendment::CorrectContest(Contest { photo_required: true, ..fixtures::contest() });
     world.accept(ADMIN, Command::Amend { amendment, reason: "SK 1".into() });

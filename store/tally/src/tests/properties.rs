@@ -91,7 +91,7 @@ fn forms() -> impl Strategy<Value = Vec<(usize, Form)>> {
 
 proptest! {
     #[test]
-    fn every_state_is_sound_and_every_history_gives_one_state(steps in vec(step(), 1..30)) {
+    fn same_history_gives_same_valid_state(steps in vec(step(), 1..30)) {
         let (world, asked) = play(&steps);
         let (again, same) = play(&steps);
         prop_assert_eq!(asked, same);
@@ -99,7 +99,7 @@ proptest! {
     }
 
     #[test]
-    fn one_entry_of_many_items_is_as_good_as_many_entries(steps in vec(step(), 1..20)) {
+    fn duplicate_items_in_one_entry_keep_invariants(steps in vec(step(), 1..20)) {
         let mut world = World::new();
         for (place, (principal, key, command)) in (1_u8..).zip(&steps) {
             let command = world.with_revision(command);
@@ -115,7 +115,7 @@ proptest! {
     }
 
     #[test]
-    fn a_retry_has_one_effect_and_the_same_answer(steps in vec(step(), 1..25)) {
+    fn retry_replays_answer_in_any_history(steps in vec(step(), 1..25)) {
         let (mut world, asked) = play(&steps);
         for PlayedStep { principal, request: first_request, command, answer: first } in asked {
             let Some(first_request) = first_request else { continue };
@@ -137,14 +137,14 @@ proptest! {
     }
 
     #[test]
-    fn the_order_of_stations_does_not_matter(
+    fn sums_do_not_depend_on_report_order(
         (forms, shuffled) in forms().prop_flat_map(|forms| (Just(forms.clone()), Just(forms).prop_shuffle()))
     ) {
         prop_assert_eq!(sums(&reported(&forms)), sums(&reported(&shuffled)));
     }
 
     #[test]
-    fn a_correction_is_the_inverse_and_the_new_form(old in forms(), new in forms()) {
+    fn corrected_sums_equal_directly_reported_sums(old in forms(), new in forms()) {
         let mut world = reported(&old);
         for (place, form) in new.iter().take(old.len()) {
             world.accept(ADMIN, correction_of(STATIONS[*place], 1, confirmed(form.clone())));
@@ -158,7 +158,7 @@ proptest! {
     }
 
     #[test]
-    fn a_hold_takes_a_form_out_and_its_release_puts_it_back(forms in forms()) {
+    fn hold_then_release_restores_sums(forms in forms()) {
         let mut world = reported(&forms);
         let before = sums(&world);
         let counted: Vec<&str> = forms.iter().map(|(place, _)| STATIONS[*place])
@@ -174,7 +174,7 @@ proptest! {
     }
 
     #[test]
-    fn rules_take_any_form_at_any_station(form in wild_form(), kind in 0_u8..5, registered: Option<u32>) {
+    fn rules_give_well_formed_flags_for_any_form(form in wild_form(), kind in 0_u8..5, registered: Option<u32>) {
         let kind = StationKind::from_number(kind).unwrap();
         let station = Station { kind, registered, ..fixtures::station() };
         let flags = rules::check(&form, &fixtures::contest(), &station);
@@ -189,7 +189,7 @@ proptest! {
     }
 
     #[test]
-    fn any_form_is_accepted_or_refused_and_leaves_a_sound_state(form in wild_form()) {
+    fn confirmed_form_is_refused_only_out_of_bounds(form in wild_form()) {
         let mut world = World::new();
         let in_bounds = form.boxes().all(|(_, count)| count <= 999) && form.votes.len() == 3;
         let outcome = world.ask(ADMIN, report_of(STATIONS[0], confirmed(form)));
@@ -197,7 +197,7 @@ proptest! {
     }
 
     #[test]
-    fn two_forms_have_one_digest_only_if_they_are_equal(left in form(), right in form()) {
+    fn digests_are_equal_only_for_equal_forms(left in form(), right in form()) {
         let contest = fixtures::contest();
         prop_assert_eq!(form_digest(&left, &contest) == form_digest(&right, &contest), left == right);
         // The order of options on the ballot is not in it.
@@ -207,7 +207,7 @@ proptest! {
     }
 
     #[test]
-    fn a_request_is_forgotten_only_past_both_limits(
+    fn request_expires_only_past_age_and_count_limits(
         // With one more the queue would end in rows that were never there.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
@@ -255,7 +255,7 @@ fn queued_at(world: &World, key: u8) -> u64 {
 }
 
 #[test]
-fn the_sums_of_regions_without_forms_are_not_there() {
+fn regions_without_forms_have_no_sums() {
     let world = reported(&[(5, fixtures::whole_form())]);
     let regions: Vec<_> = sums(&world).into_keys().collect();
     let abroad = ["0", "99", "9949", "994901", "9949010001"];

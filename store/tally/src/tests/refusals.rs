@@ -33,7 +33,7 @@ fn missing(missing: u32) -> Submission {
 }
 
 #[test]
-fn before_founding_nothing_but_founding_and_marks() {
+fn unfounded_cluster_accepts_only_found_and_mark() {
     let mut world = World::empty();
     let define = Command::DefineRegions([region_definition("11")].into());
     assert_eq!(world.refusal(Principal::Operator, define), Refusal::LevelTooLow { level: 0 });
@@ -44,7 +44,7 @@ fn before_founding_nothing_but_founding_and_marks() {
 }
 
 #[test]
-fn levels_rise_one_by_one() {
+fn feature_level_rises_one_step_at_a_time() {
     let mut world = World::new();
     for level in [0, 1, 3] {
         let refusal = world.refusal(Principal::Operator, Command::RaiseLevel { level });
@@ -55,7 +55,7 @@ fn levels_rise_one_by_one() {
 }
 
 #[test]
-fn a_release_is_noted_from_level_2_on_and_once() {
+fn node_release_change_is_audited_from_level_2() {
     let mut world = World::new();
     let started = |release: &str| Command::NoteStart { node: NodeId(3), release: release.into() };
     let events =
@@ -77,7 +77,7 @@ fn a_release_is_noted_from_level_2_on_and_once() {
 }
 
 #[test]
-fn housekeeping_is_no_persons() {
+fn housekeeping_is_forbidden_to_accounts() {
     let mut world = World::new();
     let commands = [Command::Mark, Command::AllocateNode, Command::RaiseLevel { level: 2 }, found("x")];
     for command in commands {
@@ -86,7 +86,7 @@ fn housekeeping_is_no_persons() {
 }
 
 #[test]
-fn only_officers_and_super_admins_report_and_only_in_their_scope() {
+fn report_requires_officer_or_super_admin_in_scope() {
     let mut world = World::new();
     for principal in [AUDITOR, CERTIFIER, Principal::Operator, Principal::System] {
         assert_eq!(world.refusal(principal, report_of(HERE, whole())), Refusal::Forbidden);
@@ -115,7 +115,7 @@ fn only_certifiers_and_super_admins_hold_and_release() {
 }
 
 #[test]
-fn what_is_not_there_is_told_before_what_is_not_allowed() {
+fn not_found_takes_precedence_over_forbidden() {
     let mut world = World::new();
     let unknown = "1101012001777";
     assert_eq!(world.refusal(AUDITOR, report_of(unknown, whole())), Refusal::StationUnknown);
@@ -132,7 +132,7 @@ fn what_is_not_there_is_told_before_what_is_not_allowed() {
 }
 
 #[test]
-fn a_report_over_a_form_and_a_correction_of_none_are_stale() {
+fn wrong_revision_is_refused_as_stale() {
     let mut world = World::new();
     let none = Refusal::StaleRevision { current_revision: 0, digest: None };
     assert_eq!(world.refusal(OFFICER, correction_of(HERE, 1, whole())), none);
@@ -150,7 +150,7 @@ fn a_report_over_a_form_and_a_correction_of_none_are_stale() {
 }
 
 #[test]
-fn a_state_that_does_not_allow_it_is_told_after_a_stale_revision() {
+fn stale_revision_takes_precedence_over_invalid_state() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
     let state = |state| Refusal::InvalidState { state, current_revision: 1 };
@@ -161,7 +161,7 @@ fn a_state_that_does_not_allow_it_is_told_after_a_stale_revision() {
 }
 
 #[test]
-fn a_certified_form_is_not_corrected() {
+fn certified_form_rejects_correction() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
     // No command certifies yet, so the row is made by hand and the sums do not know of it.
@@ -174,7 +174,7 @@ fn a_certified_form_is_not_corrected() {
 }
 
 #[test]
-fn forms_that_no_paper_can_be() {
+fn impossible_forms_are_refused_as_invalid() {
     let mut world = World::new();
     let problems = |world: &mut World, submission: Submission| match world
         .refusal(OFFICER, report_of(HERE, submission))
@@ -205,7 +205,7 @@ fn forms_that_no_paper_can_be() {
 }
 
 #[test]
-fn an_officer_hands_in_every_part_unless_the_contest_takes_less() {
+fn officer_needs_whole_form_unless_contest_allows_partial() {
     let mut world = World::new();
     let votes_only = Submission {
         form: crate::form::Form { votes: [1, 2, 3].into(), ..crate::form::Form::default() },
@@ -223,7 +223,7 @@ fn an_officer_hands_in_every_part_unless_the_contest_takes_less() {
 }
 
 #[test]
-fn a_broken_rule_wants_to_be_confirmed_with_a_reason() {
+fn broken_rule_requires_confirmation_with_reason() {
     let mut world = World::new();
     let asked = |world: &mut World, submission: Submission| match world
         .refusal(OFFICER, report_of(HERE, submission))
@@ -250,7 +250,7 @@ fn a_broken_rule_wants_to_be_confirmed_with_a_reason() {
 }
 
 #[test]
-fn a_confirmation_is_wanted_even_beside_a_hold_and_a_hold_alone_wants_none() {
+fn hold_neither_needs_nor_replaces_confirmation() {
     let mut world = World::new();
     let mut both = missing(60);
     both.form.disabled.as_mut().unwrap().total = 4;
@@ -267,7 +267,7 @@ fn a_confirmation_is_wanted_even_beside_a_hold_and_a_hold_alone_wants_none() {
 }
 
 #[test]
-fn a_contest_can_want_a_photo_with_a_confirmation() {
+fn contest_can_require_attachment_with_confirmation() {
     let mut world = World::new();
     let id = ContestId::parse("foto").unwrap();
     let contest = Contest { id, photo_required: true, ..fixtures::contest() };
@@ -289,7 +289,7 @@ fn a_contest_can_want_a_photo_with_a_confirmation() {
 }
 
 #[test]
-fn holds_and_releases_want_a_reason() {
+fn hold_rejects_blank_or_overlong_reason() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
     let hold = |reason: &str| FormStep::Hold { revision: 1, reason: reason.into() }.on(ppwp(), station(HERE));
@@ -300,7 +300,7 @@ fn holds_and_releases_want_a_reason() {
 }
 
 #[test]
-fn a_refusal_changes_log_time_only() {
+fn refusal_changes_only_log_time() {
     let mut world = World::new();
     let mut before = world.model.clone();
     world.refusal(OFFICER, report_of(HERE, missing(5)));

@@ -37,7 +37,7 @@ fn twice(world: &mut World, principal: Principal, key: u8, command: &Command) ->
 }
 
 #[test]
-fn a_retry_of_anything_has_one_effect_and_one_answer() {
+fn retried_commands_replay_without_effect() {
     let mut world = World::new();
     let mut flagged = whole();
     flagged.form.votes[0] -= 60;
@@ -58,7 +58,7 @@ fn a_retry_of_anything_has_one_effect_and_one_answer() {
 }
 
 #[test]
-fn a_replay_tells_the_first_answer_whatever_came_since() {
+fn replay_returns_first_answer_after_later_changes() {
     let mut world = World::new();
     let first = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     world.accept(OFFICER, correction_of(HERE, 1, whole()));
@@ -69,7 +69,7 @@ fn a_replay_tells_the_first_answer_whatever_came_since() {
 }
 
 #[test]
-fn a_known_key_is_answered_before_anything_else_is_looked_at() {
+fn known_key_replays_before_authentication() {
     let mut world = World::new();
     let first = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     world.accept(OFFICER, Command::CloseSession);
@@ -78,7 +78,7 @@ fn a_known_key_is_answered_before_anything_else_is_looked_at() {
 }
 
 #[test]
-fn another_request_under_a_known_key_is_told_and_not_remembered() {
+fn reused_key_with_other_fingerprint_is_mismatch() {
     let mut world = World::new();
     world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     let before = without_log_time(&world.model);
@@ -88,7 +88,7 @@ fn another_request_under_a_known_key_is_told_and_not_remembered() {
 }
 
 #[test]
-fn keys_are_an_accounts_own() {
+fn request_keys_are_scoped_to_account() {
     let mut world = World::new();
     world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     let other = world.submit(STATION_OFFICER, Some(request(1, 2)), correction_of(HERE, 1, whole()));
@@ -96,7 +96,7 @@ fn keys_are_an_accounts_own() {
 }
 
 #[test]
-fn who_is_not_signed_in_is_not_remembered() {
+fn unauthenticated_refusal_is_not_remembered() {
     let mut world = World::new();
     world.accept(OFFICER, Command::CloseSession);
     let refused = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
@@ -107,7 +107,7 @@ fn who_is_not_signed_in_is_not_remembered() {
 }
 
 #[test]
-fn one_key_twice_in_one_entry() {
+fn duplicate_key_in_one_entry_is_replayed() {
     let mut world = World::new();
     let item = Item { request: Some(request(1, 1)), command: report_of(HERE, whole()) };
     let answers = world.entry(OFFICER, [item.clone(), item].into());
@@ -141,7 +141,7 @@ fn remembered(world: &World) -> usize {
 }
 
 #[test]
-fn old_requests_are_forgotten_a_few_at_a_time() {
+fn old_requests_expire_a_few_at_a_time() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
     let mut left = 10_usize;
     for _ in 0..3 {
@@ -160,7 +160,7 @@ fn old_requests_are_forgotten_a_few_at_a_time() {
 }
 
 #[test]
-fn young_requests_are_kept_however_many_came_since() {
+fn recent_requests_are_kept_beyond_count_limit() {
     // A mark lets one millisecond pass, so the oldest is still some short of 48 hours.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
@@ -168,7 +168,7 @@ fn young_requests_are_kept_however_many_came_since() {
 }
 
 #[test]
-fn the_newest_million_is_kept_however_old() {
+fn newest_million_requests_are_kept_beyond_age_limit() {
     let mut world = aged(REQUESTS_KEPT_MIN - 10, REQUEST_AGE_MS_MIN * 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);
@@ -179,7 +179,7 @@ fn the_newest_million_is_kept_however_old() {
 }
 
 #[test]
-fn a_replay_forgets_nothing() {
+fn replay_expires_no_requests() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
     let item = Item { request: Some(request(1, 1)), command: Command::AllocateNode };
     assert!(world.entry(Principal::Operator, [item].into())[0].replay);
@@ -187,7 +187,7 @@ fn a_replay_forgets_nothing() {
 }
 
 #[test]
-fn a_refused_request_is_remembered_with_all_its_flags() {
+fn refused_request_replays_with_its_flags() {
     let mut world = World::new();
     let mut form = whole().form;
     form.votes[0] -= 3;

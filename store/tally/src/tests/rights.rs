@@ -162,13 +162,13 @@ station, out of scope              - - - - - - x - ! -
 ";
 
 #[test]
-fn rights_at_the_decision_are_this_table() {
+fn rights_match_expected_table() {
     let found = table();
     assert!(found == TABLE, "the table should be:\n{found}");
 }
 
 #[test]
-fn nobody_takes_over_what_they_do_not_govern_by_keeping_its_credential() {
+fn kept_credential_does_not_allow_account_takeover() {
     let mut world = World::new();
     let callers = callers(&mut world);
     for (name, principal) in callers

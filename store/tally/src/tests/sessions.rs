@@ -19,7 +19,7 @@ fn officer(change: impl FnOnce(&mut AccountDefinition)) -> Command {
 }
 
 #[test]
-fn a_session_that_is_not_the_accounts_is_nobodys() {
+fn session_of_another_account_is_unauthenticated() {
     let mut world = World::new();
     let pairs = [(2, 9), (2, 1), (1, 2), (77, 2), (0, 2)];
     for (account, session) in pairs {
@@ -30,7 +30,7 @@ fn a_session_that_is_not_the_accounts_is_nobodys() {
 }
 
 #[test]
-fn a_session_ends_with_its_lifetime_in_log_time() {
+fn session_expires_at_lifetime_in_log_time() {
     let mut world = World::new();
     let command = open_session(20, 2, "petugas");
     let Outcome::SessionOpened { expires_at, .. } = world.accept(Principal::System, command) else {
@@ -52,7 +52,7 @@ fn mark() -> crate::command::Item {
 }
 
 #[test]
-fn a_new_password_ends_sessions_and_later_ones_live() {
+fn password_reset_ends_only_earlier_sessions() {
     let mut world = World::new();
     world.accept(
         ADMIN,
@@ -77,7 +77,7 @@ fn a_new_password_ends_sessions_and_later_ones_live() {
 }
 
 #[test]
-fn an_account_switched_off_is_out_for_good_until_it_signs_in_again() {
+fn deactivation_ends_sessions_permanently() {
     let mut world = World::new();
     world.accept(ADMIN, officer(|account| account.active = false));
     assert_eq!(world.refusal(OFFICER, report_of(HERE, whole())), Refusal::Unauthenticated);
@@ -89,7 +89,7 @@ fn an_account_switched_off_is_out_for_good_until_it_signs_in_again() {
 }
 
 #[test]
-fn another_role_or_scope_counts_at_once_and_leaves_the_session_alone() {
+fn role_change_applies_to_open_session() {
     let mut world = World::new();
     world.accept(ADMIN, officer(|account| account.role = Role::Auditor));
     assert_eq!(world.refusal(OFFICER, report_of(HERE, whole())), Refusal::Forbidden);
@@ -98,7 +98,7 @@ fn another_role_or_scope_counts_at_once_and_leaves_the_session_alone() {
 }
 
 #[test]
-fn a_session_is_opened_only_for_the_password_that_was_checked() {
+fn open_session_requires_the_checked_password() {
     let mut world = World::new();
     let open = |account, username| open_session(30, account, username);
     for command in [open(2, "lain"), open(77, "petugas")] {
@@ -112,7 +112,7 @@ fn a_session_is_opened_only_for_the_password_that_was_checked() {
 }
 
 #[test]
-fn a_closed_session_is_gone() {
+fn closed_session_is_unauthenticated() {
     let mut world = World::new();
     world.accept(OFFICER, Command::CloseSession);
     assert_eq!(world.refusal(OFFICER, Command::CloseSession), Refusal::Unauthenticated);
@@ -121,7 +121,7 @@ fn a_closed_session_is_gone() {
 }
 
 #[test]
-fn log_time_never_goes_back_and_never_leaps() {
+fn log_time_is_monotonic_with_bounded_steps() {
     let mut world = World::new();
     let before = world.model.ledger().log_time;
     world.now = FOUNDED_AT - 5_000;

@@ -32,7 +32,7 @@ fn sms_needs_level_8() {
 }
 
 #[test]
-fn an_officer_sets_an_sms_key_once_from_level_9_on() {
+fn officer_sets_sms_key_once_from_level_9() {
     let set = |byte| Command::SetSmsKey([byte; 32]);
     assert_eq!(at_level(SMS_LEVEL).refusal(OFFICER, set(1)), Refusal::LevelTooLow { level: 8 });
     let mut world = at_level(SMS_KEY_LEVEL);
@@ -46,7 +46,7 @@ fn an_officer_sets_an_sms_key_once_from_level_9_on() {
 }
 
 #[test]
-fn a_form_by_sms_and_online_is_one_request() {
+fn sms_and_online_report_share_request_key() {
     let mut world = at_level(SMS_LEVEL);
     let first = world.submit(BY_SMS, Some(request(1, 1)), report_of(FIRST, whole()));
     let again = world.submit(OFFICER, Some(request(1, 1)), report_of(FIRST, whole()));
@@ -55,7 +55,7 @@ fn a_form_by_sms_and_online_is_one_request() {
 }
 
 #[test]
-fn only_an_sms_may_leave_parts_out() {
+fn only_sms_report_may_be_partial() {
     let mut world = at_level(SMS_LEVEL);
     let Form { votes, valid, invalid, total, .. } = whole().form;
     let typed = Submission { form: Form { votes, valid, invalid, total, ..Form::default() }, ..whole() };
@@ -67,7 +67,7 @@ fn only_an_sms_may_leave_parts_out() {
 }
 
 #[test]
-fn an_sms_only_reports_for_an_officer_and_a_gateway_reports_nothing() {
+fn sms_principal_only_reports_for_officers() {
     let mut world = at_level(SMS_LEVEL);
     assert_eq!(world.refusal(by_sms(ADMIN), report_of(FIRST, whole())), Refusal::Forbidden);
     for command in [hold_of(FIRST, 1), Command::SetSecondFactor(None), Command::CloseSession] {
