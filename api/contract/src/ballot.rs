@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn candidates_stand_below_their_party() {
+    fn candidates_are_listed_below_their_party() {
         let options = [
             option("Ani", 1, Some("Satu")),
             option("Dua", 2, Some("Dua")),
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn candidates_whose_parties_are_no_lines_have_numbers_of_their_own() {
+    fn candidates_without_party_line_keep_their_own_numbers() {
         let options = [option("Cici", 2, Some("Satu, Dua")), option("Ani", 1, None)];
         let lines: Vec<String> = ballot(&options).iter().map(Choice::line).collect();
         assert_eq!(lines, ["1. Ani", "2. Cici"]);

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn every_pair_keeps_both_people() {
+    fn short_name_of_pair_keeps_both_people() {
         let pairs = [
             "H. Anies Rasyid Baswedan, Ph.D. - Dr. (H.C.) H. A. Muhaimin Iskandar",
             "H. Prabowo Subianto - Gibran Rakabuming Raka",
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_would_be_equal_or_unclear_all_stay_whole() {
+    fn ambiguous_short_names_fall_back_to_full_names() {
         for names in [
             ["Ani Satu - Budi Satu", "Ani Dua - Budi Dua"],
             ["H. Ani - Budi", "Dr. X.Y. - Cici"],
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_party_has_one_acronym_and_colour_in_every_spelling() {
+    fn party_spellings_share_one_acronym_and_colour() {
         let names = ["PARTAI GERAKAN INDONESIA RAYA", "PDI-Perjuangan", "Partai Aceh", "Partai Contoh"];
         assert_eq!(short(&names, true), ["Gerindra", "PDIP", "Partai Aceh", "Partai Contoh"]);
         assert_eq!(ballot(&names, true)[0].color, ballot(&["Lain", "Partai Gerindra"], true)[1].color);

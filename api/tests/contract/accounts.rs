@@ -30,7 +30,7 @@ fn token(reply: &Reply) -> String {
 }
 
 #[tokio::test]
-async fn a_code_signs_in_once_and_a_lost_answer_is_asked_for_again() {
+async fn one_time_code_is_reusable_only_with_same_key() {
     let world = World::new().await;
     let made = created(&world, "admin", "kpps-1", "officer", STATION).await;
     assert_eq!(made.status, 201, "{made:?}");
@@ -53,7 +53,7 @@ async fn a_code_signs_in_once_and_a_lost_answer_is_asked_for_again() {
 }
 
 #[tokio::test]
-async fn a_right_code_gets_in_whatever_others_at_its_address_have_tried() {
+async fn correct_code_signs_in_from_rate_limited_address() {
     let world = World::new().await;
     let made = created(&world, "admin", "kpps-1", "officer", STATION).await;
     for other in 0..api_contract::limits::FAILURES_PER_ADDRESS_MAX {
@@ -66,7 +66,7 @@ async fn a_right_code_gets_in_whatever_others_at_its_address_have_tried() {
 }
 
 #[tokio::test]
-async fn accounts_are_made_changed_reset_and_switched_off() {
+async fn admin_creates_changes_resets_and_disables_accounts() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     created(&world, "admin", "kpps-1", "officer", STATION).await;
@@ -109,7 +109,7 @@ async fn accounts_are_made_changed_reset_and_switched_off() {
 }
 
 #[tokio::test]
-async fn a_repeated_request_for_a_code_shows_none() {
+async fn replayed_account_creation_omits_the_code() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     let key = uuid();
@@ -125,7 +125,7 @@ async fn a_repeated_request_for_a_code_shows_none() {
 }
 
 #[tokio::test]
-async fn an_admin_sees_and_governs_its_own_scope_only() {
+async fn admin_manages_only_accounts_in_scope() {
     let world = World::new().await;
     created(&world, "admin", "admin-jakarta", "admin", "31").await;
     let super_admin = world.token("admin").await;
@@ -179,7 +179,7 @@ async fn an_admin_sees_and_governs_its_own_scope_only() {
 }
 
 #[tokio::test]
-async fn a_second_factor_is_set_up_used_and_taken_away() {
+async fn totp_is_required_from_enrolment_until_removal() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     let offer = world.by(&admin, "POST", "/api/v1/me/totp", &[], None).await;
@@ -223,7 +223,7 @@ async fn a_second_factor_is_set_up_used_and_taken_away() {
 }
 
 #[tokio::test]
-async fn an_own_password_takes_the_old_ones_place() {
+async fn password_change_invalidates_old_password_and_session() {
     let world = World::new().await;
     let petugas = world.token("petugas").await;
     let change = async |body: Value| {
@@ -245,7 +245,7 @@ async fn an_own_password_takes_the_old_ones_place() {
 }
 
 #[tokio::test]
-async fn a_change_whose_answer_was_lost_is_answered_again_as_it_was() {
+async fn retried_account_change_replays_first_response() {
     let world = World::new().await;
     let key = uuid();
     let headers = [("idempotency-key", key.as_str())];
@@ -284,7 +284,7 @@ async fn whole_log(world: &World, auditor: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn the_audit_log_is_the_auditors_and_tells_of_strangers() {
+async fn audit_log_shows_auditors_failed_sign_ins_and_denials() {
     let world = World::new().await;
     let there = world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, 9)))));
     for _ in 0..3 {
@@ -325,7 +325,7 @@ async fn the_audit_log_is_the_auditors_and_tells_of_strangers() {
 }
 
 #[tokio::test]
-async fn who_is_signed_in_is_listed() {
+async fn admin_lists_sessions_without_tokens() {
     let world = World::new().await;
     let (petugas, admin) = (world.token("petugas").await, world.token("admin").await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts/sessions", &[], None).await;
@@ -341,7 +341,7 @@ async fn who_is_signed_in_is_listed() {
 }
 
 #[tokio::test]
-async fn a_session_in_use_is_written_down_and_an_idle_one_ends() {
+async fn session_expires_only_when_idle() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     // Advance half an hour at a time for twelve hours; the idle timeout is four hours.

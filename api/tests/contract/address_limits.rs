@@ -37,14 +37,14 @@ async fn has_a_share(world: &World, path: &str, most: usize) {
 }
 
 #[tokio::test]
-async fn who_reads_slowly_leaves_places_to_others() {
+async fn slow_reader_is_limited_per_address() {
     let world = World::new().await;
     has_a_share(&world, "/api/v1/exports/ppwp/0.csv", 64).await;
     has_a_share(&world, "/api/v1/contests", 256).await;
 }
 
 #[tokio::test]
-async fn who_waits_for_the_cluster_leaves_places_to_others() {
+async fn waiting_reads_are_limited_per_address() {
     let world = World::new().await;
     let path = format!("/api/v1/changes?after={}&min_index=1&wait_ms=30000", world.node.index());
     let mut waiting = Vec::new();
@@ -59,7 +59,7 @@ async fn who_waits_for_the_cluster_leaves_places_to_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_look_serves_all_who_wait_for_changes() {
+async fn change_feed_long_polls_share_one_view_per_entry() {
     const WAITING: usize = 50;
     let world = Arc::new(World::new().await);
     let token = world.token("petugas").await;
@@ -87,7 +87,7 @@ async fn one_look_serves_all_who_wait_for_changes() {
 }
 
 #[tokio::test]
-async fn a_search_that_cannot_be_made_now_is_kept_by_nobody() {
+async fn search_page_is_uncached_503_until_index_is_built() {
     let world = World::new().await;
     let early = world.get("/cari?q=cibubur").await;
     assert_eq!((early.status, early.header("cache-control")), (503, "no-store"), "{early:?}");
@@ -100,7 +100,7 @@ async fn a_search_that_cannot_be_made_now_is_kept_by_nobody() {
 }
 
 #[tokio::test]
-async fn what_cannot_exist_by_its_form_asks_nobody() {
+async fn malformed_code_is_404_without_a_leader() {
     let world = World::new().await;
     *world.node.read_fault.lock().unwrap() = Some(api_reads::ports::ReadError::NoLeader);
     for path in ["results/ppwp/123", "results/ppwp/x", "regions/3", "stations/12", "stations/x/ppwp"] {
@@ -111,7 +111,7 @@ async fn what_cannot_exist_by_its_form_asks_nobody() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_answer_says_the_pace_of_now() {
+async fn results_report_longer_poll_interval_under_load() {
     use api_http::{Ready as _, ReadyRequest};
 
     let world = World::new().await;
@@ -132,7 +132,7 @@ async fn every_answer_says_the_pace_of_now() {
 }
 
 #[tokio::test]
-async fn a_long_list_of_contests_takes_a_download_slot() {
+async fn long_contest_list_takes_a_download_slot() {
     let world = World::new().await;
     let mut long = super::world::contest("panjang", "0");
     let option = |order: u32| json!({"id": format!("o{order}"), "name": "x".repeat(100), "order": order});

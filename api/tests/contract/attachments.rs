@@ -49,7 +49,7 @@ async fn report(world: &World, token: &str, sha256: &Value) {
 }
 
 #[tokio::test]
-async fn a_photo_is_stored_named_and_handed_out() {
+async fn attachment_is_served_once_a_form_names_it() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let reply = upload(&world, &token, "Image/JPEG; q=1", image_as(ImageFormat::Jpeg, 7)).await;
@@ -81,7 +81,7 @@ async fn a_photo_is_stored_named_and_handed_out() {
 }
 
 #[tokio::test]
-async fn every_refusal_has_its_code_and_leaves_nothing() {
+async fn refused_upload_has_its_code_and_leaves_no_file() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let jpeg = || image_as(ImageFormat::Jpeg, 7);
@@ -115,7 +115,7 @@ async fn every_refusal_has_its_code_and_leaves_nothing() {
 }
 
 #[tokio::test]
-async fn an_account_has_a_share_of_the_places() {
+async fn concurrent_uploads_are_limited_per_account() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let endless = || {
@@ -142,7 +142,7 @@ async fn an_account_has_a_share_of_the_places() {
 }
 
 #[tokio::test]
-async fn what_a_later_scan_finds_is_not_served_any_more() {
+async fn attachment_found_infected_by_rescan_is_410() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let never = raw(&world.ops, "GET", "/api/v1/attachments/rescan", &[], Vec::new()).await;

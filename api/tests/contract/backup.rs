@@ -71,7 +71,7 @@ impl Backups for ModelNode {
 }
 
 #[tokio::test]
-async fn a_backup_is_offered_and_fetched_in_pieces() {
+async fn backup_objects_are_fetched_by_byte_range() {
     let world = World::founded();
     let get = async |path: &str, headers: &[(&str, &str)]| call(&world.ops, "GET", path, headers, None).await;
     let waiting = get("/api/v1/backup", &[]).await;
@@ -103,7 +103,7 @@ async fn a_backup_is_offered_and_fetched_in_pieces() {
 }
 
 #[tokio::test]
-async fn the_epochs_of_a_history_are_told() {
+async fn epochs_list_cause_and_origin() {
     let world = World::founded();
     let epochs = call(&world.ops, "GET", "/api/v1/cluster/epochs", &[], None).await;
     let epoch = &epochs.body["epochs"][0];

@@ -25,7 +25,7 @@ fn with(parent: &str, key: &str, value: Value) -> Value {
 }
 
 #[tokio::test]
-async fn each_wrong_place_of_a_form_is_told_by_its_pointer() {
+async fn form_errors_name_the_field_by_json_pointer() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let before = world.node.remembered();
@@ -65,7 +65,7 @@ async fn each_wrong_place_of_a_form_is_told_by_its_pointer() {
 }
 
 #[tokio::test]
-async fn bounds_of_the_kind_of_station_are_invalid_form() {
+async fn form_out_of_bounds_or_incomplete_is_422() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let reply = world.put(&token, STATION, 0, &changed("/form/votes/100026", json!(1_000))).await;
@@ -80,7 +80,7 @@ async fn bounds_of_the_kind_of_station_are_invalid_form() {
 }
 
 #[tokio::test]
-async fn bodies_that_are_no_json_or_say_a_thing_twice_are_400() {
+async fn malformed_json_or_duplicate_key_is_400() {
     let world = World::new().await;
     let bearer = format!("Bearer {}", world.token("petugas").await);
     let twice = tally(&form()).to_string().replace("\"100025\":41", "\"100025\":41,\"100025\":41");
@@ -98,7 +98,7 @@ async fn bodies_that_are_no_json_or_say_a_thing_twice_are_400() {
 }
 
 #[tokio::test]
-async fn preconditions_and_keys_are_read_strictly() {
+async fn malformed_precondition_or_idempotency_key_is_refused() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();

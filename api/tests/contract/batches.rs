@@ -21,7 +21,7 @@ async fn send(world: &World, token: &str, items: &Value) -> Reply {
 }
 
 #[tokio::test]
-async fn items_are_answered_in_order_as_the_single_put_would_be() {
+async fn batch_results_match_single_puts_in_order() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let keys: Vec<String> = (0..8).map(|_| uuid()).collect();
@@ -73,7 +73,7 @@ async fn items_are_answered_in_order_as_the_single_put_would_be() {
 }
 
 #[tokio::test]
-async fn a_batch_wrong_as_such_is_refused_whole() {
+async fn malformed_batch_is_refused_whole() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let many: Vec<Value> = (0..501).map(|_| item(&uuid(), STATION, 0, &form())).collect();
@@ -94,7 +94,7 @@ async fn a_batch_wrong_as_such_is_refused_whole() {
 }
 
 #[tokio::test]
-async fn a_batch_of_which_all_is_refused_says_so_of_each() {
+async fn fully_refused_batch_is_200_with_a_problem_per_item() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let items = json!([item(&uuid(), STATION, 0, &form()), item(&uuid(), SECOND, 0, &form())]);
@@ -107,7 +107,7 @@ async fn a_batch_of_which_all_is_refused_says_so_of_each() {
 }
 
 #[tokio::test]
-async fn a_batch_of_which_nothing_is_known_is_503_whole_and_its_keys_find_it() {
+async fn batch_with_unknown_outcome_is_503_and_retry_succeeds() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let (first, other) = (uuid(), uuid());

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
 
 #[test]
-fn the_tests_of_writes_pass_without_the_short_path() {
+fn write_tests_pass_without_the_short_path() {
     let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
     let mut tests = Command::new(std::env::current_exe().unwrap());
     let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();
@@ -119,13 +119,13 @@ fn submission() -> Value {
 }
 
 #[tokio::test]
-async fn any_form_gets_the_same_answer_on_both_paths() {
+async fn form_variants_get_same_response_on_both_paths() {
     let path = format!("/api/v1/tallies/ppwp/{STATION}");
     compare("PUT", &path, &submission(), |bytes| PlainBody::of_put(bytes).is_some()).await;
 }
 
 #[tokio::test]
-async fn any_batch_gets_the_same_answer_on_both_paths() {
+async fn batch_variants_get_same_response_on_both_paths() {
     let mut item = submission();
     let target = json!({"key": uuid(), "contest": "ppwp", "station": STATION, "if_revision": 0});
     item.as_object_mut().unwrap().extend(target.as_object().unwrap().clone());

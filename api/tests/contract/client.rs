@@ -85,7 +85,7 @@ fn body() -> TallyBody {
 }
 
 #[tokio::test]
-async fn a_client_signs_in_writes_and_reads() {
+async fn client_signs_in_writes_and_reads() {
     let world = World::new().await;
     let (client, _) = client(&world.officer);
     let signed_in = client.sign_in("petugas", PASSWORD).await.expect("a session");
@@ -122,7 +122,7 @@ async fn a_client_signs_in_writes_and_reads() {
 }
 
 #[tokio::test]
-async fn a_client_goes_on_with_the_next_node_and_stays_there() {
+async fn client_fails_over_and_stays_on_next_node() {
     let world = World::new().await;
     let (client, wires) = client(&world.public);
     wires.dead.lock().unwrap().push("http://one".to_owned());
@@ -140,7 +140,7 @@ async fn a_client_goes_on_with_the_next_node_and_stays_there() {
 }
 
 #[tokio::test]
-async fn a_client_leaves_a_node_that_is_about_to_stop() {
+async fn client_avoids_a_draining_node() {
     let world = World::new().await;
     let (client, wires) = client(&world.public);
     let asked = async || {
@@ -159,7 +159,7 @@ async fn a_client_leaves_a_node_that_is_about_to_stop() {
 }
 
 #[tokio::test]
-async fn a_client_gives_up_at_its_deadline_and_says_what_was_last() {
+async fn client_reports_last_error_at_deadline() {
     let world = World::new().await;
     let (client, wires) = client(&world.public);
     *wires.dead.lock().unwrap() = ["http://one", "http://two", "http://three"].map(str::to_owned).to_vec();
@@ -170,7 +170,7 @@ async fn a_client_gives_up_at_its_deadline_and_says_what_was_last() {
 }
 
 #[tokio::test]
-async fn a_client_waits_as_long_as_it_was_told_and_sends_the_same_key() {
+async fn client_honours_retry_after_and_keeps_its_key() {
     let world = World::new().await;
     let (client, wires) = client(&world.officer);
     client.sign_in("petugas", PASSWORD).await.expect("a session");

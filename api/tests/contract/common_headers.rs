@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use super::world::{STATION, World, call, form, refused, tally};
 
 #[tokio::test]
-async fn every_answer_says_which_node_gave_it_and_at_which_index() {
+async fn every_response_names_node_and_index() {
     let world = World::new().await;
     let index = world.node.index().to_string();
     for (router, path) in [
@@ -29,7 +29,7 @@ async fn every_answer_says_which_node_gave_it_and_at_which_index() {
 }
 
 #[tokio::test]
-async fn an_address_that_is_nothing_is_a_page_for_browsers_and_a_problem_for_programs() {
+async fn unknown_path_is_html_for_browsers_else_problem_json() {
     let world = World::new().await;
     let browser = [("accept", "text/html,application/xhtml+xml,*/*;q=0.8")];
     for (router, headers, path, kind) in [
@@ -46,7 +46,7 @@ async fn an_address_that_is_nothing_is_a_page_for_browsers_and_a_problem_for_pro
 }
 
 #[tokio::test]
-async fn the_index_is_of_the_pinned_view_not_of_the_moment() {
+async fn index_header_matches_the_view_of_a_lagging_node() {
     let world = World::new().await;
     world.node.lag();
     let then = world.node.index().to_string();
@@ -60,7 +60,7 @@ async fn the_index_is_of_the_pinned_view_not_of_the_moment() {
 }
 
 #[tokio::test]
-async fn tags_follow_the_content_and_make_304() {
+async fn matching_etag_is_304_until_content_changes() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let path = "/api/v1/results/ppwp/0";
@@ -93,7 +93,7 @@ async fn head_is_get_without_a_body() {
 }
 
 #[tokio::test]
-async fn a_panic_ends_its_request_only() {
+async fn handler_panic_fails_only_its_request() {
     let world = World::new().await;
     world.node.panicking.store(true, Ordering::Relaxed);
     refused(&world.get("/api/v1/status").await, 500, "internal");

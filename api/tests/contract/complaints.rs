@@ -40,7 +40,7 @@ async fn answer(world: &World, token: &str, number: u32, verdict: &str) -> Reply
 }
 
 #[tokio::test]
-async fn anybody_complains_and_everybody_reads_it_with_its_answer() {
+async fn anonymous_complaint_is_published_with_its_answer() {
     let world = reported().await;
     let taken = complain(&world, 1, "41 terbaca 91").await;
     assert_eq!(taken.status, 201, "{taken:?}");
@@ -67,7 +67,7 @@ async fn anybody_complains_and_everybody_reads_it_with_its_answer() {
 }
 
 #[tokio::test]
-async fn a_page_shows_what_was_written_as_text_and_its_answer() {
+async fn station_page_shows_escaped_complaint_and_answer() {
     let world = reported().await;
     let script = "<script>alert(1)</script>\"'&";
     assert_eq!(complain(&world, 1, script).await.status, 201);
@@ -88,7 +88,7 @@ async fn a_page_shows_what_was_written_as_text_and_its_answer() {
 }
 
 #[tokio::test]
-async fn the_public_listener_takes_none() {
+async fn public_listener_refuses_complaints() {
     let world = reported().await;
     let headers = [("idempotency-key", "0d1a4d9c-4f6f-4c39-9d0c-0a8f3f9f3a11")];
     refused(
@@ -104,7 +104,7 @@ async fn the_public_listener_takes_none() {
 }
 
 #[tokio::test]
-async fn an_address_has_five_in_ten_minutes_and_retries_cost_nothing() {
+async fn complaint_rate_limit_per_address_ignores_retries() {
     let world = reported().await;
     let key = uuid();
     let first = complain_as(&world, 1, &key, &complaint("pertama")).await;
@@ -129,7 +129,7 @@ async fn an_address_has_five_in_ten_minutes_and_retries_cost_nothing() {
 }
 
 #[tokio::test]
-async fn a_form_has_ten_open_ones_at_most() {
+async fn form_takes_at_most_ten_open_complaints() {
     let world = reported().await;
     for somebody in 1..=10 {
         assert_eq!(complain(&world, somebody, "sama").await.status, 201);
@@ -141,7 +141,7 @@ async fn a_form_has_ten_open_ones_at_most() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_said_is_400_and_what_was_not_seen_is_412() {
+async fn invalid_or_stale_complaint_is_refused() {
     let world = reported().await;
     let with = |key: &str, value: Value| {
         let mut body = complaint("x");
@@ -179,7 +179,7 @@ async fn what_cannot_be_said_is_400_and_what_was_not_seen_is_412() {
 }
 
 #[tokio::test]
-async fn officials_answer_once_in_their_scope() {
+async fn complaint_is_answered_once_by_official_in_scope() {
     let world = reported().await;
     assert_eq!(complain(&world, 1, "x").await.status, 201);
     for (username, status, code) in [("petugas", 403, "forbidden"), ("pemantau", 403, "forbidden")] {
@@ -199,7 +199,7 @@ async fn officials_answer_once_in_their_scope() {
 }
 
 #[tokio::test]
-async fn who_is_shed_comes_back_later_than_officers_do() {
+async fn shed_complaint_gets_longer_retry_after() {
     let world = reported().await;
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Overloaded { retry_after_s: 1 });
     let shed = complain(&world, 1, "x").await;
@@ -208,7 +208,7 @@ async fn who_is_shed_comes_back_later_than_officers_do() {
 }
 
 #[tokio::test]
-async fn what_waits_is_read_page_by_page() {
+async fn open_complaints_are_paginated() {
     let world = reported().await;
     let officer = world.token("petugas").await;
     assert_eq!(world.put(&officer, SECOND, 0, &tally(&form())).await.status, 201);

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::world::{FAR, SECOND, STATION, World, form, misread, refused, tally};
 
 #[tokio::test]
-async fn names_codes_and_station_numbers_are_found() {
+async fn search_finds_names_codes_and_station_numbers() {
     let world = World::new().await;
     let early = world.get("/api/v1/search?q=cibubur").await;
     refused(&early, 503, "overloaded");
@@ -38,7 +38,7 @@ async fn names_codes_and_station_numbers_are_found() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_searched_for_is_told() {
+async fn search_rejects_invalid_query() {
     let world = World::new().await;
     world.read_names().await;
     for query in ["", "?limit=5", "?q=a&q=b", "?q=a&limit=0", "?q=a&limit=x"] {
@@ -81,7 +81,7 @@ async fn flagged_and_held_forms_are_listed_page_by_page() {
 }
 
 #[tokio::test]
-async fn every_list_leads_on_in_its_header_as_in_its_body() {
+async fn paginated_lists_send_a_link_header_for_next_page() {
     let world = World::new().await;
     let (officer, admin) = (world.token("petugas").await, world.token("admin").await);
     for station in [STATION, SECOND] {
@@ -114,7 +114,7 @@ async fn every_list_leads_on_in_its_header_as_in_its_body() {
 }
 
 #[tokio::test]
-async fn anomalies_of_what_is_not_there_are_not_found() {
+async fn anomalies_of_unknown_contest_or_region_are_404() {
     let world = World::new().await;
     for path in ["ppwp/99", "tidak-ada/0", "pdpr-3201/31", "ppwp/x"] {
         refused(&world.get(&format!("/api/v1/anomalies/{path}")).await, 404, "not-found");

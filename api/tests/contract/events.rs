@@ -51,7 +51,7 @@ impl Stream {
 }
 
 #[tokio::test]
-async fn the_state_comes_at_once_and_again_when_it_changes() {
+async fn event_stream_sends_results_at_once_and_on_change() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     world.publisher.round().unwrap();
@@ -72,7 +72,7 @@ async fn the_state_comes_at_once_and_again_when_it_changes() {
 }
 
 #[tokio::test]
-async fn whoever_comes_back_is_shown_nothing_older() {
+async fn resumed_event_stream_sends_no_older_results() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
@@ -90,7 +90,7 @@ async fn whoever_comes_back_is_shown_nothing_older() {
 }
 
 #[tokio::test]
-async fn new_stations_come_too_also_to_whoever_comes_back_elsewhere() {
+async fn event_stream_reports_new_stations_across_failover() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
@@ -118,7 +118,7 @@ async fn new_stations_come_too_also_to_whoever_comes_back_elsewhere() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_quiet_connection_is_kept_open_and_ends_after_an_hour() {
+async fn idle_event_stream_sends_keep_alives_for_an_hour() {
     let world = World::new().await;
     let mut stream = Stream::open(&world, NATION, None).await;
     assert!(stream.chunk().await.is_some_and(|event| event.starts_with("id: 0\n")));
@@ -131,7 +131,7 @@ async fn a_quiet_connection_is_kept_open_and_ends_after_an_hour() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_followed_is_told() {
+async fn events_reject_invalid_query() {
     let world = World::new().await;
     for query in [
         "",
@@ -155,7 +155,7 @@ async fn what_cannot_be_followed_is_told() {
 }
 
 #[tokio::test]
-async fn one_address_has_so_many_lines_and_others_have_theirs() {
+async fn event_streams_are_limited_per_address() {
     const MOST: usize = 256;
     let world = World::new().await;
     let ask = async |address: &str| {

@@ -29,7 +29,7 @@ async fn file(world: &World, path: &str, headers: &[(&str, &str)]) -> (u16, Head
 }
 
 #[tokio::test]
-async fn every_kind_of_file_has_its_name_type_length_and_tag() {
+async fn exports_have_file_name_type_length_and_etag() {
     let world = counted().await;
     for (ending, media_type) in [
         ("csv", "text/csv; charset=utf-8; header=present"),
@@ -50,7 +50,7 @@ async fn every_kind_of_file_has_its_name_type_length_and_tag() {
 }
 
 #[tokio::test]
-async fn a_comma_file_shows_held_forms_and_empty_boxes() {
+async fn csv_export_lists_held_and_absent_forms() {
     let world = counted().await;
     let (_, headers, bytes) = file(&world, "/api/v1/exports/ppwp/0.csv", &[]).await;
     let text = String::from_utf8(bytes).unwrap();
@@ -74,7 +74,7 @@ async fn a_comma_file_shows_held_forms_and_empty_boxes() {
 }
 
 #[tokio::test]
-async fn whoever_takes_gzip_gets_the_same_file_packed_under_another_tag() {
+async fn gzip_export_has_same_content_and_own_etag() {
     let world = counted().await;
     let path = "/api/v1/exports/ppwp/0.csv";
     let (_, plain_headers, plain) = file(&world, path, &[]).await;
@@ -90,7 +90,7 @@ async fn whoever_takes_gzip_gets_the_same_file_packed_under_another_tag() {
 }
 
 #[tokio::test]
-async fn a_change_is_in_the_next_file() {
+async fn correction_appears_in_next_export() {
     let world = counted().await;
     let path = "/api/v1/exports/ppwp/3175091001.json";
     let (_, first, _) = file(&world, path, &[]).await;
@@ -108,7 +108,7 @@ async fn a_change_is_in_the_next_file() {
 }
 
 #[tokio::test]
-async fn a_file_says_its_own_index_and_holds_what_was_defined_by_the_one_asked_for() {
+async fn cached_export_keeps_its_index_until_newer_is_requested() {
     let world = counted().await;
     let path = "/api/v1/exports/ppwp/3175.csv";
     let index = |headers: &HeaderMap| headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap();
@@ -125,7 +125,7 @@ async fn a_file_says_its_own_index_and_holds_what_was_defined_by_the_one_asked_f
 }
 
 #[tokio::test]
-async fn files_of_what_is_not_there_are_not_found() {
+async fn export_of_unknown_contest_region_or_format_is_404() {
     let world = World::new().await;
     for path in ["ppwp/0", "ppwp/0.exe", "ppwp/99.csv", "tidak-ada/0.csv", "pdpr-3201/31.csv", "ppwp/0.CSV"] {
         refused(&world.get(&format!("/api/v1/exports/{path}")).await, 404, "not-found");

@@ -21,7 +21,7 @@ fn these(forms: &[(&str, &str)]) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
-async fn forms_are_found_by_state_flag_and_region_page_by_page() {
+async fn form_list_filters_by_state_flag_and_region() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
@@ -55,7 +55,7 @@ async fn forms_are_found_by_state_flag_and_region_page_by_page() {
 }
 
 #[tokio::test]
-async fn what_became_of_a_request_is_told_to_its_owner_and_who_looks_after_it() {
+async fn request_outcome_is_visible_to_owner_admin_and_auditor() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     let key = uuid();

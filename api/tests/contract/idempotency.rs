@@ -5,7 +5,7 @@ use serde_json::json;
 use super::world::{SECOND, STATION, World, form, misread, refused, tally, uuid};
 
 #[tokio::test]
-async fn a_repeated_write_has_one_effect_and_the_first_answer() {
+async fn retried_write_applies_once_and_replays_response() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();
@@ -24,7 +24,7 @@ async fn a_repeated_write_has_one_effect_and_the_first_answer() {
 }
 
 #[tokio::test]
-async fn a_known_key_is_answered_before_any_precondition() {
+async fn known_key_replays_before_precondition_check() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();
@@ -38,7 +38,7 @@ async fn a_known_key_is_answered_before_any_precondition() {
 }
 
 #[tokio::test]
-async fn refusals_that_were_proposed_are_remembered_and_those_at_the_door_are_not() {
+async fn only_replicated_refusals_are_replayed() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();
@@ -58,7 +58,7 @@ async fn refusals_that_were_proposed_are_remembered_and_those_at_the_door_are_no
 }
 
 #[tokio::test]
-async fn another_body_path_or_precondition_under_a_key_is_422() {
+async fn key_reused_for_different_request_is_422() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();

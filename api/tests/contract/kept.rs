@@ -144,7 +144,7 @@ mod tests {
     use super::replay::replay;
 
     #[test]
-    fn kept_requests_break_nothing() {
+    fn saved_fuzz_requests_cause_no_internal_error() {
         replay("api_requests", super::requests);
     }
 }

@@ -45,7 +45,7 @@ async fn reported(form: &Value) -> World {
 }
 
 #[tokio::test]
-async fn a_second_reading_agrees_or_disputes_and_a_third_decides() {
+async fn third_reading_settles_a_disputed_form() {
     let world = reported(&form()).await;
     let same = review(&world, "pembaca", 1, &form()).await;
     assert_eq!(
@@ -81,7 +81,7 @@ async fn a_second_reading_agrees_or_disputes_and_a_third_decides() {
 }
 
 #[tokio::test]
-async fn readings_are_checked_as_the_contract_orders() {
+async fn invalid_reviews_get_their_documented_status() {
     let world = reported(&form()).await;
     let token = world.token("pembaca").await;
     let path = format!("/api/v1/tallies/ppwp/{STATION}/reviews");
@@ -114,7 +114,7 @@ async fn readings_are_checked_as_the_contract_orders() {
 }
 
 #[tokio::test]
-async fn the_same_account_is_not_a_second_reader() {
+async fn author_cannot_review_own_form() {
     let world = World::new().await;
     let token = world.token("admin").await;
     world.put(&token, STATION, 0, &tally(&form())).await;
@@ -124,7 +124,7 @@ async fn the_same_account_is_not_a_second_reader() {
 }
 
 #[tokio::test]
-async fn a_form_is_certified_level_by_level() {
+async fn form_is_certified_level_by_level() {
     let world = reported(&form()).await;
     let reason = json!({"reason": "rapat pleno"});
     refused(&step(&world, "petugas", "certifications", 1, &reason).await, 403, "forbidden");
@@ -152,7 +152,7 @@ async fn a_form_is_certified_level_by_level() {
 }
 
 #[tokio::test]
-async fn a_large_correction_is_noted_and_wants_an_approval_before_certification() {
+async fn large_correction_needs_approval_before_certification() {
     let world = reported(&read(41)).await;
     let token = world.token("petugas").await;
     let mut leads = form();
@@ -180,7 +180,7 @@ async fn a_large_correction_is_noted_and_wants_an_approval_before_certification(
 }
 
 #[tokio::test]
-async fn a_revote_replaces_the_form_and_both_stay_readable() {
+async fn revote_replaces_form_and_keeps_history() {
     let world = reported(&form()).await;
     let token = world.token("petugas").await;
     let mut body = tally(&read(41));

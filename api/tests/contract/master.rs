@@ -25,7 +25,7 @@ async fn rows_are_counted_as_created_changed_and_unchanged() {
 }
 
 #[tokio::test]
-async fn a_long_list_becomes_many_commands_and_one_answer() {
+async fn large_master_data_upload_gets_one_replayable_response() {
     let world = World::founded();
     let mut regions = vec![
         json!({"code": "31", "name": "A"}),
@@ -49,7 +49,7 @@ async fn a_long_list_becomes_many_commands_and_one_answer() {
 }
 
 #[tokio::test]
-async fn contradictions_are_told_by_their_place() {
+async fn conflicting_master_data_is_400_with_pointer() {
     let world = World::new().await;
     let orphan = json!({"regions": [{"code": "33", "name": "X"}, {"code": "3402", "name": "Y"}]});
     let reply = post(&world, "regions", &uuid(), &orphan).await;
@@ -114,7 +114,7 @@ async fn malformed_master_data_is_400() {
 }
 
 #[tokio::test]
-async fn only_a_super_admin_defines_at_officer() {
+async fn master_data_on_officer_listener_needs_super_admin() {
     let world = World::new().await;
     let body = json!({"regions": [{"code": "33", "name": "JAWA TENGAH"}]});
     let headers = [("idempotency-key", uuid())];
@@ -131,7 +131,7 @@ async fn only_a_super_admin_defines_at_officer() {
 }
 
 #[tokio::test]
-async fn a_plain_password_signs_in_and_given_again_changes_nothing() {
+async fn reloading_same_plain_password_leaves_account_unchanged() {
     let world = World::new().await;
     let account =
         json!({"username": "baru", "password": "rahasia", "role": "officer", "scope": "3175091001087"});
@@ -148,7 +148,7 @@ async fn a_plain_password_signs_in_and_given_again_changes_nothing() {
 }
 
 #[tokio::test]
-async fn the_examples_of_contests_are_taken() {
+async fn documented_example_contests_load() {
     for example in [
         include_str!("../../../docs/contests/ppwp.json"),
         include_str!("../../../docs/contests/pdpr.json"),

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::world::{World, call, refused};
 
 #[tokio::test]
-async fn health_says_which_check_fails() {
+async fn health_endpoints_name_the_failing_check() {
     let world = World::founded();
     assert_eq!(call(&world.ops, "GET", "/livez", &[], None).await.text, "ok\n");
     let ready = call(&world.ops, "GET", "/readyz?verbose", &[], None).await;
@@ -22,7 +22,7 @@ async fn health_says_which_check_fails() {
 }
 
 #[tokio::test]
-async fn metrics_hold_the_listeners_and_the_node() {
+async fn metrics_cover_listeners_and_node() {
     let world = World::founded();
     world.get("/api/v1/contests").await;
     world.get("/nothing").await;
@@ -50,7 +50,7 @@ async fn metrics_hold_the_listeners_and_the_node() {
 }
 
 #[tokio::test]
-async fn a_page_shows_operators_the_cluster_and_says_what_calls_for_them() {
+async fn console_shows_cluster_and_halted_rollout() {
     let world = World::founded();
     let page = call(&world.ops, "GET", "/", &[], None).await;
     assert_eq!(
@@ -80,7 +80,7 @@ async fn a_page_shows_operators_the_cluster_and_says_what_calls_for_them() {
 }
 
 #[tokio::test]
-async fn a_rollout_is_shown_as_it_was_told() {
+async fn cluster_status_shows_last_valid_rollout_report() {
     let world = World::founded();
     let put = async |body: serde_json::Value| {
         call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&body)).await
@@ -112,7 +112,7 @@ async fn a_rollout_is_shown_as_it_was_told() {
 }
 
 #[tokio::test]
-async fn the_cluster_is_shown_and_changed() {
+async fn cluster_operations_return_their_documented_status() {
     let world = World::founded();
     let cluster = call(&world.ops, "GET", "/api/v1/cluster", &[], None).await;
     assert_eq!(

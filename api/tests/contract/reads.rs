@@ -34,7 +34,7 @@ async fn contests_have_the_shape_of_the_contract() {
 }
 
 #[tokio::test]
-async fn regions_lead_down_to_stations() {
+async fn region_pages_list_children_down_to_stations() {
     let world = World::new().await;
     let nation = world.get("/api/v1/regions/0").await;
     assert_eq!(keys(&nation.body), ["code", "name", "level", "path", "stations", "children"]);
@@ -58,7 +58,7 @@ async fn regions_lead_down_to_stations() {
 }
 
 #[tokio::test]
-async fn results_are_sums_of_what_is_counted_at_every_level() {
+async fn results_sum_counted_forms_at_every_level() {
     let (world, _) = counted().await;
     for code in ["0", "31", "3175", "317509", "3175091001"] {
         let page = world.get(&format!("/api/v1/results/ppwp/{code}")).await;
@@ -97,7 +97,7 @@ async fn results_are_sums_of_what_is_counted_at_every_level() {
 }
 
 #[tokio::test]
-async fn a_contest_held_in_one_regency_counts_its_stations_only() {
+async fn regency_contest_counts_only_its_stations() {
     let world = World::new().await;
     let nation = world.get("/api/v1/results/pdpr-3201/0").await;
     assert_eq!(
@@ -114,7 +114,7 @@ async fn a_contest_held_in_one_regency_counts_its_stations_only() {
 }
 
 #[tokio::test]
-async fn a_form_is_shown_with_its_flags_and_history() {
+async fn form_response_has_flags_and_history() {
     let (world, _) = counted().await;
     let page = world.get(&format!("/api/v1/stations/{SECOND}/ppwp")).await;
     assert_eq!(
@@ -139,7 +139,7 @@ async fn a_form_is_shown_with_its_flags_and_history() {
 }
 
 #[tokio::test]
-async fn the_feed_is_complete_from_zero_in_log_order() {
+async fn change_feed_lists_all_events_in_log_order() {
     let (world, _) = counted().await;
     let all = world.get("/api/v1/changes?after=0&limit=1000").await;
     assert_eq!(keys(&all.body), ["epoch", "changes", "next_after"]);
@@ -163,7 +163,7 @@ async fn the_feed_is_complete_from_zero_in_log_order() {
 }
 
 #[tokio::test]
-async fn the_feed_waits_for_the_next_change() {
+async fn change_feed_waits_for_next_change() {
     let world = Arc::new(World::new().await);
     let token = world.token("petugas").await;
     let path = format!("/api/v1/changes?after={}&wait_ms=30000", world.node.index());
@@ -178,7 +178,7 @@ async fn the_feed_waits_for_the_next_change() {
 }
 
 #[tokio::test]
-async fn reads_that_cannot_be_as_fresh_as_asked_are_503_and_never_older_data() {
+async fn consistent_reads_fail_instead_of_returning_stale_data() {
     let (world, token) = counted().await;
     refused(&world.get("/api/v1/contests?min_index=99999").await, 503, "stale");
     let cases = [
@@ -210,7 +210,7 @@ async fn status_names_the_members_and_no_addresses() {
 }
 
 #[tokio::test]
-async fn the_description_names_every_path() {
+async fn public_listener_serves_openapi_document() {
     let world = World::new().await;
     let reply = call(&world.public, "GET", "/openapi.json", &[], None).await;
     assert_eq!((reply.status, &reply.body["openapi"]), (200, &json!("3.1.0")));

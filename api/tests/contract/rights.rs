@@ -237,7 +237,7 @@ async fn country() -> World {
 }
 
 #[tokio::test]
-async fn the_table_of_rights_is_the_one_beside_this_file() {
+async fn rights_of_each_role_match_golden_table() {
     let mut table = String::new();
     writeln!(table, "{:62} {}", "", ROLES.map(|(role, _)| format!("{role:>11}")).join(" ")).unwrap();
     let world = country().await;
@@ -267,7 +267,7 @@ async fn the_table_of_rights_is_the_one_beside_this_file() {
 }
 
 #[tokio::test]
-async fn every_call_of_the_description_is_in_the_table() {
+async fn rights_table_covers_every_documented_officer_call() {
     let description = serde_json::to_value(api_contract::openapi::description()).unwrap();
     let asked: Vec<(String, String)> = calls()
         .iter()

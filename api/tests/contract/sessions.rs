@@ -12,7 +12,7 @@ use tally::account::Role;
 use super::world::{PASSWORD, STATION, World, call, form, refused, tally, uuid};
 
 #[tokio::test]
-async fn a_session_is_opened_used_and_closed() {
+async fn token_works_from_sign_in_until_sign_out() {
     let world = World::new().await;
     let body = json!({"username": "petugas", "password": PASSWORD});
     let opened = call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
@@ -29,7 +29,7 @@ async fn a_session_is_opened_used_and_closed() {
 }
 
 #[tokio::test]
-async fn a_session_ends_by_itself() {
+async fn session_expires_after_its_lifetime() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let (lifetime_ms, _) = session_ms(Role::Officer);
@@ -38,7 +38,7 @@ async fn a_session_ends_by_itself() {
 }
 
 #[tokio::test]
-async fn whatever_is_wrong_with_a_credential_the_answer_is_the_same() {
+async fn wrong_credentials_all_get_the_same_401() {
     let world = World::new().await;
     let bodies = [
         json!({"username": "petugas", "password": "salah"}),
@@ -65,7 +65,7 @@ async fn whatever_is_wrong_with_a_credential_the_answer_is_the_same() {
 }
 
 #[tokio::test]
-async fn five_failures_close_an_account_for_one_address_only() {
+async fn five_failures_lock_account_for_one_address_only() {
     let world = World::new().await;
     let from = |last: u8| {
         world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, last)))))
@@ -84,7 +84,7 @@ async fn five_failures_close_an_account_for_one_address_only() {
 }
 
 #[tokio::test]
-async fn who_does_not_wait_for_the_answer_has_tried_all_the_same() {
+async fn abandoned_sign_ins_count_as_failures() {
     let world = World::new().await;
     let wrong = json!({"username": "petugas", "password": "salah"});
     let right = json!({"username": "petugas", "password": PASSWORD});
@@ -100,7 +100,7 @@ async fn who_does_not_wait_for_the_answer_has_tried_all_the_same() {
 }
 
 #[tokio::test]
-async fn nothing_but_signing_in_is_open_without_a_session() {
+async fn officer_api_without_valid_token_is_401() {
     let world = World::new().await;
     for (method, path) in [
         ("GET", "/api/v1/contests"),
@@ -145,7 +145,7 @@ async fn own_stations_are_listed_page_by_page() {
 }
 
 #[tokio::test]
-async fn a_node_that_hears_of_no_leader_lets_no_ended_session_pass() {
+async fn node_without_leader_contact_refuses_ended_session() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     world.node.lag();

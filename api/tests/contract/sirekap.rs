@@ -19,7 +19,7 @@ fn station_file(station: &str) -> String {
 }
 
 #[tokio::test]
-async fn sums_of_a_region_have_chart_table_and_progress() {
+async fn region_file_has_chart_table_and_progress() {
     let world = counted().await;
     let nation = world.get("/pemilu/hhcw/ppwp.json").await;
     assert_eq!(nation.status, 200);
@@ -35,7 +35,7 @@ async fn sums_of_a_region_have_chart_table_and_progress() {
 }
 
 #[tokio::test]
-async fn a_station_has_its_form_and_says_what_is_missing() {
+async fn station_file_has_its_form_or_nulls() {
     let world = counted().await;
     let file = world.get(&station_file(STATION)).await;
     assert_eq!(file.body["chart"], json!({"100025": 41, "100026": 99, "100027": 60, "null": null}));
@@ -67,7 +67,7 @@ async fn regions_and_candidates_are_listed() {
 }
 
 #[tokio::test]
-async fn other_files_are_not_there() {
+async fn unknown_sirekap_files_are_404() {
     let world = World::new().await;
     for path in [
         "/pemilu/hhcw/tidak-ada.json",
@@ -82,7 +82,7 @@ async fn other_files_are_not_there() {
 }
 
 #[tokio::test]
-async fn regional_heads_have_votes_below_tungsura_and_only_within_one_contest() {
+async fn pilkada_files_sum_votes_only_within_one_contest() {
     let world = World::new().await;
     let mayors = [("pkwkk-3175", "3175"), ("pkwkk-far", &FAR[..4])].map(|(id, region)| {
         let mut mayor = contest(id, region);

@@ -90,7 +90,7 @@ impl Network {
 }
 
 #[tokio::test]
-async fn a_form_by_sms_and_online_has_one_effect_in_either_order() {
+async fn form_sent_by_sms_and_online_applies_once() {
     let network = Network::new().await;
     let (world, token) = (&network.world, network.world.token("petugas").await);
     let (key, first) = (uuid(), tally(&form()));
@@ -117,7 +117,7 @@ async fn a_form_by_sms_and_online_has_one_effect_in_either_order() {
 }
 
 #[tokio::test]
-async fn a_secret_holds_only_for_its_account_its_scope_and_the_gateways() {
+async fn sms_secret_fails_out_of_scope_or_after_reset() {
     let network = Network::new().await;
     let (world, body) = (&network.world, tally(&form()));
     let (near, far) = (world.token("petugas").await, world.token("jauh").await);
@@ -138,7 +138,7 @@ async fn a_secret_holds_only_for_its_account_its_scope_and_the_gateways() {
 }
 
 #[tokio::test]
-async fn a_typed_form_is_partial_and_replaces_only_the_revision_that_it_names() {
+async fn typed_correction_replaces_only_the_named_revision() {
     let network = Network::new().await;
     assert_eq!(network.typed("ralat 41 99 60 5 205").await["cause"], "exists");
     let first = network.typed("91 99 60 5 255").await;
@@ -160,7 +160,7 @@ async fn a_typed_form_is_partial_and_replaces_only_the_revision_that_it_names() 
 }
 
 #[tokio::test]
-async fn ten_mistakes_get_their_answers() {
+async fn typing_mistakes_get_golden_replies() {
     let network = Network::new().await;
     let code = &network.code;
     let mistyped = format!("0100{}", &code[4..]);
@@ -186,7 +186,7 @@ async fn ten_mistakes_get_their_answers() {
 }
 
 #[tokio::test]
-async fn words_choose_station_ballot_and_rehearsal() {
+async fn keywords_select_station_ballot_and_rehearsal() {
     let mut network = Network::new().await;
     let mut governor = contest("gubernur", "31");
     governor["kind"] = "pkwkp".into();
@@ -204,7 +204,7 @@ async fn words_choose_station_ballot_and_rehearsal() {
 }
 
 #[tokio::test]
-async fn guesses_of_a_code_are_limited() {
+async fn code_guesses_are_rate_limited() {
     let network = Network::new().await;
     let account = AccountId(network.code.replace(' ', "")[..7].parse().unwrap());
     for guess in 0..10 {
@@ -215,7 +215,7 @@ async fn guesses_of_a_code_are_limited() {
 }
 
 #[tokio::test]
-async fn wrong_codes_of_other_senders_delay_no_officer_up_to_a_thousand() {
+async fn wrong_codes_are_limited_per_sender_then_per_account() {
     let network = Network::new().await;
     let account = AccountId(network.code.replace(' ', "")[..7].parse().unwrap());
     let wrong = sms::secret::printed_code(account, &[0; 32]).unwrap();
@@ -238,7 +238,7 @@ async fn wrong_codes_of_other_senders_delay_no_officer_up_to_a_thousand() {
 }
 
 #[tokio::test]
-async fn nothing_that_was_made_in_a_rehearsal_counts_after_it() {
+async fn form_written_during_rehearsal_is_refused_afterwards() {
     let network = Network::new().await;
     let (world, token) = (&network.world, network.world.token("petugas").await);
     for action in ["begin_rehearsal", "end_rehearsal"] {
@@ -265,7 +265,7 @@ async fn nothing_that_was_made_in_a_rehearsal_counts_after_it() {
 }
 
 #[tokio::test]
-async fn a_typed_form_from_before_the_polling_day_is_rejected() {
+async fn typed_form_before_polling_day_is_rejected() {
     let network = Network::new().await;
     let mut governor = contest("gubernur", "31");
     (governor["kind"], governor["poll_day"]) = ("pkwkp".into(), "2024-02-14".into());
@@ -296,7 +296,7 @@ async fn sms_is_off_without_numbers_and_below_its_level() {
 }
 
 #[tokio::test]
-async fn a_report_reaches_the_metrics_and_the_admins_of_its_stations() {
+async fn gateway_report_reaches_metrics_and_admins_in_scope() {
     let network = Network::new().await;
     let world = &network.world;
     let rejection = |station: Option<&str>| json!({"at": "", "sender": "+62812", "text": "x", "cause": "sum", "answer": "y", "station": station});

@@ -10,7 +10,7 @@ use super::world::{FAR, Reply, SECOND, STATION, World, form, misread, raw, refus
 const PATH: &str = "/api/v1/tallies/ppwp/3175091001087";
 
 #[tokio::test]
-async fn a_first_report_is_201_with_a_receipt_and_a_correction_200() {
+async fn first_report_is_201_and_correction_200() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let first = world.put(&token, STATION, 0, &tally(&form())).await;
@@ -44,7 +44,7 @@ async fn a_first_report_is_201_with_a_receipt_and_a_correction_200() {
 }
 
 #[tokio::test]
-async fn an_unconfirmed_rule_is_422_with_flags_and_stores_nothing() {
+async fn unconfirmed_rule_is_422_and_stores_nothing() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
@@ -79,7 +79,7 @@ async fn an_unconfirmed_rule_is_422_with_flags_and_stores_nothing() {
 }
 
 #[tokio::test]
-async fn a_correction_without_its_required_reason_names_that_cause() {
+async fn correction_without_required_reason_is_422() {
     let world = World::new().await;
     let mut strict = super::world::contest("ketat", "0");
     strict["reason_required"] = true.into();
@@ -100,7 +100,7 @@ async fn a_correction_without_its_required_reason_names_that_cause() {
 }
 
 #[tokio::test]
-async fn the_likeliest_repair_is_proposed_first() {
+async fn likeliest_repair_is_proposed_first() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
@@ -123,7 +123,7 @@ async fn the_likeliest_repair_is_proposed_first() {
 }
 
 #[tokio::test]
-async fn a_hold_by_rule_is_stored_and_left_out_of_the_sums() {
+async fn form_held_by_rule_is_excluded_from_totals() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let reply = world.put(&token, STATION, 0, &tally(&misread(91))).await;
@@ -135,7 +135,7 @@ async fn a_hold_by_rule_is_stored_and_left_out_of_the_sums() {
 }
 
 #[tokio::test]
-async fn wrong_revisions_are_412_and_tell_the_current_one() {
+async fn wrong_revision_is_412_with_current_revision() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let absent = world.put(&token, STATION, 1, &tally(&form())).await;
@@ -152,7 +152,7 @@ async fn wrong_revisions_are_412_and_tell_the_current_one() {
 }
 
 #[tokio::test]
-async fn holds_and_releases_move_the_state_and_refuse_what_does_not_fit() {
+async fn hold_and_release_check_role_state_and_revision() {
     let world = World::new().await;
     let (officer, certifier) = (world.token("petugas").await, world.token("pengesah").await);
     world.put(&officer, STATION, 0, &tally(&form())).await;
@@ -182,7 +182,7 @@ async fn holds_and_releases_move_the_state_and_refuse_what_does_not_fit() {
 }
 
 #[tokio::test]
-async fn scope_role_and_existence() {
+async fn report_is_403_without_rights_and_404_for_unknown_target() {
     let world = World::new().await;
     let (officer, auditor) = (world.token("petugas").await, world.token("pemantau").await);
     let body = tally(&form());
@@ -202,7 +202,7 @@ async fn scope_role_and_existence() {
 }
 
 #[tokio::test]
-async fn what_the_local_view_does_not_know_yet_is_looked_for_once_more() {
+async fn lagging_node_rereads_unknown_session_and_station() {
     let world = World::new().await;
     world.node.lag();
     let token = world.token("petugas").await;
@@ -219,7 +219,7 @@ async fn what_the_local_view_does_not_know_yet_is_looked_for_once_more() {
 }
 
 #[tokio::test]
-async fn errors_of_the_cluster_have_their_codes_and_an_unknown_outcome_is_found_by_its_key() {
+async fn submit_errors_map_to_codes_and_retry_replays() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let cases = [
@@ -247,7 +247,7 @@ async fn errors_of_the_cluster_have_their_codes_and_an_unknown_outcome_is_found_
 }
 
 #[tokio::test]
-async fn checks_come_in_the_order_of_the_contract() {
+async fn write_checks_run_in_documented_order() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     let bearer = format!("Bearer {officer}");

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_is_read_however_it_is_typed() {
+    fn code_digest_ignores_case_spaces_and_lookalikes() {
         let code = new().expect("a code");
         assert_eq!(code.len(), 19);
         let whole = digest("kpps", &code).expect("a digest");
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_that_is_made_again_is_the_same_for_the_same_parts_alone() {
+    fn derived_code_depends_on_secret_request_and_username() {
         let code = derived("rahasia", &[1; 16], "kpps");
         assert_eq!(derived("rahasia", &[1; 16], "kpps"), code);
         assert!(code.len() == 19 && digest("kpps", &code).is_some(), "{code}");
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_code_has_no_digest() {
+    fn malformed_code_has_no_digest() {
         let long = "A".repeat(17);
         for wrong in
             ["", "123456", "ABCD-EFGH-JKMN-PQR", "ABCD-EFGH-JKMN-PQRU", "\u{c4}BCDEFGHJKMNPQRS", &long]

@@ -134,14 +134,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_that_stand_twice_are_refused_at_any_depth() {
+    fn duplicate_keys_are_refused_at_any_depth() {
         for text in [r#"{"a":1,"a":1}"#, r#"{"a":[{"b":{"c":1,"c":2}}]}"#] {
             assert!(parse(text.as_bytes()).is_err(), "{text}");
         }
     }
 
     #[test]
-    fn what_is_not_json_is_refused() {
+    fn malformed_json_is_refused() {
         let deep = "[".repeat(200);
         for text in ["", "{", "{}x", "nul", "\u{feff}{}", "{\"a\":1,}", deep.as_str()] {
             assert!(parse(text.as_bytes()).is_err(), "{text}");
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn canonical_json_does_not_depend_on_order_or_space() {
+    fn canonical_json_ignores_key_order_and_white_space() {
         let one = parse(br#"{ "b": [1, {"d":null,"c":"x\u0041"}], "a": true }"#).expect("JSON");
         let other = parse(br#"{"a":true,"b":[1,{"c":"xA","d":null}]}"#).expect("JSON");
         assert_eq!(canonical(&one), canonical(&other));

@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_errors_is_limited() {
+    fn field_errors_stop_at_the_limit() {
         let list = json!(vec!["x"; 2 * ERRORS_MAX]);
         let problem = parse(&list, "", |list| Some(list.list(|item| item.count(1)))).expect_err("no counts");
         assert_eq!(problem.extra.errors.map(|errors| errors.len()), Some(ERRORS_MAX));

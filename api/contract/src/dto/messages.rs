@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn every_rule_says_its_numbers() {
+    fn rule_messages_quote_the_numbers_of_the_form() {
         let form = Form {
             registered: Some(people(700, 600, 1_301)),
             turnout: Some(Turnout {

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repair_says_what_would_have_gone_wrong() {
+    fn repair_reason_names_the_slip_and_changed_counts() {
         let form = Form { votes: vec![897, 106, 27], invalid: Some(6), ..Form::default() };
         let worded = |slip, boxes: &[(Field, u32)]| {
             reason(&Repair { boxes: boxes.to_vec(), slip, rules: Vec::new() }, &form)

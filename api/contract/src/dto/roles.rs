@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_in_json() {
+    fn role_and_disk_state_names_match_json() {
         assert_eq!(json!(NodeRole::ALL), json!(NodeRole::ALL.map(NodeRole::name)));
         let states = [DiskState::Plenty, DiskState::NoUploads, DiskState::Scarce, DiskState::Critical];
         assert_eq!(json!(states), json!(states.map(DiskState::name)));

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_go_there_and_back() {
+    fn times_round_trip_through_rfc_3339() {
         let at = LogTime(1_707_900_000_007);
         assert_eq!(time(at), "2024-02-14T08:40:00.007Z");
         assert_eq!(parse_time(&time(at)), Some(at));
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn hexadecimal_is_strict() {
+    fn parse_hex_refuses_upper_case_and_wrong_length() {
         assert_eq!(parse_hex::<2>("0aff"), Some([10, 255]));
         for wrong in ["0af", "0AFF", "0aff0", "0ag0", ""] {
             assert_eq!(parse_hex::<2>(wrong), None, "{wrong}");

@@ -20,7 +20,7 @@ async fn hidden(browser: &mut Browser<'_>) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
-async fn a_browser_without_scripts_complains_and_sees_that_it_was_taken() {
+async fn complaint_form_works_without_scripts() {
     let world = reported().await;
     let mut browser = Browser::new(&world.officer);
     let page = browser.get(PAGE).await;
@@ -43,7 +43,7 @@ async fn a_browser_without_scripts_complains_and_sees_that_it_was_taken() {
 }
 
 #[tokio::test]
-async fn what_was_typed_stays_when_it_is_refused() {
+async fn refused_complaint_keeps_typed_input() {
     let world = reported().await;
     let mut browser = Browser::new(&world.officer);
     let fields = [("jenis", "other"), ("kotak", ""), ("angka", "9<1"), ("teks", "<b>tebal</b>")];
@@ -65,7 +65,7 @@ async fn what_was_typed_stays_when_it_is_refused() {
 }
 
 #[tokio::test]
-async fn a_form_that_another_site_sends_is_not_taken() {
+async fn cross_site_complaint_is_403() {
     let world = reported().await;
     let mut browser = Browser::new(&world.officer);
     let hidden = hidden(&mut browser).await;
@@ -82,7 +82,7 @@ async fn a_form_that_another_site_sends_is_not_taken() {
 }
 
 #[tokio::test]
-async fn the_desk_lists_answers_and_escapes() {
+async fn reviewer_answers_complaint_from_the_queue() {
     let world = reported().await;
     let mut browser = Browser::new(&world.officer);
     let fields = [("jenis", "other"), ("kotak", ""), ("angka", ""), ("teks", "<i>miring</i>")];

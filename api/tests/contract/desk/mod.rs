@@ -38,7 +38,7 @@ async fn signed_in<'w>(world: &'w World, username: &str) -> Browser<'w> {
 }
 
 #[tokio::test]
-async fn whoever_is_not_signed_in_is_led_to_the_door() {
+async fn anonymous_request_redirects_to_sign_in() {
     let world = World::new().await;
     let mut browser = Browser::new(&world.officer);
     for (path, _) in PAGES {
@@ -52,7 +52,7 @@ async fn whoever_is_not_signed_in_is_led_to_the_door() {
 }
 
 #[tokio::test]
-async fn the_cookie_is_for_the_desk_alone() {
+async fn session_cookie_works_only_in_back_office() {
     let world = World::new().await;
     let mut browser = Browser::new(&world.officer);
     let reply = browser.sign_in("pembaca", PASSWORD).await;
@@ -78,7 +78,7 @@ async fn the_cookie_is_for_the_desk_alone() {
 }
 
 #[tokio::test]
-async fn every_page_is_there_for_whom_it_is_for_and_closed_in_itself() {
+async fn pages_check_role_and_send_security_headers() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
@@ -117,7 +117,7 @@ async fn every_page_is_there_for_whom_it_is_for_and_closed_in_itself() {
 }
 
 #[tokio::test]
-async fn a_form_that_another_site_sends_changes_nothing() {
+async fn cross_site_post_changes_nothing() {
     let world = World::new().await;
     let mut browser = signed_in(&world, "admin").await;
     let page = browser.get("/meja/akun").await;

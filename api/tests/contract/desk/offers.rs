@@ -25,7 +25,7 @@ fn rows(page: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_reviewer_is_offered_only_forms_in_scope_that_are_new_to_them() {
+async fn reviewer_is_offered_only_unread_forms_in_scope() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let home = reader.get("/meja/").await.text;
@@ -55,7 +55,7 @@ async fn a_reviewer_is_offered_only_forms_in_scope_that_are_new_to_them() {
 }
 
 #[tokio::test]
-async fn a_certifier_is_offered_only_levels_that_are_left_to_them() {
+async fn certifier_is_offered_only_remaining_levels() {
     let world = reported().await;
     let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
     let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": form()}));
@@ -72,7 +72,7 @@ async fn a_certifier_is_offered_only_levels_that_are_left_to_them() {
 }
 
 #[tokio::test]
-async fn a_form_without_its_required_photo_is_not_offered_for_certification() {
+async fn form_without_required_photo_is_not_offered_for_certification() {
     let (world, mut strict) = (reported().await, contest("foto", "0"));
     strict["photo_required"] = true.into();
     world.define("contests", &json!({"contests": [strict]})).await;
@@ -94,7 +94,7 @@ async fn a_form_without_its_required_photo_is_not_offered_for_certification() {
 }
 
 #[tokio::test]
-async fn places_are_chosen_by_name_and_a_new_account_gets_a_card() {
+async fn place_names_select_region_filter_and_account_scope() {
     let world = reported().await;
     world.read_names().await;
     let mut admin = signed_in(&world, "admin").await;
@@ -110,7 +110,7 @@ async fn places_are_chosen_by_name_and_a_new_account_gets_a_card() {
 }
 
 #[tokio::test]
-async fn the_audit_log_is_paged_without_a_gap_or_a_repeat() {
+async fn audit_log_pages_have_no_gap_or_repeat() {
     let world = reported().await;
     let account = |number| json!({"username": format!("kpps-{number}"), "password_hash": hashed(), "role": "officer", "scope": "31"});
     world.define("accounts", &json!({"accounts": (0..250).map(account).collect::<Vec<_>>()})).await;

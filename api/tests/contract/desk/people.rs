@@ -16,7 +16,7 @@ fn between<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
 }
 
 #[tokio::test]
-async fn a_code_is_shown_once_and_an_account_is_changed_reset_and_signed_out() {
+async fn account_pages_create_sign_out_change_and_reset() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = admin.get("/meja/akun").await;
@@ -53,7 +53,7 @@ async fn a_code_is_shown_once_and_an_account_is_changed_reset_and_signed_out() {
 }
 
 #[tokio::test]
-async fn a_code_whose_answer_was_lost_is_taken_again_from_the_same_page() {
+async fn code_sign_in_retries_from_same_page_after_lost_response() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let account = [("akun", "saksi-02"), ("peran", "auditor"), ("lingkup", "31")];
@@ -76,7 +76,7 @@ async fn a_code_whose_answer_was_lost_is_taken_again_from_the_same_page() {
 }
 
 #[tokio::test]
-async fn an_own_password_is_changed_and_a_second_factor_is_offered() {
+async fn profile_page_changes_password_and_offers_totp() {
     let world = World::new().await;
     let mut browser = signed_in(&world, "pembaca").await;
     let profile = "/meja/profil";
@@ -123,7 +123,7 @@ pub(super) async fn uploaded(browser: &mut Browser<'_>, kind: &str, content: &st
 }
 
 #[tokio::test]
-async fn accounts_that_are_loaded_twice_have_the_codes_that_both_pages_show() {
+async fn retried_account_upload_shows_same_valid_codes() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let list = "username,role,scope\nkpps-1,officer,3175091001087\nkpps-2,officer,3175091001100\n";
@@ -150,7 +150,7 @@ async fn accounts_that_are_loaded_twice_have_the_codes_that_both_pages_show() {
 }
 
 #[tokio::test]
-async fn a_file_is_loaded_whole_or_not_at_all() {
+async fn master_data_file_with_a_bad_row_loads_nothing() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let loaded = uploaded(&mut admin, "wilayah", "code,name\n33,JAWA TENGAH\n34,DI YOGYAKARTA\n").await;
@@ -179,7 +179,7 @@ async fn a_file_is_loaded_whole_or_not_at_all() {
 }
 
 #[tokio::test]
-async fn reports_are_taken_away_as_files_that_say_where_they_are_from() {
+async fn reports_download_as_csv_xlsx_and_pdf() {
     let world = World::new().await;
     let mut auditor = signed_in(&world, "pemantau").await;
     for path in [
@@ -216,7 +216,7 @@ async fn bytes(world: &World, path: &str, cookie: &str) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn pages_are_rendered_anew_and_attachments_looked_at_again_by_admins() {
+async fn admin_starts_page_reload_and_attachment_rescan() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = "/meja/perawatan";
@@ -229,7 +229,7 @@ async fn pages_are_rendered_anew_and_attachments_looked_at_again_by_admins() {
 }
 
 #[tokio::test]
-async fn a_file_holds_more_than_a_page() {
+async fn account_csv_holds_all_pages_of_the_list() {
     let world = World::new().await;
     let digest = "00".repeat(32);
     let account = |number: u32| serde_json::json!({"username": format!("massal-{number:05}"), "role": "officer", "scope": "31", "code_digest": digest});
@@ -248,7 +248,7 @@ async fn a_file_holds_more_than_a_page() {
 }
 
 #[tokio::test]
-async fn what_is_asked_wrongly_is_told() {
+async fn invalid_query_or_failed_read_shows_an_error() {
     let world = World::new().await;
     let mut auditor = signed_in(&world, "pemantau").await;
     for path in [

@@ -32,7 +32,7 @@ fn secrets(page: &str) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn the_page_explains_sms_while_it_is_off() {
+async fn sms_page_reports_that_sms_is_off() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = admin.get("/meja/sms").await.text;
@@ -42,7 +42,7 @@ async fn the_page_explains_sms_while_it_is_off() {
 }
 
 #[tokio::test]
-async fn reports_are_shown_and_filtered_and_a_silent_gateway_stands_out() {
+async fn sms_page_filters_rejections_and_flags_silent_gateway() {
     let world = with_sms().await;
     let mut auditor = signed_in(&world, "pemantau").await;
     assert!(auditor.get("/meja/sms").await.text.contains("Belum ada gerbang yang melapor"));
@@ -75,7 +75,7 @@ async fn reports_are_shown_and_filtered_and_a_silent_gateway_stands_out() {
 }
 
 #[tokio::test]
-async fn a_shown_code_sends_a_form_that_is_marked_as_partial() {
+async fn displayed_sms_code_submits_a_partial_form() {
     let world = with_sms().await;
     let (mut admin, gateway) = (signed_in(&world, "admin").await, world.token("gerbang").await);
     let send = async |code: &str| {
@@ -100,7 +100,7 @@ async fn a_shown_code_sends_a_form_that_is_marked_as_partial() {
 }
 
 #[tokio::test]
-async fn a_gateway_can_only_set_its_password() {
+async fn gateway_account_opens_only_home_and_profile() {
     let world = with_sms().await;
     let mut gateway = signed_in(&world, "gerbang").await;
     for (path, _) in PAGES {

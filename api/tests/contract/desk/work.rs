@@ -55,7 +55,7 @@ async fn state(world: &World, station: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_repeated_vote_is_typed_into_empty_boxes_and_its_broken_rules_are_confirmed() {
+async fn revote_page_starts_empty_and_asks_to_confirm_flags() {
     let world = reported().await;
     let path = format!("/meja/formulir/ppwp/{STATION}/ulang");
     assert_eq!(signed_in(&world, "pembaca").await.get(&path).await.status, 403);
@@ -80,7 +80,7 @@ async fn a_repeated_vote_is_typed_into_empty_boxes_and_its_broken_rules_are_conf
 }
 
 #[tokio::test]
-async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
+async fn second_reading_is_blind_and_keeps_typed_input() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let blank = reader.get(&format!("/meja/formulir/ppwp/{STATION}/baca")).await;
@@ -124,7 +124,7 @@ async fn a_second_reading_shows_no_first_and_keeps_what_was_typed() {
 }
 
 #[tokio::test]
-async fn a_reading_whose_answer_was_lost_is_sent_again_as_the_same_one() {
+async fn reading_resent_after_lost_response_applies_once() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
@@ -142,7 +142,7 @@ async fn a_reading_whose_answer_was_lost_is_sent_again_as_the_same_one() {
 }
 
 #[tokio::test]
-async fn what_was_typed_outlives_the_session() {
+async fn typed_reading_survives_end_of_session() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let path = format!("/meja/formulir/ppwp/{STATION}/baca");
@@ -168,7 +168,7 @@ async fn what_was_typed_outlives_the_session() {
 }
 
 #[tokio::test]
-async fn a_form_is_held_released_and_certified_with_others() {
+async fn certifier_holds_releases_and_certifies_in_bulk() {
     let world = reported().await;
     let page = format!("/meja/formulir/ppwp/{STATION}");
     let steps = format!("{page}/langkah");
@@ -217,7 +217,7 @@ async fn a_form_is_held_released_and_certified_with_others() {
 }
 
 #[tokio::test]
-async fn a_transaction_is_found_by_its_index_and_by_its_key() {
+async fn transaction_is_found_by_index_or_key() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     let key = crate::world::uuid();
