@@ -305,7 +305,7 @@ mod tests {
     const NONE: &str = "404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
     #[tokio::test]
-    async fn what_one_node_cannot_give_another_gives() {
+    async fn download_fails_over_and_prefers_the_working_node() {
         let folder = tempfile::tempdir().expect("a folder");
         let ((full, refused), (able, given)) = (node(&[FULL]).await, node(&[FILE]).await);
         let transport = HttpTransport::new(None).expect("a transport");
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_node_is_asked_however_little_patience_there_is() {
+    async fn download_tries_every_node_despite_zero_timeout() {
         let folder = tempfile::tempdir().expect("a folder");
         let ((busy, _), (able, _)) = (node(&[BUSY]).await, node(&[FILE]).await);
         let gone = TcpListener::bind("127.0.0.1:0").await.expect("a port").local_addr().expect("bound");
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_all_refuse_is_refused_at_once() {
+    async fn refused_download_fails_without_retries() {
         let folder = tempfile::tempdir().expect("a folder");
         let transport = HttpTransport::new(None).expect("a transport");
         for (answer, status, asked) in [(&[FULL], 507, 2), (&[NONE], 404, 1)] {
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_that_breaks_off_is_no_file() {
+    async fn truncated_download_is_discarded_and_fetched_elsewhere() {
         const HALF: &str = "200 OK\r\nContent-Length: 9\r\nConnection: close\r\n\r\nisi\n";
         let folder = tempfile::tempdir().expect("a folder");
         let ((half, _), (whole, _)) = (node(&[HALF]).await, node(&[FILE]).await);

@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_of_progress_has_the_total_the_rate_and_the_time_left() {
+    fn progress_line_shows_total_rate_and_time_left() {
         let numbers = |amount| {
             let line = progress_line("", amount, Duration::from_secs(20));
             line.split(|letter: char| !letter.is_ascii_digit())

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_is_one_line() {
+    fn password_must_be_one_nonempty_line() {
         assert_eq!(checked("\u{feff}rahasia\r\n").as_deref(), Ok("rahasia"));
         assert_eq!(checked(" spasi ").as_deref(), Ok(" spasi "));
         assert!(checked("\n").is_err());

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_night_begins_with_nothing_and_ends_with_all() {
+    fn curve_rises_from_none_to_all_stations() {
         let curve = Curve::shipped().unwrap();
         assert_eq!(curve.length_ms(), 24 * 3600 * 1000);
         for stations in [1, 999, 823_366] {
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_of_a_place_is_when_it_arrives() {
+    fn arrival_time_inverts_the_curve() {
         let curve = Curve::shipped().unwrap();
         for place in [0, 1, 500, 9_999] {
             let time = curve.time_ms(10_000, place);
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn most_of_the_night_arrives_before_midnight() {
+    fn most_forms_arrive_before_midnight() {
         let curve = Curve::shipped().unwrap();
         let midnight = 12 * 3600 * 1000;
         assert!(curve.arrived(1000, midnight) > 600);

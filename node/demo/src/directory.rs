@@ -264,7 +264,7 @@ mod tests {
     use node_setup::failure::Exit;
 
     #[test]
-    fn a_directory_is_kept_and_not_taken_from_others() {
+    fn directory_is_locked_and_keeps_its_settings() {
         let parent = tempfile::tempdir().unwrap();
         let path = parent.path().join("demo");
         let password = {
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn what_belongs_to_something_else_is_not_touched() {
+    fn foreign_directory_is_refused_untouched() {
         let other = tempfile::tempdir().unwrap();
         durable::write(&other.path().join("tesis.txt"), b"x", Access::Everyone).unwrap();
         assert_eq!(Directory::open(other.path(), None, None).unwrap_err().exit, Exit::Precondition);
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn ports_out_of_range_are_told() {
+    fn ports_out_of_range_are_a_usage_error() {
         let parent = tempfile::tempdir().unwrap();
         let failure = Directory::open(&parent.path().join("d"), Some(3), Some(65_530)).unwrap_err();
         assert_eq!(failure.exit, Exit::Usage);

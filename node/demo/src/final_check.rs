@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn the_common_index_is_the_newest_that_most_nodes_stood_at() {
+    fn common_index_is_newest_that_most_nodes_report() {
         let reported = |indexes: &[u64]| indexes.iter().map(|index| (*index, "h".to_owned())).collect();
         assert_eq!(common_index(&[reported(&[1, 3, 5]), reported(&[2, 3, 4]), reported(&[3, 6])]), 3);
         assert_eq!(common_index(&[reported(&[7, 8]), reported(&[7, 8]), reported(&[])]), 8);

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_village_is_in_one_constituency_of_each_of_its_ballots() {
+    fn every_village_has_one_constituency_per_ballot() {
         let entries =
             constituencies::read(&TableFile::embedded("", &constituencies_table().unwrap()).unwrap())
                 .unwrap();

@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_in_capitals_get_mixed_case_and_keep_their_acronyms() {
+    fn uppercase_names_get_mixed_case_except_acronyms() {
         let names = ["DKI JAKARTA", "KABUPATEN TOJO UNA-UNA", "PANGKAJENE DAN KEPULAUAN", "Sukamaju II"];
         let mixed = ["DKI Jakarta", "Kabupaten Tojo Una-Una", "Pangkajene dan Kepulauan", "Sukamaju II"];
         assert_eq!(names.map(mixed_case), mixed);

@@ -80,7 +80,7 @@ fn every_province_ends_at_its_official_votes() {
 }
 
 #[test]
-fn any_seed_ends_there_too() {
+fn other_seeds_end_at_the_official_votes() {
     let register = Register::shipped().unwrap();
     let official = official::per_province(&register).unwrap();
     for seed in [0, 1, 77, u64::MAX] {
@@ -100,7 +100,7 @@ fn any_seed_ends_there_too() {
 }
 
 #[test]
-fn a_sample_is_spread_over_the_provinces_and_keeps_its_forms() {
+fn sample_covers_all_provinces_and_nests_in_larger_ones() {
     let register = Register::shipped().unwrap();
     let small: BTreeMap<StationCode, Form> = Play::new(&register, SEED)
         .unwrap()
@@ -121,7 +121,7 @@ fn a_sample_is_spread_over_the_provinces_and_keeps_its_forms() {
 }
 
 #[test]
-fn provinces_arrive_mixed() {
+fn early_forms_come_from_provinces_proportionally() {
     let register = Register::shipped().unwrap();
     let early: Vec<u64> = Play::new(&register, SEED)
         .unwrap()
@@ -133,7 +133,7 @@ fn provinces_arrive_mixed() {
 }
 
 #[test]
-fn a_staggered_sample_has_the_same_forms_and_its_lead_changes() {
+fn staggered_sample_keeps_its_forms_but_changes_the_lead() {
     let register = Register::shipped().unwrap();
     let play = || Play::new(&register, SEED).unwrap();
     let arriving: Vec<StationForm> = play().staggered(2_000, SEED).collect();
@@ -151,7 +151,7 @@ fn a_staggered_sample_has_the_same_forms_and_its_lead_changes() {
 }
 
 #[test]
-fn the_whole_play_is_every_station_once() {
+fn full_play_has_every_station_once() {
     let register = Register::shipped().unwrap();
     let codes: BTreeSet<StationCode> =
         Play::new(&register, SEED).unwrap().map(|station| station.place.code).collect();

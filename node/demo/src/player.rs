@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn everything_is_played_whatever_the_nodes_do() {
+    async fn player_delivers_all_forms_despite_node_failures() {
         let counter = Arc::new(Unreliable::default());
         let standing = play(Arc::clone(&counter), 0).await;
         assert_eq!((standing.whole, standing.played, standing.frontier), (1_000, 1_000, 1_000));
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_refused_form_is_told_and_holds_nothing_up() {
+    async fn refused_form_is_reported_without_blocking_others() {
         let register = Register::shipped().unwrap();
         let victim = Play::new(&register, SEED).unwrap().nth(300).unwrap().place.code;
         let counter = Arc::new(Unreliable { refused: Some(victim), ..Unreliable::default() });
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_play_goes_on_where_it_was() {
+    async fn player_resumes_after_played_forms() {
         let counter = Arc::new(Unreliable::default());
         let again = play(Arc::clone(&counter), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));

@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nodes_are_recognised_watched_and_stopped() {
+    async fn node_processes_are_tracked_until_stopped() {
         let parent = tempfile::tempdir().unwrap();
         let directory = directory(parent.path());
         let mut first = stand_in(&directory, 0, "echo x; read line");
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_process_that_is_no_node_is_left_alone() {
+    async fn stop_ignores_foreign_processes() {
         let parent = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let (directory, another) = (directory(parent.path()), directory(elsewhere.path()));
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_that_somebody_else_starts_gets_its_pid_file() {
+    async fn manually_started_node_gets_its_pid_file() {
         let parent = tempfile::tempdir().unwrap();
         let directory = directory(parent.path());
         let mut watch = Watch::new(&directory).unwrap();
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_in_use_is_told() {
+    fn port_in_use_fails_the_port_check() {
         let parent = tempfile::tempdir().unwrap();
         // Any free port will do as the peer port of the second node.
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_are_shown_as_a_shell_reads_them() {
+    fn command_line_is_shell_quoted() {
         let argv = ["/opt/a b/rakit", "serve", "--config", "/x/it's.toml"].map(str::to_owned);
         assert_eq!(shell(&argv), "'/opt/a b/rakit' serve --config '/x/it'\\''s.toml'");
     }

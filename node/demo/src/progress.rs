@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_is_read_as_written_and_a_play_only_grows() {
+    fn progress_round_trips_and_play_cannot_shrink() {
         let directory = tempfile::tempdir().unwrap();
         let mut progress = Progress::read(directory.path()).unwrap();
         assert_eq!(progress, Progress::default());
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn real_rows_and_made_up_ones_are_not_mixed() {
+    fn real_and_synthetic_rows_cannot_be_mixed() {
         let mut synthetic = Progress { loaded: true, ..Progress::default() };
         assert!(synthetic.begin(None, 5, Some(Path::new("/data"))).is_err());
         let mut real = Progress::default();

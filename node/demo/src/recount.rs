@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_form_is_lost_and_a_repeated_one_is_doubled() {
+    fn recount_detects_lost_and_doubled_forms() {
         let receipt = |(station, index): (&str, u64)| {
             from_value(
                 json!({"contest": "ppwp", "station": station, "revision": 1, "index": index, "term": 1,

@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_register_has_every_region_and_station() {
+    fn register_has_every_region_and_station() {
         let register = Register::shipped().unwrap();
         let of = |level| register.regions.iter().filter(|region| region.code.level() == level).count();
         assert_eq!(of(Level::Province), 38 + 1);
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn parents_come_first_and_names_are_there() {
+    fn regions_are_named_and_follow_their_parents() {
         let register = Register::shipped().unwrap();
         let mut seen = std::collections::BTreeSet::from([RegionCode::NATION]);
         for region in &register.regions {
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn stations_have_their_own_codes_in_order() {
+    fn station_codes_are_unique_and_ascending() {
         let register = Register::shipped().unwrap();
         let villages: std::collections::BTreeSet<RegionCode> =
             register.regions.iter().map(|region| region.code).collect();

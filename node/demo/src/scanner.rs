@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_pictures_of_the_demo_pass() {
+    async fn scanner_passes_only_the_demo_pictures() {
         let list = AllowList::default();
         list.allow(b"own");
         let address = list.listen().await.unwrap();

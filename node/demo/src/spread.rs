@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn the_golden_walk_visits_every_place() {
+    fn golden_step_visits_every_position() {
         for length in [1_u64, 2, 3, 10, 617, 1000, 3205] {
             let step = golden_step(length);
             let mut places: Vec<u64> = (0..length).map(|turn| turn * step % length).collect();
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn draws_stay_within_and_differ() {
+    fn draws_are_distinct_and_within_bounds() {
         let draws: std::collections::BTreeSet<u64> = (0..1000).map(|name| draw(7, name, 1)).collect();
         assert_eq!(draws.len(), 1000);
         assert!((0..1000).all(|name| (5..=9).contains(&draw_between(7, name, 2, (5, 9)))));

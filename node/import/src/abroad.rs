@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn everything_above_a_station_abroad_is_defined_before_it() {
+    async fn station_abroad_is_defined_with_its_parent_regions() {
         let content = "kode_negara,negara,kode_kota,kota,kode_tps,tps/pos/ksk,no_tps\n\
                        9949,MALAYSIA,994901,KUALA LUMPUR,9949010001,POS,007\n";
         let names = Names::read(&TableFile::embedded("ln.csv", content.as_bytes()).unwrap()).unwrap();

@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_becomes_an_account_with_its_password_as_it_stands() {
+    fn account_row_keeps_its_password_verbatim() {
         let rows = read_text("kpps.1, rahasia sekali,Petugas KPPS,11.01.01.2001.001", false).expect("valid");
         let bodies = bodies(&rows, false, &mut CodeStore::default()).expect("all with passwords");
         let entry = &bodies[0].accounts[0];
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_without_a_password_gets_a_code_where_codes_are_made() {
+    fn row_without_password_gets_a_one_time_code() {
         let rows = read_text("kpps.1,,officer,1101012001001", true).expect("valid");
         assert!(read_text("kpps.1,,officer,11", false).unwrap_err().contains("--codes"));
         let mut issued = CodeStore::default();
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_row_is_named_with_its_line_and_column() {
+    fn invalid_account_row_reports_line_and_column() {
         for (row, column) in [
             ("KPPS,x,officer,11", "username"),
             ("kpps,x,boss,11", "role"),

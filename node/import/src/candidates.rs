@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn files_saved_in_other_ways_give_the_same_contests() {
+    fn encoding_and_separator_do_not_change_contests() {
         let variants: [Vec<u8>; 6] = [
             format!("sep=;\r\n{}", LIST.replace(',', ";").replace('\n', "\r\n")).into(),
             format!("\u{feff}DAFTAR CALON TETAP\n\n{LIST},,,\n\n").into(),
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_names_its_line() {
+    fn invalid_candidate_or_constituency_row_reports_its_line() {
         let rows = [
             "1101,2,1,Budi",
             "1101,21,1,Budi",

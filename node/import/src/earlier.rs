@@ -161,14 +161,14 @@ mod tests {
     }
 
     #[test]
-    fn missing_regions_are_the_sums_of_those_below_and_given_ones_stay() {
+    fn only_missing_regions_are_summed_from_children() {
         let text = "Kode Wilayah;Peserta;Suara\n31.01;A;1.000\n31.01;B;5\n31.71;b;7\n31.71;b;7\n32;A;20\n32.01;A;3\n";
         let expected = [("0", vec![1_020, 12]), ("31", vec![1_000, 12]), ("32", vec![20])];
         assert_eq!(votes(text).unwrap()[..3], expected.map(|(code, votes)| (code.to_owned(), votes)));
     }
 
     #[test]
-    fn a_second_file_adds_to_the_sums_of_the_first_and_keeps_given_totals() {
+    fn second_file_updates_sums_and_keeps_given_totals() {
         let mut stored = Totals::new();
         for rows in ["3101,A,5\n32,A,100", "3171,A,7\n3201,A,1", "3101,A,6"] {
             let file =
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sum_with_a_region_is_no_contestant() {
+    fn sum_rows_are_not_contestants() {
         let text =
             "kode,peserta,suara\n31,A,6\n31,Tidak,4\n31,JUMLAH,10\n31,Suara tidak sah,1\n31,Total DKI,10\n";
         assert!(votes(&text.replace("DKI,10", "DKI,9")).unwrap_err().text.contains("add up to 10"));
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contestant_with_two_numbers_names_both_lines() {
+    fn conflicting_contestant_rows_report_both_lines() {
         let text = votes("kode_wilayah,peserta,suara\n31,A,1\n31,B,2\n31,a,3\n").unwrap_err().text;
         assert!(text.contains(" 4: ") && text.contains(" 2") && text.contains("peserta"), "{text}");
     }

@@ -127,7 +127,7 @@ mod tests {
     const NONE: [&str; 0] = [];
 
     #[test]
-    fn every_row_ends_in_exactly_one_place() {
+    fn summary_counts_each_row_once() {
         let mut summary = Summary::default();
         summary.count(Ending::Skipped, None, NONE);
         summary.count(Ending::Accepted, None, ["R16"]);

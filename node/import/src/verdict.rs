@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_receipt_is_accepted_confirmed_held_or_older_than_the_import() {
+    fn receipt_determines_the_row_outcome() {
         assert_eq!(judged(accepted(101, "reported"), false), ended(Ending::Accepted, None, &["R16"]));
         assert_eq!(judged(accepted(101, "reported"), true), ended(Ending::Confirmed, None, &["R16"]));
         assert_eq!(judged(accepted(101, "held"), true), ended(Ending::Held, None, &["R16"]));
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn an_equal_current_form_is_unchanged_and_another_one_is_stale() {
+    fn stale_revision_with_equal_digest_is_unchanged() {
         let equal = refused(412, "stale-revision", &json!({"digest": DIGEST, "current_revision": 1}));
         assert_eq!(judged(equal, false), ended(Ending::Unchanged, None, &[]));
         let other = refused(412, "stale-revision", &json!({"digest": "bb", "current_revision": 1}));
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_confirmation_is_asked_for_once() {
+    fn confirmation_is_requested_only_once() {
         let flags = json!({"flags": [
             {"rule": "R07", "severity": "hold", "message": "", "fields": []},
             {"rule": "R08", "severity": "confirm", "message": "", "fields": []}]});
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_knows_is_sent_again() {
+    fn only_retryable_errors_are_resent() {
         for (status, code) in [(503, "no-leader"), (503, "overloaded"), (429, "x")] {
             assert_eq!(judged(refused(status, code, &json!({})), false), RowDecision::Unknown);
         }

@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_path_has_one_file() {
+    fn url_paths_map_to_their_files() {
         for (path, file) in [
             ("/", "index.html"),
             ("/ppwp/31", "ppwp/31/index.html"),
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn no_path_leads_out_or_into_what_is_ours() {
+    fn escaping_or_reserved_paths_are_refused() {
         for path in [
             "",
             "ppwp/31",
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn a_photo_has_the_ending_of_its_kind_and_the_name_of_its_bytes() {
+    fn attachment_path_has_hash_and_media_extension() {
         let (hash, media) = ("0f".repeat(32), Media::Jpeg);
         let photo = SitePath::photo(&hash, media).expect("a photo");
         assert_eq!(photo.as_str(), format!("/api/v1/attachments/{hash}"));
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_made_of_codes_is_what_is_read() {
+    fn generated_paths_round_trip_through_parse() {
         let contest = ContestId::parse("ppwp").expect("a contest");
         let region = |code| RegionCode::parse(code).expect("a region");
         let station = StationCode::parse("3175091001087").expect("a station");

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn time_is_spent_on_files_that_come_and_hardly_on_others() {
+    fn fetch_budget_shrinks_with_failed_fetches() {
         let (second, minute) = (Duration::from_secs(1), Duration::from_mins(1));
         assert_eq!(FetchBudget::new(Some(minute)).next(IN_VAIN_MAX), Some(minute * 2));
         let patience = FetchBudget::new(None);
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_photo_that_did_not_come_is_asked_for_again_later() {
+    async fn failed_attachment_is_retried_in_a_full_round() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         let (url, asked) = flaky_node().await;

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_read_as_it_is_written() {
+    fn depth_names_round_trip() {
         for depth in Depth::ALL {
             assert_eq!(Depth::parse(depth.name()), Ok(depth));
             assert_eq!(serde_json::to_value(depth).expect("JSON"), depth.name());

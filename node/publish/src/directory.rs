@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_is_shown_and_the_oldest_go() {
+    fn newest_version_is_current_and_oldest_is_pruned() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         assert_eq!(directory.current(), Ok(None));
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_never_shown_is_removed_and_what_was_stays() {
+    fn open_removes_unpublished_versions_only() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         make(&directory, "a");
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_has_one_publisher_and_only_links_of_ours() {
+    fn open_refuses_locked_directory_or_foreign_link() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         let failure = Directory::open(folder.path()).expect_err("locked");

@@ -37,7 +37,7 @@ fn inode(place: &Path) -> u64 {
 }
 
 #[test]
-fn what_is_unchanged_is_the_same_file_and_what_changed_is_another() {
+fn unchanged_files_are_linked_and_changed_ones_rewritten() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let (home, region) = (path("/"), path("/ppwp/31"));
@@ -69,7 +69,7 @@ fn what_is_unchanged_is_the_same_file_and_what_changed_is_another() {
 }
 
 #[test]
-fn a_file_that_is_damaged_has_no_tag_and_is_written_anew() {
+fn damaged_file_loses_its_etag_and_is_rewritten() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let home = path("/");
@@ -86,7 +86,7 @@ fn a_file_that_is_damaged_has_no_tag_and_is_written_anew() {
 }
 
 #[test]
-fn what_was_not_looked_at_any_more_is_left_out() {
+fn full_draft_drops_unvisited_files() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let mut draft = Draft::new(&directory, None, false).expect("a draft");

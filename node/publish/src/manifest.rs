@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read() {
+    fn manifest_round_trips() {
         let manifest = manifest();
         let bytes = manifest.encode().expect("JSON");
         assert_eq!(Manifest::decode(&bytes), Some(manifest.clone()));
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_that_names_other_places_is_none() {
+    fn manifest_with_unknown_format_or_escaping_path_is_refused() {
         let text = String::from_utf8(manifest().encode().expect("JSON")).expect("JSON");
         for (from, to) in [
             ("\"format\":1", "\"format\":2"),

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn neighbours_unpack_to_the_page() {
+    fn compressed_variants_decompress_to_the_page() {
         let plain = Bytes::from("<p>suara sah</p>\n".repeat(200));
         let content = Content::pack(plain.clone());
         let mut unpacked = Vec::new();
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_get_smaller_has_no_neighbours() {
+    fn incompressible_page_has_no_variants() {
         let content = Content::pack(Bytes::from_static(b"{}"));
         assert!(Packing::ALL.into_iter().all(|packing| content.packed(packing).is_none()));
     }

@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_says_of_when_it_is_and_whether_that_is_certain() {
+    fn response_reports_index_staleness_and_etag() {
         let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "-1"), ("content-type", "text/html")];
         let (seen, index) = read("/", Media::Html, None, answer(200, &common)).expect("an answer");
         let seen = seen.expect("a page");
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_another_kind_or_of_another_server_is_no_answer() {
+    fn unexpected_status_type_or_headers_are_refused() {
         let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "5"), ("content-type", "text/html")];
         for (media, response) in [
             (Media::Json, answer(200, &common)),

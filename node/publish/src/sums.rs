@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_that_adds_up_is_taken_and_one_vote_more_is_not() {
+    fn page_sums_must_match_rows() {
         let mut page = page();
         assert_eq!(check(&page), Ok(()));
         page.totals.votes.0[0].1 += 1;

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_keys_that_no_parser_confuses_are_accepted() {
+    fn ambiguous_json_keys_are_refused() {
         let parsed = json!({"name": "a\":\\", "rows": [{"valid": 1}]});
         let unknown = |rows: &str| {
             unknown_keys(format!(r#"{{"name": "a\":\\", "rows": [{rows}]}}"#).as_bytes(), &parsed)

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_saved_form_gives_the_same_text() {
+    fn saved_file_normalises_in_every_encoding() {
         let text = "origin\n3\n\n\u{2014} name AAAA\n";
         let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         for bytes in [

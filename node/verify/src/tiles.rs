@@ -188,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_edge_is_the_partial_files_of_a_tree() {
+    fn edge_lists_the_partial_tiles_of_a_tree() {
         for size in [0, 1, 255, 256, 257, 65_536, 65_537, 70_000] {
             let partial: BTreeSet<_> = TileFile::all(size).filter(|file| !file.is_full()).collect();
             assert_eq!(TileFile::edge(size).collect::<BTreeSet<_>>(), partial, "{size}");

@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_code_is_behind_the_hash() {
+    fn card_url_has_the_code_in_its_fragment() {
         let scope = Scope::parse("3175091001087").expect("a scope");
         let row = AccountRow {
             username: "kpps.1".to_owned(),

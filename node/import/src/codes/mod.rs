@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_survive_a_second_run_and_are_for_their_owner_only() {
+    fn codes_persist_in_an_owner_only_file() {
         let directory = tempfile::tempdir().expect("a directory");
         let mut issued = CodeStore::open(directory.path()).expect("opens");
         let digest = issued.digest_for("kpps-1").expect("a code");
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_district_has_a_sheet_with_its_cards() {
+    fn print_writes_one_sheet_per_district() {
         let directory = tempfile::tempdir().expect("a directory");
         let rows =
             [row("a", "3175091001087"), row("b", "3175091001088"), row("c", "3275011001001"), row("d", "32")];

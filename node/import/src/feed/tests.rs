@@ -37,7 +37,7 @@ const fn people(male: u32, female: u32, total: u32) -> People {
 }
 
 #[test]
-fn a_whole_row_becomes_a_form_without_what_the_feed_lacks() {
+fn complete_row_becomes_a_form() {
     let row = "1101012001001,144,19,2,284,139,145,236,110,126,1,0,1,2,2,0,239,112,127,165,1,166,t,3";
     let expected = Form {
         registered: Some(people(139, 145, 284)),
@@ -59,7 +59,7 @@ fn a_whole_row_becomes_a_form_without_what_the_feed_lacks() {
 }
 
 #[test]
-fn a_row_without_votes_is_not_read_yet() {
+fn row_without_votes_yields_no_form() {
     assert_eq!(read("1101022019002,,,,,,,,,,,,,,,,,,,,,,t,3"), Content::WithoutVotes);
     let row = "1101062011004,,,,260,120,140,242,108,734,0,0,0,2,1,1,244,109,135,240,4,244,t,2";
     assert_eq!(read(row), Content::WithoutVotes);
@@ -74,14 +74,14 @@ fn empty_parts_are_unknown() {
 }
 
 #[test]
-fn zeros_where_nothing_was_read_are_unknown() {
+fn all_zero_parts_and_sums_are_unknown() {
     let form = form("1101042014001,197,22,1,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
     let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
     assert_eq!(unknown, (None, None, None, None, None));
 }
 
 #[test]
-fn sums_of_zero_are_unknown_beside_an_administration_that_is_known() {
+fn zero_sums_are_unknown_despite_known_turnout() {
     let form = form("1101032003002,162,27,2,222,105,117,194,93,101,0,0,0,0,0,0,194,93,101,0,0,0,t,3");
     assert_eq!(form.registered, Some(people(105, 117, 222)));
     assert!(form.turnout.is_some());
@@ -89,14 +89,14 @@ fn sums_of_zero_are_unknown_beside_an_administration_that_is_known() {
 }
 
 #[test]
-fn an_administration_of_zeros_is_unknown_beside_sums_that_are_known() {
+fn zero_turnout_is_unknown_despite_known_sums() {
     let form = form("1101112009001,229,30,2,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,261,1,262,t,3");
     assert_eq!((form.registered, form.turnout), (None, None));
     assert_eq!((form.valid, form.invalid, form.total), (Some(261), Some(1), Some(262)));
 }
 
 #[test]
-fn a_part_that_is_not_all_zeros_is_kept_as_it_is() {
+fn partly_zero_turnout_is_kept() {
     let form = form("1101112009002,211,30,1,0,0,0,0,0,0,0,0,0,0,0,0,248,116,132,242,6,248,t,3");
     assert_eq!(form.registered, None);
     let turnout = form.turnout.expect("known");
@@ -110,13 +110,13 @@ fn one_missing_sum_does_not_hide_the_others() {
 }
 
 #[test]
-fn sums_of_zero_beside_votes_of_zero_are_kept() {
+fn zero_sums_are_kept_when_votes_are_zero() {
     let form = form("1101042014001,0,0,0,5,2,3,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
     assert_eq!((form.valid, form.invalid, form.total), (Some(0), Some(0), Some(0)));
 }
 
 #[test]
-fn cells_that_are_no_counts_and_codes_that_are_no_stations_are_told_apart() {
+fn invalid_counts_and_station_codes_give_distinct_faults() {
     for wrong in ["-1", "1.5", "1.234", "100000", "x", "", "N/A"] {
         let read = read(&format!("1101012001001,{wrong},19,2,,,,,,,,,,,,,,,,,,,t,3"));
         let Content::WrongCount(fault) = read else { panic!("{wrong}: {read:?}") };
@@ -129,7 +129,7 @@ fn cells_that_are_no_counts_and_codes_that_are_no_stations_are_told_apart() {
 }
 
 #[test]
-fn a_station_gives_one_form() {
+fn repeated_station_is_a_duplicate_or_a_fault() {
     let text = "kode_tps,suara_p1,suara_p2,suara_p3\n1101012001001,1,2,3\n11.01.01.2001.001,1,2,3.0\n1101012001001,1,2,4";
     let read = contents(text, None).unwrap();
     let [Content::Form(..), Content::Repeated(_), Content::Malformed(fault)] = read.as_slice() else {
@@ -139,7 +139,7 @@ fn a_station_gives_one_form() {
 }
 
 #[test]
-fn a_header_that_would_lose_numbers_is_refused() {
+fn header_that_would_lose_numbers_is_refused() {
     for (more, named) in
         [("suara_p4", "suara_p4"), ("dpt_l,dpt_p", "dpt_j"), ("suara_tidk_sah", "suara_tidak_sah")]
     {
@@ -149,7 +149,7 @@ fn a_header_that_would_lose_numbers_is_refused() {
 }
 
 #[test]
-fn a_mapping_reads_a_row_for_each_box() {
+fn mapping_reads_one_row_per_box() {
     let mapping = "station = 'tps'\nvillage = 'desa'\ncompute_sums = true\n[villages]\nTidung = '31.01.02.1001'\n\
         [only]\njenis = 'presiden'\n[rows]\nkey = 'pilihan'\ncount = 'suara'\nabsent_is_zero = true\n\
         [columns]\nsuara_p1 = 'A'\nsuara_p2 = 'B'\nsuara_p3 = 'C'\nsuara_tidak_sah = ['kosong', 'rusak']";

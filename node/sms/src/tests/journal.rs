@@ -35,7 +35,7 @@ fn opened(bytes: &[u8]) -> Result<State, String> {
 }
 
 #[test]
-fn version_1_keeps_its_bytes() {
+fn journal_version_1_matches_golden_bytes() {
     let (directory, (commits, messages)) = (tempfile::tempdir().unwrap(), commits());
     let (mut journal, _) = Journal::open(directory.path()).unwrap();
     for records in &commits {
@@ -49,7 +49,7 @@ fn version_1_keeps_its_bytes() {
 }
 
 #[test]
-fn a_torn_commit_is_ignored_as_a_whole() {
+fn torn_commit_is_ignored_entirely() {
     let start = GOLDEN.trim_end().rfind('\n').unwrap() + 1;
     let before = opened(&GOLDEN.as_bytes()[..start]).unwrap();
     assert_eq!((before.groups.len(), before.answers.len()), (1, 1));
@@ -61,7 +61,7 @@ fn a_torn_commit_is_ignored_as_a_whole() {
 }
 
 #[test]
-fn damage_and_other_versions_stop_the_start() {
+fn damaged_or_newer_journal_fails_to_open() {
     let damaged = GOLDEN.replacen("halo", "hola", 1);
     assert!(opened(damaged.as_bytes()).unwrap_err().contains(" 4 "));
     let repaired: String = damaged.split_inclusive('\n').filter(|line| !line.contains("hola")).collect();
@@ -70,7 +70,7 @@ fn damage_and_other_versions_stop_the_start() {
 }
 
 #[test]
-fn a_compaction_keeps_the_state_and_removes_decided_texts() {
+fn compaction_keeps_state_and_removes_decided_texts() {
     let (directory, (_, mut messages)) = (tempfile::tempdir().unwrap(), commits());
     let (mut journal, _) = Journal::open(directory.path()).unwrap();
     assert!(Journal::open(directory.path()).is_err(), "the directory is locked");

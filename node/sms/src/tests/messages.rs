@@ -24,7 +24,7 @@ fn answers(messages: &Messages) -> Vec<&str> {
 }
 
 #[test]
-fn a_message_counts_once_for_two_days() {
+fn duplicate_message_is_ignored_for_two_days() {
     let mut messages = empty();
     for (hours, is_new) in [(0, true), (0, false), (47, false), (48, true)] {
         messages.expire(NOW + hours * HOUR_MS);
@@ -33,7 +33,7 @@ fn a_message_counts_once_for_two_days() {
 }
 
 #[test]
-fn a_whole_form_gets_one_answer_and_a_late_duplicate_no_reminder() {
+fn late_duplicate_part_gets_no_answer_or_reminder() {
     let mut messages = empty();
     assert_eq!(messages.receive(message("a", OFFICER, PARTS[1]), 0, NOW), None);
     assert_eq!(messages.receive(message("b", OFFICER, PARTS[1]), 0, NOW), None);
@@ -48,7 +48,7 @@ fn a_whole_form_gets_one_answer_and_a_late_duplicate_no_reminder() {
 }
 
 #[test]
-fn the_parts_of_a_rejected_form_wait_two_days_when_it_is_sent_again() {
+fn resent_parts_of_rejected_form_wait_two_days() {
     let mut messages = empty();
     messages.receive(message("a", OFFICER, PARTS[0]), 0, NOW);
     let number = messages.receive(message("b", OFFICER, PARTS[1]), 0, NOW).unwrap();
@@ -59,7 +59,7 @@ fn the_parts_of_a_rejected_form_wait_two_days_when_it_is_sent_again() {
 }
 
 #[test]
-fn an_incomplete_form_gets_one_reminder_and_waits_two_days() {
+fn incomplete_form_gets_one_reminder_then_expires() {
     let mut messages = empty();
     messages.receive(message("a", OFFICER, PARTS[0]), 0, NOW);
     for (minutes, count) in [(9, 0), (10, 1), (30, 1)] {
@@ -76,7 +76,7 @@ fn an_incomplete_form_gets_one_reminder_and_waits_two_days() {
 }
 
 #[test]
-fn answers_without_a_right_code_are_limited() {
+fn answers_to_unauthenticated_senders_are_rate_limited() {
     let mut messages = empty();
     for (hours, expected) in [(0, true), (0, false), (23, false), (24, true)] {
         assert_eq!(is_answered(&mut messages, OFFICER, "unknown", NOW + hours * HOUR_MS), expected);
@@ -91,7 +91,7 @@ fn answers_without_a_right_code_are_limited() {
 }
 
 #[test]
-fn a_flood_is_dropped_and_gives_one_rejection() {
+fn flood_is_dropped_with_one_rejection() {
     let mut messages = empty();
     for waiting in 0..10 {
         messages.receive(message(&waiting.to_string(), OFFICER, &"\u{e9}".repeat(900)), waiting, NOW);
@@ -103,7 +103,7 @@ fn a_flood_is_dropped_and_gives_one_rejection() {
 }
 
 #[test]
-fn an_answer_takes_either_the_response_or_the_send_url() {
+fn answer_goes_by_either_response_or_send_url() {
     for (has_send_url, is_awaited, in_response) in
         [(true, true, true), (true, false, false), (false, false, true)]
     {

@@ -18,7 +18,7 @@ fn head(query: &str, headers: &[(&str, &str)]) -> Parts {
 }
 
 #[test]
-fn each_provider_gives_the_same_message() {
+fn all_provider_formats_parse_to_the_same_message() {
     let own = json!({"id": "1", "from": OFFICER, "text": "1 & 2", "sent_at": "kemarin"}).to_string();
     let usual = json!({"Sender": 6_281_234_567_890_u64, "message": "1 & 2", "id": 7}).to_string();
     let payload = json!({"messageId": "m", "message": "1 & 2", "phoneNumber": OFFICER});
@@ -48,7 +48,7 @@ fn each_provider_gives_the_same_message() {
 }
 
 #[test]
-fn other_requests_are_no_messages() {
+fn other_events_and_incomplete_posts_are_not_messages() {
     let error = |body: &[u8]| parse(&head("", &[]), body, NOW).unwrap_err();
     assert_eq!(error(br#"{"event": "sms:sent", "payload": {"phoneNumber": "1"}}"#), PostError::OtherEvent);
     for body in [&b""[..], b"[]", b"{\"from\": \"1\"", b"from=1", b"text=1&from=", b"\xff%=%f"] {
@@ -57,7 +57,7 @@ fn other_requests_are_no_messages() {
 }
 
 #[test]
-fn the_id_or_else_the_time_tells_messages_apart() {
+fn message_identity_uses_id_then_time() {
     let message =
         |query: &str, now| parse(&head(&format!("{query}&from=1&text=a"), &[]), b"", now).unwrap().0;
     let is_same = |one, other, later| message(one, NOW).identity == message(other, NOW + later).identity;
@@ -70,14 +70,14 @@ fn the_id_or_else_the_time_tells_messages_apart() {
 }
 
 #[test]
-fn a_token_has_three_places() {
+fn token_is_read_from_bearer_basic_or_query() {
     assert_eq!(tokens(&head("", &[("authorization", "bearer a+b")])), ["a+b"]);
     assert_eq!(tokens(&head("", &[("authorization", "Basic dTphK2I=")])), ["a+b"]);
     assert_eq!(tokens(&head("x=1&token=a+b", &[("authorization", "Basic !")])), ["a+b"]);
 }
 
 #[test]
-fn an_answer_stays_text() {
+fn response_body_escapes_or_omits_the_answer() {
     assert!(
         Format::Twiml.body(Some("<a&")).1.ends_with("<Response><Message>&lt;a&amp;</Message></Response>")
     );
@@ -90,7 +90,7 @@ fn options(url: &str, body: Option<&str>) -> SendOptions {
 }
 
 #[test]
-fn an_answer_is_escaped_for_query_form_and_json() {
+fn send_url_escapes_answer_for_query_form_and_json() {
     let request =
         |url, body| options(url, body).parse().unwrap().unwrap().request("+62", "a&\"{to}").unwrap();
     let (places, escaped) = ("to={to}&text={text}", "to=%2B62&text=a%26%22%7Bto%7D");
@@ -104,7 +104,7 @@ fn an_answer_is_escaped_for_query_form_and_json() {
 }
 
 #[test]
-fn wrong_send_options_are_refused_without_their_secret() {
+fn invalid_send_options_are_refused_without_leaking_secrets() {
     for options in [
         options("http://host/?to={to}", None),
         options("host/{to}{text}", None),
@@ -117,7 +117,7 @@ fn wrong_send_options_are_refused_without_their_secret() {
 }
 
 #[test]
-fn a_response_without_the_expected_text_is_not_sent() {
+fn provider_response_must_contain_expected_text() {
     let expect = Some(r#""status": "0""#.to_owned());
     let url =
         SendOptions { expect, ..options("http://127.0.0.1/{to}{text}", None) }.parse().unwrap().unwrap();
@@ -127,7 +127,7 @@ fn a_response_without_the_expected_text_is_not_sent() {
 }
 
 #[test]
-fn segments_are_joined_in_any_order_and_never_with_an_older_message() {
+fn segments_join_in_any_order_without_stale_ones() {
     let whole = |segments: &[(u32, &str, u64)]| {
         let mut messages = Messages::new(State::default(), 600, true);
         for (id, (number, text, later)) in segments.iter().enumerate() {

@@ -18,7 +18,7 @@ fn filled(rate: usize, in_flight_max: usize) -> (Lanes, Sender, Sender) {
 }
 
 #[test]
-fn a_number_has_one_spelling() {
+fn sender_normalises_phone_numbers() {
     for text in [OFFICER, "081234567890", "6281234567890", "006281234567890", " 62 812-3456-7890"] {
         assert_eq!(Sender::parse(text).as_str(), OFFICER);
     }
@@ -29,7 +29,7 @@ fn a_number_has_one_spelling() {
 }
 
 #[test]
-fn a_sender_keeps_its_order_and_its_rate() {
+fn lane_keeps_sender_order_and_rate() {
     let (mut lanes, one, _) = filled(2, 8);
     assert_eq!(started(&mut lanes, 0), [1, 4]);
     lanes.finish(&one, &Attempt::Done(()), 0);
@@ -41,7 +41,7 @@ fn a_sender_keeps_its_order_and_its_rate() {
 }
 
 #[test]
-fn a_throttled_sender_delays_no_other() {
+fn throttled_sender_does_not_delay_others() {
     let (mut lanes, one, other) = filled(60, 1);
     assert_eq!(started(&mut lanes, 0), [1]);
     lanes.finish(&one, &Attempt::<()>::Throttled(9_000), 0);
@@ -52,7 +52,7 @@ fn a_throttled_sender_delays_no_other() {
 }
 
 #[test]
-fn failures_pause_all_senders_and_take_turns() {
+fn failures_back_off_and_rotate_senders() {
     let (mut lanes, ..) = filled(60, 1);
     let (mut now, mut attempts) = (0, Vec::new());
     while attempts.len() < 8 {

@@ -35,7 +35,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn the_inbox_gives_whole_messages_in_their_order() {
+fn inbox_yields_complete_messages_in_order() {
     let spool = spool();
     put(&spool, "153005_00_+6281234567890_00.txt", b"\xfe\xff\0c\0\xe9\0\0\0x", 5_000);
     put(&spool, "153000_00_+6281234567890_00.txt", b"a1", 5_000);
@@ -62,7 +62,7 @@ fn the_inbox_gives_whole_messages_in_their_order() {
 }
 
 #[test]
-fn parts_are_joined_whatever_their_times() {
+fn inbox_joins_parts_despite_unordered_timestamps() {
     let spool = spool();
     for (name, text, age_ms) in [
         ("153009_00_+6281234567890_00.txt", "a1", 9_000),

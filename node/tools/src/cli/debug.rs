@@ -200,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accounts_are_left_out_of_lines() {
+    fn account_names_are_redacted_from_log_lines() {
         let cases = [
             (
                 "INFO api: all pages are rendered anew account=budi",

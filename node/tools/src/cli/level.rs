@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_available_only_if_every_member_of_a_founded_cluster_supports_it() {
+    fn level_is_available_only_if_all_members_support_it() {
         assert_eq!(cluster(1, [Some(8), Some(2)]).available(), Some(2));
         assert_eq!(cluster(2, [Some(8), Some(2)]).available(), None);
         assert_eq!(cluster(1, [Some(8), None]).available(), None);
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_not_the_newest_while_this_program_or_a_member_knows_a_higher_one() {
+    fn level_is_not_newest_while_a_higher_is_known() {
         assert!(cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), None]).is_newest());
         assert!(!cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), Some(LEVEL_NEWEST + 1)]).is_newest());
         assert!(!cluster(2, [Some(2), Some(2)]).is_newest());

@@ -343,7 +343,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_typed_nohup_wants_no_end_with_the_terminal() {
+    fn ignored_sighup_is_detected_from_process_status() {
         let status = |ignored: &str| format!("Name:\trakit\nSigBlk:\t0000000000000001\nSigIgn:\t{ignored}\n");
         assert!(outlives_terminal(&status("0000000000001001")));
         assert!(!outlives_terminal(&status("0000000000001000")) && !outlives_terminal(""));

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_states_are_found_at_the_newest_index_all_remember() {
+    fn hashes_are_compared_at_newest_common_index() {
         let reports = [
             node(1, &[(10, "a"), (20, "b"), (25, "c")], None),
             node(2, &[(10, "a"), (20, "b"), (26, "d")], None),
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_that_differs_is_named() {
+    fn differing_node_is_named() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(10, "x")], None), node(3, &[(10, "a")], None)];
         let verdict = verdict(&reports);
         assert_eq!(verdict.differing, [1]);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_sets_itself_apart_is_named_though_its_hash_is_equal() {
+    fn quarantined_node_is_named_despite_equal_hash() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(10, "a")], Some("row 7"))];
         let verdict = verdict(&reports);
         assert!(!verdict.equal());
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_common_index_or_any_answer_nothing_is_equal() {
+    fn comparison_fails_without_common_index_or_majority() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(11, "a")], None)];
         assert_eq!(
             verdict(&reports).outcome(&reports).unwrap_err().exit,

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_hook_that_outlives_its_command_keeps_the_next_one_out() {
+    async fn surviving_hook_keeps_the_rollout_lock() {
         let folder = tempfile::tempdir().expect("a folder");
         let (state, output) = (StateFile(folder.path().join("rollout.json")), Output::new(true));
         let lock = Lock::take(&state, Duration::ZERO, &output).await.expect("nobody has it");

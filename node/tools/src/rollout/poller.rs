@@ -281,7 +281,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_host_is_what_stands_before_the_port() {
+    fn host_of_strips_port_and_brackets() {
         assert_eq!(host_of("10.0.0.1:8082"), "10.0.0.1");
         assert_eq!(host_of("[::1]:8082"), "::1");
         assert_eq!(host_of("simpul-1.kpu:8083/x"), "simpul-1.kpu");

@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_kept_is_what_comes_back_until_it_has_ended() {
+    fn state_file_round_trips_until_finished() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = StateFile(folder.path().join("rollout.json"));
         assert_eq!(file.load().expect("nothing"), None);
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_first_release_kept_is_gone_on_with() {
+    fn version_1_state_file_is_resumed() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = StateFile(folder.path().join("rollout.json"));
         let kept = br#"{"version": 1, "cluster": "c", "goal": "settings",

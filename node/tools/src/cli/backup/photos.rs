@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whole_photos_are_copied_and_only_once() {
+    fn only_intact_attachments_are_copied_once() {
         let folder = tempfile::tempdir().unwrap();
         let (data, backups) = (folder.path().join("data"), folder.path().join("backups"));
         let store = |below: &Path, named: &[u8], bytes: &[u8]| {

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_of_what_was_added() {
+    fn percentiles_match_the_samples() {
         let mut times = Times::default();
         (1..=1_000).rev().for_each(|micros| times.add(Duration::from_micros(micros)));
         assert_eq!([500, 990, 999, 1_000].map(|share| times.at(share)), [500, 990, 999, 1_000]);

@@ -119,12 +119,12 @@ mod tests {
     }
 
     #[test]
-    fn options_are_unique_and_name_a_cluster_alike() {
+    fn flags_are_unique_and_cluster_flags_are_shared() {
         check_options(&into_language(super::super::Cli::command(), Language::Indonesian));
     }
 
     #[test]
-    fn every_help_text_is_there_in_both_languages() {
+    fn every_help_text_has_a_translation() {
         let mut found = Vec::new();
         texts(&super::super::Cli::command(), &mut found);
         assert!(found.len() > 30);

@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn photos_of_all_who_are_left_are_there_and_stay_where_they_were() {
+    fn attachments_of_all_survivors_are_carried_over() {
         let folder = tempfile::tempdir().expect("a folder");
         let [one, other, new] = ["one", "other", "new"].map(|name| folder.path().join(name));
         let photo = |data: &Path, digit: &str| {

@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_undecided_sirekap_file_is_no_fault_and_not_verified() {
+    fn undecided_sirekap_file_fails_only_strict_mode() {
         let report =
             |sirekap_undecided| Report { trusted_keys: true, sirekap_undecided, ..Report::default() };
         assert!(report(0).strict_result().is_ok());

@@ -31,7 +31,7 @@ fn is_started(world: &World) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_a_killed_command_had_drained_is_used_again_when_the_next_one_stops() {
+async fn failed_retry_resumes_node_drained_by_killed_run() {
     let mut world = killed(&to_new(), is_drained).await;
     world.dies = Some(3);
     world.change(3, |node| node.up = false);
@@ -47,7 +47,7 @@ async fn a_node_that_a_killed_command_had_drained_is_used_again_when_the_next_on
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hook_that_fails_on_the_way_back_leaves_the_node_in_use() {
+async fn failed_rollback_hook_leaves_no_node_drained() {
     let mut world = World::new(3, 0);
     assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
     world.saved = Some(world.saved.clone().unwrap().back(1).unwrap());
@@ -58,7 +58,7 @@ async fn a_hook_that_fails_on_the_way_back_leaves_the_node_in_use() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_process_that_goes_late_is_not_taken_for_the_one_that_comes() {
+async fn lingering_old_process_is_not_mistaken_for_new() {
     let mut world = World::new(3, 0);
     world.starts.insert(2, Start::SameRelease);
     let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
@@ -69,14 +69,14 @@ async fn a_process_that_goes_late_is_not_taken_for_the_one_that_comes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_process_that_does_not_know_its_release_yet_is_waited_for() {
+async fn rollout_waits_for_node_to_report_its_release() {
     let mut world = World::new(3, 0);
     world.starts.extend((1..=3).map(|id| (id, Start::Unaware)));
     assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_the_hook_brings_settings_and_it_does_so_once() {
+async fn settings_rollout_runs_hook_once_despite_manual_restart() {
     let by_hand = |world: &mut World| {
         world.change(2, |node| {
             node.runs = node.runs.saturating_add(1);
@@ -102,7 +102,7 @@ async fn only_the_hook_brings_settings_and_it_does_so_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_answer_that_gets_lost_is_no_death() {
+async fn rollout_tolerates_one_lost_reply() {
     let mut world = killed(&to_new(), is_drained).await;
     world.reported.clear();
     world.unheard = Some(2);
@@ -116,7 +116,7 @@ async fn an_answer_that_gets_lost_is_no_death() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollback_starts_upgraded_nodes_that_are_down_before_the_others() {
+async fn rollback_starts_with_crashed_nodes() {
     for (voters, upgraded, crashed, order) in [
         (5, 3, vec![3, 4], vec![3, 4, 2]),
         (5, 3, vec![2, 3, 4], vec![2, 3, 4]),
@@ -136,7 +136,7 @@ async fn a_rollback_starts_upgraded_nodes_that_are_down_before_the_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollback_begins_with_an_upgraded_node_that_runs_but_is_not_ready() {
+async fn rollback_starts_with_unready_node() {
     let (mut world, mut rollout) = (World::new(3, 0), to_new());
     let pace = RolloutTiming { pause_after: Some(2), ..PACE };
     assert_eq!(run(&mut world, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
@@ -147,7 +147,7 @@ async fn a_rollback_begins_with_an_upgraded_node_that_runs_but_is_not_ready() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_was_done_and_has_its_old_release_again_gets_another_turn() {
+async fn finished_node_with_old_release_is_upgraded_again() {
     let (mut world, pace) = (World::new(3, 0), RolloutTiming { pause_after: Some(1), ..PACE });
     assert_eq!(run(&mut world, &mut to_new(), &pace).await, Ok(RolloutOutcome::Paused));
     world.change(2, |node| node.release = OLD.to_owned());

@@ -14,7 +14,7 @@ use self::world::{NEW, PACE, World, attempt, to_new};
 use super::*;
 
 #[tokio::test(start_paused = true)]
-async fn all_nodes_change_edges_first_and_the_leader_last() {
+async fn rollout_upgrades_edges_first_and_leader_last() {
     let mut world = World::new(5, 2);
     world.leader = 2;
     assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
@@ -26,7 +26,7 @@ async fn all_nodes_change_edges_first_and_the_leader_last() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_stops_where_it_was_asked_to_and_goes_on_there() {
+async fn rollout_pauses_after_limit_and_resumes() {
     let mut world = World::new(3, 0);
     let pace = RolloutTiming { pause_after: Some(1), ..PACE };
     let mut rollout = to_new();
@@ -37,7 +37,7 @@ async fn it_stops_where_it_was_asked_to_and_goes_on_there() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn settings_start_each_node_once_and_certificates_none() {
+async fn settings_restart_each_node_but_certificates_drain_none() {
     let mut world = World::new(3, 0);
     world.saved = Some(Rollout::new("c".into(), Goal::Settings));
     assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
@@ -55,7 +55,7 @@ async fn settings_start_each_node_once_and_certificates_none() {
 }
 
 #[test]
-fn what_would_break_is_said_before_it_does() {
+fn check_reports_what_losing_a_node_would_break() {
     let survey = |world: &mut World| {
         let up: Vec<_> = world.nodes.iter().filter(|(_, node)| node.up).collect();
         Survey::new(
@@ -82,7 +82,7 @@ fn what_would_break_is_said_before_it_does() {
 proptest! {
     /// A rollout that is interrupted repeatedly, after any number of calls, ends like an uninterrupted one.
     #[test]
-    fn it_can_be_interrupted_anywhere(
+    fn rollout_finishes_after_interruptions_at_any_point(
         voters in 3_u64..=5,
         edges in 0_u64..=2,
         leader in 1_u64..=3,

@@ -7,7 +7,7 @@ use super::super::*;
 use super::world::{NEW, OLD, Start, World, attempt, levels, to_new};
 
 #[tokio::test(start_paused = true)]
-async fn a_voter_that_is_down_stops_it_before_another_is_touched() {
+async fn down_voter_halts_rollout_before_any_restart() {
     let mut world = World::new(3, 1);
     world.nodes.get_mut(&3).unwrap().up = false;
     let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
@@ -20,7 +20,7 @@ async fn a_voter_that_is_down_stops_it_before_another_is_touched() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_node_at_work_is_used_again_when_another_dies_meanwhile() {
+async fn drained_node_is_resumed_when_another_dies() {
     let mut world = World::new(3, 0);
     world.dies = Some(3);
     let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
@@ -38,7 +38,7 @@ async fn the_node_at_work_is_used_again_when_another_dies_meanwhile() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_gives_up_leaves_no_node_out_of_use() {
+async fn aborted_rollout_leaves_no_node_drained() {
     for back in [false, true] {
         let mut given_up: u32 = 0;
         loop {
@@ -66,7 +66,7 @@ async fn whoever_gives_up_leaves_no_node_out_of_use() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_cannot_be_written_down_is_not_done() {
+async fn failed_save_halts_rollout_before_the_step() {
     for saves in 0..=8 {
         let mut world = World::new(3, 0);
         world.saves_left = saves;
@@ -83,7 +83,7 @@ async fn what_cannot_be_written_down_is_not_done() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_whose_disk_is_full_is_not_started_anew() {
+async fn node_with_full_disk_is_not_restarted() {
     let mut world = World::new(3, 0);
     world.change(2, |node| node.room = DiskState::Scarce);
     let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
@@ -97,7 +97,7 @@ async fn a_node_whose_disk_is_full_is_not_started_anew() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_below_the_level_in_force_stops_at_the_first_node_and_goes_back() {
+async fn release_below_active_level_halts_at_first_node() {
     let mut world = World::new(3, 0);
     world.level = 2;
     for node in world.nodes.values_mut() {
@@ -113,7 +113,7 @@ async fn a_release_below_the_level_in_force_stops_at_the_first_node_and_goes_bac
 }
 
 #[tokio::test(start_paused = true)]
-async fn whatever_is_wrong_with_the_new_release_the_way_back_is_open() {
+async fn rollback_works_after_any_failed_start() {
     for start in [Start::Crashes, Start::NeverReady, Start::HookFails, Start::SameRelease] {
         for at in 1..=3 {
             let mut world = World::new(3, 0);
@@ -146,7 +146,7 @@ async fn whatever_is_wrong_with_the_new_release_the_way_back_is_open() {
 }
 
 #[test]
-fn there_is_no_way_back_once_the_level_was_raised() {
+fn rollback_is_refused_after_level_raise() {
     let world = World::new(3, 0);
     let mut rollout = to_new();
     rollout.begin(NodeId(1), Some(&world.seen(1, world.nodes.get(&1).unwrap())));
@@ -161,7 +161,7 @@ fn there_is_no_way_back_once_the_level_was_raised() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn certificates_that_have_ended_keep_no_new_ones_from_anybody() {
+async fn expired_certificates_do_not_block_their_replacement() {
     let mut world = World::new(3, 0);
     for id in [1, 3] {
         world.change(id, |node| node.certificate_days = -1);
