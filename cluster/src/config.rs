@@ -42,7 +42,7 @@ mod tests {
     use tally::ids::NodeId;
 
     #[test]
-    fn every_profile_is_taken_and_restore_is_off() {
+    fn every_timer_profile_builds_config_without_leader_restore() {
         for timers in [Timers::FAST, Timers::LAN, Timers::WAN] {
             let settings = Settings { timers, ..Settings::new(NodeId(1), [1; 16], [2; 16]) };
             let config = config(&settings, true).unwrap();
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn timers_that_cannot_work_are_refused() {
+    fn config_rejects_election_timeout_below_three_heartbeats() {
         let timers = Timers { heartbeat_ms: 100, election_min_ms: 150, election_max_ms: 200 };
         let settings = Settings { timers, ..Settings::new(NodeId(1), [1; 16], [2; 16]) };
         assert!(matches!(config(&settings, true), Err(StartError::Settings(_))));

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_obstacle_counts_once() {
+    fn setting_an_obstacle_twice_reports_one_change() {
         let obstacles = Obstacles::default();
         assert!(!obstacles.has(Obstacle::Clock));
         assert_eq!(obstacles.set(Obstacle::Clock, true), (true, false));

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_majority_of_each_configuration_must_have_followed_in_the_term() {
+    async fn quorum_time_needs_same_term_majority_of_each_configuration() {
         let (followers, began) = (Followers::default(), runtime::now());
         let at = |ms| runtime::after(began, Duration::from_millis(ms));
         let three = [BTreeSet::from([1, 2, 3])];
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_not_answered_of_late_does_not_follow() {
+    async fn recent_followers_exclude_old_acknowledgements() {
         let (followers, began) = (Followers::default(), runtime::now());
         let millis = Duration::from_millis;
         followers.followed(2, 5, began);

@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_age_adds_what_the_leader_said() {
+    async fn follower_age_includes_leader_age() {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn neither_a_long_way_nor_a_slow_disk_makes_anybody_younger() {
+    async fn delayed_pulse_does_not_underestimate_age() {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         leader.acknowledged(runtime::now());
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_not_applied_yet_makes_nobody_younger() {
+    async fn unapplied_entries_do_not_reset_age() {
         let ((writer, leader), (learner, follower), echo) = (node(), node(), Echo::default());
         let beat = || {
             leader.acknowledged(runtime::now());
@@ -247,7 +247,7 @@ mod tests {
 
     /// A node that starts after the leader has lost its majority must not count from its own start.
     #[tokio::test(start_paused = true)]
-    async fn what_was_confirmed_before_the_start_makes_nobody_younger() {
+    async fn confirmation_before_node_start_leaves_age_unknown() {
         let ((_one, leader), echo) = (node(), Echo::default());
         pass(500).await;
         leader.acknowledged(runtime::now());
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_answers_of_an_earlier_start_count_for_nothing() {
+    async fn stamp_from_earlier_run_is_ignored() {
         let ((_one, leader), echo) = (node(), Echo::default());
         leader.acknowledged(runtime::now());
         let (_other, earlier) = node();

@@ -155,22 +155,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kept_frames_break_nothing() {
+    fn frame_corpus_replays_without_panic() {
         replay("cluster_frames", frames);
     }
 
     #[test]
-    fn kept_streams_break_nothing() {
+    fn stream_corpus_replays_without_panic() {
         replay("cluster_streams", streams);
     }
 
     #[test]
-    fn kept_headers_break_nothing() {
+    fn header_corpus_replays_without_panic() {
         replay("cluster_headers", headers);
     }
 
     #[test]
-    fn every_kind_of_frame_is_read() {
+    fn fuzzer_covers_every_frame_kind() {
         let mut known: Vec<u8> = READINGS.iter().map(|(kind, _)| kind.number()).collect();
         known.sort_unstable();
         let numbers: Vec<u8> = (1..=25).chain(30..=35).chain([40]).collect();

@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_of_each_configuration_is_needed() {
+    fn quorum_needs_majority_of_each_configuration() {
         let set = |numbers: &[u64]| numbers.iter().copied().collect::<BTreeSet<u64>>();
         let one = [set(&[1, 2, 3])];
         assert!(is_majority(&one, &set(&[1, 3])));
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_must_live() {
+    fn missing_for_quorum_counts_only_live_voters() {
         let check = |voters: &[u64], alive: &[u64]| {
             missing_for_quorum(&voters.iter().copied().collect(), &alive.iter().copied().collect())
         };
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn the_furthest_living_voter_follows() {
+    fn successor_is_live_voter_with_longest_log() {
         let voters = BTreeSet::from([1, 2, 3, 4]);
         let alive = BTreeSet::from([1, 2, 3, 9]);
         let matched =

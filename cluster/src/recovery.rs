@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_log_of_the_highest_term_is_best() {
+    fn plan_prefers_higher_term_over_longer_log() {
         let plan = plan(&[survivor(1, 5, (3, 90)), survivor(2, 5, (4, 80))]).unwrap();
         assert_eq!((plan.best, plan.kept.index, plan.committed.index), (Some(1), 80, 79));
         assert_eq!(plan.missing, BTreeSet::from([3, 4, 5]));
@@ -152,20 +152,20 @@ mod tests {
     }
 
     #[test]
-    fn half_of_an_even_number_lost_loses_nothing() {
+    fn losing_two_of_four_voters_loses_no_acknowledged_entry() {
         let plan = plan(&[survivor(1, 4, (3, 90)), survivor(2, 4, (3, 91))]).unwrap();
         assert!(!plan.majority_lives, "they cannot elect");
         assert!(!plan.acknowledged_may_be_lost, "but any three of four had one of them");
     }
 
     #[test]
-    fn a_majority_needs_no_recovery() {
+    fn surviving_majority_needs_no_recovery() {
         let plan = plan(&[survivor(1, 3, (3, 90)), survivor(2, 3, (3, 91))]).unwrap();
         assert!(plan.majority_lives && !plan.acknowledged_may_be_lost);
     }
 
     #[test]
-    fn a_survivor_with_a_fault_is_neither_best_nor_counted() {
+    fn faulty_survivor_is_neither_chosen_nor_counted() {
         let mut longest = survivor(1, 3, (9, 900));
         longest.faults.push("broken".to_owned());
         let plan = plan(&[longest, survivor(3, 3, (3, 91))]).unwrap();
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn states_without_logs_can_be_recovered_but_promise_nothing() {
+    fn recovery_from_state_without_log_reports_possible_loss() {
         let without_log = |node, last| SurvivorReport {
             faults: vec!["no log".to_owned()],
             state_only: true,
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_promises_nothing() {
+    fn recovery_from_edge_reports_possible_loss() {
         let mut edge = survivor(9, 3, (3, 91));
         edge.identity.edge = true;
         let plan = plan(&[edge]).unwrap();
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn members_read_back() {
+    fn first_membership_round_trips() {
         let known = KnownMembers::read(&first_membership(&[member(4), member(5)]).unwrap()).unwrap();
         assert_eq!(known.voters(), BTreeSet::from([4, 5]));
         assert_eq!(known.members[&4].id, NodeId(4));

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_a_process_spawned_stops_with_it() {
+    async fn spawned_tasks_pause_and_die_with_their_process() {
         let process = Process::new(7);
         let count = Arc::new(AtomicU64::new(0));
         let counter = Arc::clone(&count);
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn chance_follows_from_the_seed() {
+    fn random_numbers_depend_only_on_seed() {
         let draw = |seed| {
             let process = Process::new(seed);
             [process.draw(), process.draw(), process.draw()]

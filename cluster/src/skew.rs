@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_goes_no_further_than_most_clocks() {
+    fn reached_time_is_capped_by_majority_of_clocks() {
         let cases: [(&[u64], usize, Option<u64>); 6] = [
             (&[], 1, None),
             (&[], 3, None),
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn it_takes_a_majority_to_call_a_clock_wrong() {
+    fn clock_deviation_needs_majority_of_clocks() {
         let cases: [(&[i64], usize, Option<i64>); 9] = [
             (&[], 1, Some(0)),
             (&[], 3, None),

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_limit_is_a_part_or_bytes_whichever_is_smaller_and_clears_later() {
+    fn disk_level_uses_smaller_threshold_with_hysteresis() {
         let small = |free| Space { free_bytes: free, total_bytes: 1_000 };
         let large = |free| Space { free_bytes: free, total_bytes: 1 << 42 };
         let cases = [

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_next_profile_that_leaves_room_is_taken_and_the_heartbeat_stays() {
+    fn slow_responses_select_slower_profile_with_same_heartbeat() {
         let millis = Duration::from_millis;
         let with = |heartbeat_ms, profile| Timers { heartbeat_ms, ..profile };
         let cases = [

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_slept_does_not_blame_its_disk() {
+    fn process_pause_does_not_count_as_disk_stall() {
         let mut pauses = PauseTime::default();
         assert_eq!(pauses.correct(40, Duration::ZERO), 40);
         assert_eq!(pauses.correct(10_040, Duration::from_secs(10)), 40);
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hanging_disk_costs_more_the_longer_it_hangs() {
+    fn watchdog_escalates_with_stall_duration() {
         let cases = [
             (0, Step::Fine),
             (400, Step::Fine),

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_let_in_gives_its_share_back() {
+    fn dropped_reservation_releases_capacity() {
         let admission = Arc::new(Admission::default());
         let first = admission.enter(ITEMS_IN_FLIGHT_MAX, 10).unwrap();
         assert!(admission.enter(1, 1).is_none());
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn who_gives_way_enters_only_while_next_to_nothing_is_under_way() {
+    fn low_priority_request_is_admitted_only_when_almost_idle() {
         let admission = Arc::new(Admission::default());
         let idle = admission.enter_idle(1, 10).unwrap();
         let officers = admission.enter(IDLE_ITEMS_MAX, 10).unwrap();
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hanging_disk_closes_and_more_than_all_goes_alone() {
+    fn oversized_request_or_closed_admission_blocks_other_requests() {
         let admission = Arc::new(Admission::default());
         let alone = admission.enter(ITEMS_IN_FLIGHT_MAX.saturating_mul(2), 1).unwrap();
         assert!(admission.enter(1, 1).is_none());

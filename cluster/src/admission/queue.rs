@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_burst_is_borne_and_a_standing_queue_is_not() {
+    async fn codel_sheds_standing_queue_but_not_burst() {
         let (mut delay, begin) = (Delay::default(), runtime::now());
         for ms in (0..500).step_by(10) {
             assert!(!delay.note(later(begin, ms), LONG), "{ms}");
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn places_are_given_in_order_and_nobody_waits_beyond_a_deadline() {
+    async fn full_queue_waits_for_free_slot_until_deadline() {
         let queue = Queue::default();
         let deadline = later(runtime::now(), 1_000);
         let mut taken = Vec::new();

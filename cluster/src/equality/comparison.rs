@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_one_against_a_majority_differs() {
+    fn only_node_with_minority_hash_differs() {
         let voters = BTreeSet::from([1, 2, 3]);
         let comparison = compare(&voters, &tables(&[(1, &[(10, 5)]), (2, &[(10, 5)]), (3, &[(10, 6)])]));
         assert_eq!((comparison.agreed, comparison.split), (Some(10), None));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn two_voices_of_three_that_differ_are_a_split_until_the_third_speaks() {
+    fn two_differing_hashes_are_split_until_majority_agrees() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported = [(1, &[(10, 5), (20, 7)][..]), (2, &[(10, 6), (20, 7)][..])];
         let comparison = compare(&voters, &tables(&reported[..]));
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_vote_is_judged_but_not_counted() {
+    fn non_voter_hash_is_checked_but_not_counted() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported = [(1, &[(10, 5)][..]), (7, &[(10, 6)][..]), (8, &[(10, 6)][..])];
         assert_eq!(compare(&voters, &tables(&reported)), Comparison::default());
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_equal_again_is_let_go() {
+    fn later_matching_hash_clears_difference() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported =
             [(1, &[(10, 5), (20, 9)][..]), (2, &[(10, 5), (20, 9)][..]), (3, &[(10, 6), (20, 9)][..])];
@@ -113,7 +113,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nobody_of_a_majority_is_ever_judged(values in proptest::collection::vec(0_u128..3, 1..8)) {
+        fn node_differs_exactly_when_majority_has_another_hash(values in proptest::collection::vec(0_u128..3, 1..8)) {
             let voters: BTreeSet<u64> = (0..).take(values.len()).collect();
             let all: BTreeMap<u64, HashHistory> =
                 (0..).zip(&values).map(|(node, value)| (node, HashHistory::from([(1, *value)]))).collect();

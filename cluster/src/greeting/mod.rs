@@ -277,7 +277,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_slow_answer_says_less_about_a_clock() {
+    async fn slow_round_trip_reduces_provable_clock_offset() {
         let hello = |clock_ms| Hello { clock_ms, ..Hello::default() };
         let report = PeerReport::new(hello(5_100), 1_000, Duration::from_millis(200));
         assert_eq!((report.clock_offset_ms, report.clock_offset_at_least_ms()), (4_000, Some(3_900)));

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn an_hour_of_absence_is_seven_lines() {
+    async fn peer_down_for_an_hour_logs_seven_lines() {
         let (presence, member) = (Presence::default(), Member::default());
         assert!(!presence.missed(&member, None, "late") && !presence.answered(&member, None));
         let mut lines = 0;

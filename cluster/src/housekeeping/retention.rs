@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_from_before_the_start_count_too() {
+    fn retention_counts_entries_from_earlier_runs() {
         assert_eq!(sampled(7, 7, |_| 1), [(7, 0)]);
         let earlier = sampled(1_000, 11_000, |_| 100);
         assert_eq!((earlier.len(), earlier.last()), (128, Some(&(11_000, 1_000_000))));
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_further_behind_than_the_bytes_kept_is_surplus() {
+    fn entries_beyond_byte_limit_are_surplus() {
         let mut marks = Marks::new(6_400);
         for entry in 0..1_000_u64 {
             marks.note(100 + entry, entry * 10);

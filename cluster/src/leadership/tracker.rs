@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_leadership_after_the_first_one_seen_counts_once() {
+    fn leader_changes_count_once_per_new_term() {
         let leaderships = Leaderships::default();
         for (term, changes) in [(7, 0), (7, 0), (8, 1), (8, 1), (12, 2), (12, 2)] {
             leaderships.note(term, NodeId(term % 3), || LogTime(100));

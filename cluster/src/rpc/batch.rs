@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_follow_one_another_and_keep_to_the_limit() {
+    fn split_append_has_contiguous_parts_within_limit() {
         let limit = BatchLimit::default();
         limit.failed(APPEND_BYTES_MAX);
         let sizes = [20_000, 20_000, 5_000, 200_000, 100, 100];
@@ -150,14 +150,14 @@ mod tests {
     }
 
     #[test]
-    fn an_append_without_entries_stays_one() {
+    fn empty_append_is_not_split() {
         let parts = BatchLimit::default().split(request(&[]));
         assert_eq!(parts.len(), 1);
         assert_eq!(parts[0].prev_log_id, Some(raft_log_id(id(10))));
     }
 
     #[test]
-    fn answers_bring_the_limit_back_only_when_it_was_used() {
+    fn batch_limit_grows_only_after_fast_full_appends() {
         let limit = BatchLimit::default();
         limit.failed(300);
         assert_eq!(limit.bytes(), APPEND_BYTES_MAX);

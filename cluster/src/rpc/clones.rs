@@ -117,12 +117,12 @@ mod tests {
     }
 
     #[test]
-    fn the_headers_keep_their_bytes() {
+    fn run_headers_match_golden_bytes() {
         assert_eq!(format!("{:?}", headers(7)), r#"{"rakit-run": "7", "rakit-name": "node-2"}"#);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_clone_is_found_and_a_restart_is_none() {
+    async fn clone_is_detected_but_restart_is_not() {
         let runs = Runs::default();
         runs.answered(PEER, &headers(1), runtime::now());
         for _ in 0..3 {

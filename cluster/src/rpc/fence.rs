@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_in_this_term_must_be_there() {
+    fn peer_denying_entry_acknowledged_this_term_is_fenced() {
         let fence = Fence::default();
         assert_eq!(fence.denied(&peer(1), 3, 0), None);
         fence.acknowledged(&peer(1), 3, 10, 4);
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn another_leader_may_have_overwritten_what_was_not_committed() {
+    fn denying_uncommitted_entry_of_earlier_term_does_not_fence() {
         let fence = Fence::default();
         fence.acknowledged(&peer(1), 3, 10, 4);
         assert_eq!(fence.denied(&peer(1), 5, 7), None);

@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_heartbeat_that_was_given_up_counts_as_unanswered() {
+    fn dropped_heartbeat_counts_as_unanswered() {
         let heartbeats = Arc::new(Heartbeats::default());
         heartbeats.send().answered();
         drop(heartbeats.send());

@@ -209,7 +209,7 @@ mod tests {
     const CERTIFICATE: PeerIdentity = PeerIdentity { cluster: [1; 16], node: NodeId(5), edge: false };
 
     #[test]
-    fn an_envelope_survives_its_header() {
+    fn envelope_round_trips_through_header() {
         let envelope = SENDER.envelope(NodeId(3), [4; 16]);
         let header = envelope.to_header();
         assert_eq!(Envelope::from_header(&header), Ok(envelope));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_tells_the_epoch_that_follows() {
+    fn newest_epoch_keeps_highest_valid_header() {
         let newest = NewestEpoch::default();
         let said = |value: &'static str| {
             let mut headers = HeaderMap::new();
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_right_peer_is_served() {
+    fn identity_check_rejects_each_mismatch() {
         let good = SENDER.envelope(NodeId(3), [4; 16]);
         assert_eq!(MYSELF.check(&good, &CERTIFICATE, Some([6; 16])), Ok(()));
         assert_eq!(MYSELF.check(&good, &CERTIFICATE, None), Ok(()));

@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_commit_index_travels_with_entries_only_while_writes_stream() {
+    async fn commit_index_is_piggybacked_only_while_writes_stream() {
         assert_eq!(appends_sent(Duration::from_millis(30)).await, 200);
         assert_eq!(appends_sent(Duration::from_millis(1)).await, 116);
     }

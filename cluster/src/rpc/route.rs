@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_server_finds_every_route_by_the_path_that_a_client_sends() {
+    fn every_route_round_trips_through_its_path() {
         for route in Route::ALL {
             assert_eq!(Route::of_path(http::Uri::from_static(route.uri()).path()), Some(route));
         }

@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pieces_fit_the_link() {
+    fn chunk_size_adapts_to_link_speed() {
         for (bytes_per_ms, expected) in [(25, 16), (250, 64), (125_000, 1_024)] {
             let mut bytes = CHUNK_BYTES_MIN;
             for _ in 0..20 {

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_transfer_is_paced_and_holds_the_log_for_half_an_hour() {
+    async fn paced_transfer_holds_log_until_catch_up_or_timeout() {
         let transfers = Arc::new(Transfers::default());
         assert_eq!(transfers.held(1_000), None);
         let began = runtime::now();
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_hold_follows_new_snapshots_unless_its_receiver_makes_progress() {
+    async fn log_hold_follows_new_snapshots_unless_receiver_makes_progress() {
         let transfers = Arc::new(Transfers::default());
         let held_after_offer = async |index| {
             drop(transfers.begin(NodeId(4), index).await);
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_transfer_at_a_time() {
+    async fn second_transfer_waits_for_the_first() {
         let transfers = Arc::new(Transfers::default());
         let first = transfers.begin(NodeId(4), 1).await.unwrap();
         let second = transfers.begin(NodeId(5), 1);

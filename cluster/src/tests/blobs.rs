@@ -145,7 +145,7 @@ async fn name(node: &Cluster<MemoryEngine>, number: u64, id: AttachmentId) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_attachment_is_on_a_majority_before_it_is_named() {
+async fn attachment_reaches_majority_before_form_references_it() {
     let mut world = World::of(3).await;
     let follower = world.node(world.follower().await);
     let leader = world.node(world.leader().await);
@@ -204,7 +204,7 @@ async fn an_attachment_is_on_a_majority_before_it_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_an_upload_is_not_answered_as_kept() {
+async fn upload_without_majority_fails_as_not_held() {
     let world = World::of(3).await;
     let node = world.node(1);
     world.kill(2).await;
@@ -217,7 +217,7 @@ async fn without_a_majority_an_upload_is_not_answered_as_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_missing_or_damaged_comes_from_the_others() {
+async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     let world = World::of(3).await;
     found(&world.node(1)).await;
     let away = world.follower().await;
@@ -264,7 +264,7 @@ async fn what_is_missing_or_damaged_comes_from_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_attachments_are_counted_and_stop_no_membership_change() {
+async fn lost_attachments_are_counted_without_blocking_membership_changes() {
     let mut world = World::of(3).await;
     found(&world.node(1)).await;
     let leader = world.node(world.leader().await);
@@ -301,7 +301,7 @@ async fn lost_attachments_are_counted_and_stop_no_membership_change() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_flush_of_a_photo_stops_the_node() {
+async fn failed_attachment_flush_stops_node() {
     let world = World::of(1).await;
     let node = world.node(1);
     found(&node).await;
@@ -312,7 +312,7 @@ async fn a_failed_flush_of_a_photo_stops_the_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_no_form_names_goes_after_48_hours_of_log_time() {
+async fn unreferenced_attachment_is_removed_after_48_hours() {
     let world = World::of(1).await;
     let node = world.node(1);
     found(&node).await;

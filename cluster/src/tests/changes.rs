@@ -219,11 +219,11 @@ async fn at_every_step(victim: Victim) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_dies_at_every_step_of_a_change() {
+async fn change_survives_leader_power_loss_at_every_step() {
     at_every_step(Victim::Leader).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_newcomer_dies_at_every_step_of_a_change() {
+async fn change_survives_new_member_power_loss_at_every_step() {
     at_every_step(Victim::Newcomer).await;
 }

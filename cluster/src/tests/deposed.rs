@@ -28,7 +28,7 @@ async fn committed(node: &Cluster<MemoryEngine>) -> Option<store::LogId> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_deposed_leader_commits_nothing_with_the_index_of_its_successor() {
+async fn follower_ignores_commit_index_of_later_term() {
     let disks = [(1, MemoryDisk::new())].into();
     let world = World::empty(disks);
     let follower = world.start(settings(1)).await;

@@ -60,7 +60,7 @@ fn differing(node: &Cluster<store::MemoryEngine>) -> Vec<NodeId> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_planted_wrong_row_sets_that_node_apart_and_no_other() {
+async fn tampered_row_quarantines_only_that_node() {
     let (world, wrong) = tampered(settings).await;
     point(&world).await;
     until("it knows", || world.node(wrong).quarantine().is_some()).await;
@@ -89,7 +89,7 @@ async fn a_planted_wrong_row_sets_that_node_apart_and_no_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_differs_hands_over() {
+async fn diverged_leader_transfers_leadership() {
     let (world, wrong) = tampered(settings).await;
     world.node(wrong).transfer(Some(NodeId(wrong))).await.unwrap();
     assert_eq!(world.leader().await, wrong);
@@ -101,7 +101,7 @@ async fn a_leader_that_differs_hands_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_scrubber_finds_a_wrong_row_that_nobody_reads() {
+async fn scrubber_detects_tampered_row_without_reads() {
     let scrub = Scrub { interval: Duration::from_millis(50), ..Scrub::default() };
     let (world, wrong) = tampered(|id| Settings { scrub, ..settings(id) }).await;
     until("the scrubber found it", || world.node(wrong).quarantine().is_some()).await;

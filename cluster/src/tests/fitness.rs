@@ -22,7 +22,7 @@ impl Clock for Ahead {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_clock_is_wrong_hands_over_and_stays_away() {
+async fn leader_with_wrong_clock_stops_leading_until_corrected() {
     let world = World::of(3).await;
     let id = world.follower().await;
     let clock = Arc::new(Ahead::default());
@@ -56,7 +56,7 @@ async fn a_leader_whose_clock_is_wrong_hands_over_and_stays_away() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn log_time_does_not_follow_a_clock_that_jumps() {
+async fn log_time_ignores_leader_clock_jump() {
     const HOURS_7_MS: u64 = 7 * 60 * 60 * 1000;
     let world = World::of(3).await;
     let id = world.follower().await;
@@ -77,7 +77,7 @@ async fn log_time_does_not_follow_a_clock_that_jumps() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_drained_leads_when_nobody_else_does() {
+async fn drained_node_leads_when_no_other_can() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     for id in (1..=3).filter(|id| *id != leader) {
@@ -89,7 +89,7 @@ async fn who_is_drained_leads_when_nobody_else_does() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_peer_that_went_back_in_time_is_fenced_and_ends() {
+async fn peer_restored_from_old_copy_is_fenced_and_stops() {
     let mut world = World::of(3).await;
     world.agree().await;
     let id = world.follower().await;
@@ -114,7 +114,7 @@ async fn a_peer_that_went_back_in_time_is_fenced_and_ends() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_takes_or_is_asked_for_a_level_it_does_not_know() {
+async fn unsupported_level_is_refused_in_raise_and_snapshot() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     let refused = node.raise_level(LEVEL_NEWEST.saturating_add(1)).await.unwrap_err();
@@ -136,7 +136,7 @@ async fn nobody_takes_or_is_asked_for_a_level_it_does_not_know() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_release_below_the_level_in_force_never_votes() {
+async fn release_below_active_level_is_never_promoted() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
@@ -161,7 +161,7 @@ async fn a_release_below_the_level_in_force_never_votes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn to_promote_who_votes_already_changes_nothing_whatever_it_runs() {
+async fn promoting_existing_voter_succeeds_even_when_offline() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let gone = world.follower().await;
@@ -171,7 +171,7 @@ async fn to_promote_who_votes_already_changes_nothing_whatever_it_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_state_cannot_be_flushed_hands_over_and_catches_up_later() {
+async fn leader_with_stalled_state_flush_transfers_leadership() {
     let mut world = World::of(3).await;
     let id = world.follower().await;
     world.kill(id).await;

@@ -44,7 +44,7 @@ async fn call_as(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_members_as_the_membership_knows_them_are_listened_to() {
+async fn peer_request_with_wrong_identity_is_refused() {
     let world = World::of(3).await;
     world.agree().await;
     let honest = LocalIdentity {
@@ -84,7 +84,7 @@ async fn only_members_as_the_membership_knows_them_are_listened_to() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wiped_node_cannot_come_back_under_its_number() {
+async fn wiped_node_cannot_rejoin_with_same_id() {
     let mut world = World::of(3).await;
     world.agree().await;
     let wiped = world.follower().await;
@@ -104,7 +104,7 @@ async fn a_wiped_node_cannot_come_back_under_its_number() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_whose_history_was_abandoned_ends_whoever_of_both_calls() {
+async fn newer_epoch_is_learned_from_voter_request_or_refusal() {
     let world = World::of(3).await;
     world.agree().await;
     let later = LocalIdentity {

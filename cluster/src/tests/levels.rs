@@ -13,7 +13,7 @@ use crate::{Cluster, OperateError};
 const LOG_BYTES: usize = 16 * 1024 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_level_waits_for_a_member_that_is_silent() {
+async fn level_raise_is_refused_while_member_is_offline() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
@@ -43,7 +43,7 @@ fn has_noted(node: &Cluster<MemoryEngine>) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_log_holds_what_is_above_the_level_in_force() {
+async fn command_above_active_level_never_enters_log() {
     let world = World::of(3).await;
     let command = Command::NoteStart { node: NodeId(1), release: "later".into() };
     let started = Item { request: None, command };

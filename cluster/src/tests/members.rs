@@ -19,7 +19,7 @@ use crate::types::{raft_log_id, raft_vote};
 use crate::{Member, MemberRole, OperateError, Role, Settings};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_is_handed_over_with_writes_under_way() {
+async fn leadership_transfer_fails_no_concurrent_write() {
     let world = World::of(3).await;
     let mut key = 1_000;
     for _ in 0..3 {
@@ -42,7 +42,7 @@ async fn leadership_is_handed_over_with_writes_under_way() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_planned_stop_hands_over_first() {
+async fn graceful_shutdown_transfers_leadership() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let node = world.node(leader);
@@ -57,7 +57,7 @@ async fn a_planned_stop_hands_over_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_planned_stop_flushes_what_would_take_long_to_apply_again() {
+async fn graceful_shutdown_flushes_large_unflushed_state() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     while node.machine().bytes_since_flush() <= REPLAYED_BYTES_MAX {
@@ -71,7 +71,7 @@ async fn a_planned_stop_flushes_what_would_take_long_to_apply_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_is_added_promoted_and_removed() {
+async fn member_can_be_added_promoted_and_removed() {
     let mut world = World::of(3).await;
     let follower = world.node(world.follower().await);
     let id = follower.allocate_node().await.unwrap().0;
@@ -98,7 +98,7 @@ async fn a_member_is_added_promoted_and_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_whose_majority_does_not_live_is_refused() {
+async fn change_without_live_majority_is_refused() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
@@ -123,7 +123,7 @@ async fn a_change_whose_majority_does_not_live_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edge_follows_reads_and_does_nothing_else() {
+async fn edge_serves_reads_but_cannot_vote_or_write() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let id = leader.allocate_node().await.unwrap().0;
@@ -141,7 +141,7 @@ async fn an_edge_follows_reads_and_does_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn numbers_that_are_wrong_are_refused_and_change_nothing() {
+async fn change_with_invalid_node_id_is_refused() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let others: Vec<NodeId> = (1..=3).filter(|id| *id != leader).map(NodeId).collect();
@@ -167,7 +167,7 @@ async fn numbers_that_are_wrong_are_refused_and_change_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_goes_hands_over_first() {
+async fn removed_or_replaced_leader_transfers_leadership_first() {
     let mut world = World::of(4).await;
     let leader = world.leader().await;
     let term = world.node(leader).status().term;
@@ -196,7 +196,7 @@ async fn a_leader_that_goes_hands_over_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_goes_to_who_answers() {
+async fn leadership_transfer_picks_responsive_voter() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
@@ -215,7 +215,7 @@ async fn leadership_goes_to_who_answers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_builds_on_the_one_that_came_first() {
+async fn change_planned_on_outdated_membership_is_refused() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let old = world.follower().await;
@@ -239,7 +239,7 @@ async fn a_change_builds_on_the_one_that_came_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_changes_members_only_after_it_has_committed_an_entry() {
+async fn membership_change_waits_for_commit_in_current_term() {
     let world = World::of(3).await;
     world.agree().await;
     let (leader, next) = (world.node(world.leader().await), world.node(world.follower().await));
@@ -265,7 +265,7 @@ async fn a_leader_changes_members_only_after_it_has_committed_an_entry() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_successor_is_gone_can_lead_again() {
+async fn leader_is_reelected_after_transfer_to_dead_successor() {
     let world = World::of(3).await;
     world.agree().await;
     let leader = world.node(world.leader().await);
@@ -285,7 +285,7 @@ async fn a_leader_whose_successor_is_gone_can_lead_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_may_not_stand_steps_down_when_its_successor_is_gone() {
+async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
     let world = World::of(3).await;
     world.agree().await;
     let (leader, successor) = (world.node(world.leader().await), world.follower().await);
@@ -316,7 +316,7 @@ async fn removing_one_voter_passes_through_a_joint_configuration() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restarted_follower_refuses_votes_during_the_lease_of_its_leader() {
+async fn restarted_follower_refuses_votes_during_leader_lease() {
     let world = World::of(3).await;
     world.agree().await;
     let (leader, follower) = (world.leader().await, world.follower().await);

@@ -56,7 +56,7 @@ async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_transfer_survives_a_change_of_leader() {
+async fn snapshot_transfer_survives_leader_change() {
     let world = World::of(3).await;
     let [sender, receiver, successor] = slow_transfer(&world).await;
     sender.transfer(Some(successor.settings().node)).await.unwrap();
@@ -68,7 +68,7 @@ async fn a_snapshot_transfer_survives_a_change_of_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_leader_sends_its_snapshot_when_the_sender_dies() {
+async fn next_leader_sends_snapshot_when_sender_dies() {
     let world = World::of(3).await;
     let [sender, receiver, successor] = slow_transfer(&world).await;
     let id = sender.settings().node.0;
@@ -82,7 +82,7 @@ async fn the_next_leader_sends_its_snapshot_when_the_sender_dies() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_flush_of_a_received_snapshot_stops_the_node() {
+async fn failed_flush_of_received_snapshot_stops_node() {
     let world = World::of(3).await;
     let (settings, _) = leave_behind(&world).await;
     world.disk(settings.node.0).fail_next_file_sync("staging/");
@@ -92,7 +92,7 @@ async fn a_failed_flush_of_a_received_snapshot_stops_the_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_behind_the_purged_log_gets_a_snapshot() {
+async fn node_behind_purged_log_receives_snapshot() {
     let world = World::of(3).await;
     let (settings, behind) = leave_behind(&world).await;
     let back = world.start(settings).await;
@@ -104,7 +104,7 @@ async fn a_node_behind_the_purged_log_gets_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_is_never_purged_beyond_what_is_on_disk() {
+async fn log_is_never_purged_beyond_persisted_state() {
     let world = World::of(1).await;
     let node = world.node(1);
     for _ in 0..40 {

@@ -16,7 +16,7 @@ fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clients_wait_while_a_majority_is_full_and_the_rest_goes_on() {
+async fn full_majority_refuses_client_writes_but_not_system_writes() {
     let world = World::of(3).await;
     let submit = |id: u64| {
         let (node, item) = (world.node(id), world.item());
@@ -49,7 +49,7 @@ async fn clients_wait_while_a_majority_is_full_and_the_rest_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_full_disk_after_another_refuses_nobody() {
+async fn alternating_full_disks_refuse_no_write() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let [mut full, mut free] = [leader % 3 + 1, (leader + 1) % 3 + 1];
@@ -69,7 +69,7 @@ async fn one_full_disk_after_another_refuses_nobody() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_without_room_takes_no_entries_of_clients_and_catches_up() {
+async fn full_follower_refuses_client_entries_until_space_is_freed() {
     let world = World::of(3).await;
     let full = world.follower().await;
     fill(&world, full, 1);

@@ -90,12 +90,12 @@ async fn all_of_it<D: Disk>(disk: impl Fn() -> (Guard, D) + Send + Sync + 'stati
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_memory_engine_is_what_openraft_needs() {
+async fn memory_engine_passes_openraft_storage_suite() {
     all_of_it(|| (None, MemoryDisk::new())).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rocksdb_is_what_openraft_needs() {
+async fn rocksdb_passes_openraft_storage_suite() {
     all_of_it(|| {
         let directory = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(directory.path());

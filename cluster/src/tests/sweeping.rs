@@ -23,7 +23,7 @@ fn open(number: u8, lifetime_ms: u64) -> Item {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sessions_that_are_over_leave_the_state_and_others_stay() {
+async fn sweeper_removes_only_expired_sessions() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let account = AccountDefinition {

@@ -13,7 +13,7 @@ use crate::timers::Timers;
 use crate::{Cluster, ProposeError, ReadError, ReadMode, Settings, runtime};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_node_takes_writes_and_all_agree() {
+async fn writes_through_every_node_converge() {
     let world = World::of(3).await;
     for id in [1, 2, 3, 1, 2, 3] {
         let answer = write(&world.node(id), world.item()).await;
@@ -25,7 +25,7 @@ async fn every_node_takes_writes_and_all_agree() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_key_has_one_effect_also_after_the_leader_died() {
+async fn request_key_is_idempotent_across_failover() {
     let world = World::of(3).await;
     let first = write(&world.node(1), item_with_key(77)).await;
     for id in [1, 2, 3] {
@@ -41,12 +41,12 @@ async fn the_same_key_has_one_effect_also_after_the_leader_died() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_under_way_survive_the_leader() {
+async fn in_flight_writes_survive_leader_failure() {
     survive_the_leader(World::of(3).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_in_the_stream_survive_the_leader() {
+async fn streamed_writes_survive_leader_failure() {
     survive_the_leader(at_newest_level().await).await;
 }
 
@@ -62,7 +62,7 @@ async fn at_newest_level() -> World<MemoryDisk> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn concurrent_writes_share_flushes_and_each_gets_its_own_answer() {
+async fn concurrent_writes_share_flushes_without_mixing_answers() {
     let world = at_newest_level().await;
     let (leader, follower) = (world.node(world.leader().await), world.node(world.follower().await));
     let before = leader.log().statistics().fsyncs;
@@ -98,7 +98,7 @@ async fn survive_the_leader(world: World<MemoryDisk>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_linearizable_read_anywhere_sees_every_earlier_write() {
+async fn linearizable_read_on_any_node_sees_earlier_writes() {
     let world = World::of(3).await;
     for round in 0..20_u64 {
         let writer = world.node(round % 3 + 1);
@@ -117,7 +117,7 @@ async fn a_linearizable_read_anywhere_sees_every_earlier_write() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_reads_and_writes_say_so() {
+async fn fresh_reads_and_writes_fail_without_majority() {
     let world = World::of(3).await;
     let node = world.node(1);
     until("a heartbeat was answered", || node.leader_age_ms() >= 0).await;
@@ -136,7 +136,7 @@ async fn without_a_majority_reads_and_writes_say_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn peers_further_away_than_the_next_heartbeat_keep_everybody_young() {
+async fn leader_age_is_refreshed_when_latency_exceeds_heartbeat_interval() {
     let far = |id| Settings {
         timers: Timers { heartbeat_ms: 40, election_min_ms: 800, election_max_ms: 1_200 },
         ..settings(id)
@@ -171,7 +171,7 @@ async fn batches_are_split_and_answered_in_order_through_a_follower() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_item_that_never_fits_is_told_apart() {
+async fn oversized_item_fails_without_affecting_others() {
     let world = World::of(1).await;
     let account = AccountDefinition {
         username: "besar".into(),
@@ -188,7 +188,7 @@ async fn an_item_that_never_fits_is_told_apart() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_that_was_away_catches_up() {
+async fn restarted_follower_catches_up() {
     let world = World::of(3).await;
     let away = world.follower().await;
     let settings = world.node(away).settings().clone();
@@ -209,7 +209,7 @@ async fn a_follower_that_was_away_catches_up() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rocksdb_clusters_lose_nothing_over_a_restart_of_all() {
+async fn rocksdb_cluster_keeps_writes_across_full_restart() {
     let directories: Vec<_> = (0..3).map(|_| tempfile::tempdir().unwrap()).collect();
     let disks: BTreeMap<u64, RocksDisk> =
         (1_u64..).zip(&directories).map(|(id, directory)| (id, RocksDisk::new(directory.path()))).collect();

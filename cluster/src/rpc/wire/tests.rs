@@ -58,7 +58,7 @@ fn a_found() -> blobs::PartResponse {
 }
 
 #[test]
-fn frames_about_attachments_come_back_as_they_went() {
+fn attachment_frames_round_trip() {
     let names = vec![AttachmentId([1; 32]), AttachmentId([2; 32])];
     let hold = blobs::encode_hold_request(LogTime(9), &names);
     assert_eq!(blobs::decode_hold_request(hold), Ok((LogTime(9), names.clone())));
@@ -82,7 +82,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn frames_are_what_they_were() {
+fn frames_match_golden_bytes() {
     let vote = vote::VoteFrame { vote: a_vote(), last_log_id: Some(id(6, 5)), transfer: true };
     assert_eq!(hex(&vote::encode_request(&vote)), GOLDEN_VOTE);
     let append = Append {
@@ -114,7 +114,7 @@ fn frames_are_what_they_were() {
 }
 
 #[test]
-fn what_nodes_tell_about_themselves_is_what_it_was() {
+fn hello_and_fenced_frames_match_golden_bytes() {
     let hello = query::Hello {
         release: "1.0".into(),
         levels: tally::Levels { oldest: 1, newest: 2 },
@@ -131,7 +131,7 @@ fn what_nodes_tell_about_themselves_is_what_it_was() {
 }
 
 #[test]
-fn all_kinds_come_back_as_they_went() {
+fn raft_and_membership_frames_round_trip() {
     let request = vote::VoteFrame { vote: a_vote(), last_log_id: None, transfer: false };
     assert_eq!(vote::decode_request(vote::encode_request(&request)), Ok(request));
     let response = VoteResponse { vote: a_vote(), vote_granted: true, last_log_id: Some(id(1, 2)) };
@@ -195,7 +195,7 @@ fn all_kinds_come_back_as_they_went() {
 }
 
 #[test]
-fn forwarded_items_arrive_unstamped_and_answers_in_place() {
+fn forward_frames_clear_stamp_and_keep_result_order() {
     let items = vec![Item { request: None, command: Command::AllocateNode }; 2];
     let header = Header { principal: Principal::Operator, node: NodeId(8), proposed_at: LogTime(99) };
     let mut proposal = Proposal { header, items: items.clone() };
@@ -216,7 +216,7 @@ fn forwarded_items_arrive_unstamped_and_answers_in_place() {
 }
 
 #[test]
-fn broken_frames_are_refused_for_what_is_wrong() {
+fn corrupt_frames_fail_with_specific_error() {
     let good = query::encode_read_index_response(Some(1));
     let change = |place: usize, value: u8| {
         let mut bytes = good.to_vec();
@@ -234,7 +234,7 @@ fn broken_frames_are_refused_for_what_is_wrong() {
 }
 
 #[test]
-fn points_and_sums_come_back_as_they_went() {
+fn points_and_sums_frames_round_trip() {
     let reported = points::Points {
         quarantined: true,
         points: vec![store::HashPoint { index: 7, hash: 5 }, store::HashPoint { index: 9, hash: u128::MAX }],
@@ -258,7 +258,7 @@ fn points_and_sums_come_back_as_they_went() {
 }
 
 #[test]
-fn a_gap_in_entries_is_refused() {
+fn append_with_index_gap_is_refused() {
     let blank = |index| RaftEntry { log_id: id(7, index), payload: openraft::EntryPayload::Blank };
     let decoded = |previous: Option<u64>, indexes: [u64; 2]| {
         let request = AppendEntriesRequest {
@@ -277,7 +277,7 @@ fn a_gap_in_entries_is_refused() {
 }
 
 #[test]
-fn frames_are_cut_out_of_a_stream_wherever_it_breaks() {
+fn stream_split_at_any_byte_yields_same_frames() {
     let one = query::encode_read_index_response(Some(1));
     let two = query::encode_hello_request();
     let stream = [one.as_ref(), two.as_ref()].concat();
@@ -334,12 +334,12 @@ fn read_everything(body: &[u8]) {
 
 proptest! {
     #[test]
-    fn no_bytes_make_reading_panic(body in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn decoders_never_panic_on_random_bytes(body in proptest::collection::vec(any::<u8>(), 0..200)) {
         read_everything(&body);
     }
 
     #[test]
-    fn no_damage_to_a_good_frame_makes_reading_panic(place in 0_usize..400, value: u8) {
+    fn decoders_never_panic_on_corrupted_membership(place in 0_usize..400, value: u8) {
         let mut membership = membership::encode(&a_membership()).to_vec();
         if let Some(byte) = membership.get_mut(place) {
             *byte = value;
