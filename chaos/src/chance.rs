@@ -25,9 +25,9 @@ impl Chance {
         self.next().checked_rem(bound).unwrap_or(0)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// A number from `low` to `high`, both included. `low` must not exceed `high`.
     pub(crate) fn between(&mut self, low: u64, high: u64) -> u64 {
-        low.saturating_add(self.below(high.saturating_sub(low).saturating_add(1)))
+        low + self.below(high - low + 1)
     }
 
     /// True with a probability of `times` percent.
@@ -43,7 +43,7 @@ impl Chance {
 
     /// A random index into a list of `length` items.
     pub(crate) fn place(&mut self, length: usize) -> usize {
-        usize::try_from(self.below(u64::try_from(length).unwrap_or(u64::MAX))).unwrap_or(0)
+        usize::try_from(self.below(length as u64)).unwrap_or(0)
     }
 
     /// True with a probability of one half.
@@ -58,14 +58,14 @@ impl Chance {
         while text.len() < length {
             let drawn = self.next().to_be_bytes();
             let letter = |byte: u8| LETTERS.get(usize::from(byte % 64)).copied().map_or('-', char::from);
-            text.extend(drawn.map(letter).into_iter().take(length.saturating_sub(text.len())));
+            text.extend(drawn.map(letter).into_iter().take(length - text.len()));
         }
         text
     }
 
     pub(crate) fn shuffle<T>(&mut self, list: &mut [T]) {
         for last in (1..list.len()).rev() {
-            list.swap(last, self.place(last.saturating_add(1)));
+            list.swap(last, self.place(last + 1));
         }
     }
 }

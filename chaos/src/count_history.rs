@@ -59,10 +59,9 @@ impl Sums {
         self
     }
 
-    /// Replaces one form by another in the totals.
+    /// Replaces a form by a later one in the totals.
     fn shift(&mut self, before: &Row, after: &Row) {
-        let is = |row: &Row| u64::from(row.revision > 0);
-        self.reported = self.reported.saturating_sub(is(before)).saturating_add(is(after));
+        self.reported += u64::from(before.revision == 0 && after.revision > 0);
         let options = before.votes.len().max(after.votes.len());
         if self.votes.len() < options {
             self.votes.resize(options, 0);

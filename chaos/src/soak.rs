@@ -10,7 +10,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::live::percentile;
 use crate::live::storm::Scenario;
+use crate::report::percent_available;
 
 /// Parameters of a soak.
 #[derive(Clone, Debug)]
@@ -54,10 +56,6 @@ fn number(value: &Value, key: &str) -> u64 {
     value.get(key).and_then(Value::as_u64).unwrap_or_default()
 }
 
-fn add(sum: &mut u64, more: u64) {
-    *sum = sum.saturating_add(more);
-}
-
 fn list<'v>(value: &'v Value, key: &str) -> impl Iterator<Item = &'v Value> {
     value.get(key).and_then(Value::as_array).into_iter().flatten()
 }
@@ -65,12 +63,12 @@ fn list<'v>(value: &'v Value, key: &str) -> impl Iterator<Item = &'v Value> {
 impl Total {
     /// Adds a live run's exit code and summary.
     fn add(&mut self, code: i32, summary: &Value) {
-        add(&mut self.runs, 1);
-        add(self.by_code.entry(code).or_default(), 1);
-        add(&mut self.took_us, number(summary, "took_us"));
-        add(&mut self.missing_us, number(summary, "missing_us"));
-        add(&mut self.operations, number(summary, "operations"));
-        add(&mut self.unknown, number(summary, "unknown"));
+        self.runs += 1;
+        *self.by_code.entry(code).or_default() += 1;
+        self.took_us += number(summary, "took_us");
+        self.missing_us += number(summary, "missing_us");
+        self.operations += number(summary, "operations");
+        self.unknown += number(summary, "unknown");
         for waits in list(summary, "waits") {
             let fault = waits.get("fault").and_then(Value::as_str).unwrap_or_default();
             let all = self.waits.entry(fault.to_owned()).or_default();
@@ -84,22 +82,20 @@ impl Total {
                 Some(false) => broken,
                 None => open,
             };
-            add(counted, 1);
+            *counted += 1;
         }
     }
 
     /// Share of the time outside gaps of more than 100 ms, in percent with three decimals.
     pub fn availability_percent(&self) -> String {
-        let there = u128::from(self.took_us.saturating_sub(self.missing_us));
-        let share = there.saturating_mul(100_000).checked_div(u128::from(self.took_us)).unwrap_or(100_000);
-        format!("{}.{:03}", share.div_euclid(1_000), share.rem_euclid(1_000))
+        percent_available(self.took_us, self.missing_us)
     }
 
     /// Formats the totals for a terminal.
     pub fn to_text(&self) -> String {
         let codes: Vec<String> =
             self.by_code.iter().map(|(code, runs)| format!("{runs} with code {code}")).collect();
-        let minutes = self.took_us.div_euclid(60_000_000);
+        let minutes = self.took_us / 60_000_000;
         let mut lines = vec![format!(
             "{} runs ({}), {minutes} min of load, {} operations, {} with an unknown outcome; writes answered {} % of the time",
             self.runs,
@@ -109,13 +105,8 @@ impl Total {
             self.availability_percent()
         )];
         for (fault, waits) in &self.waits {
-            let mut sorted = waits.clone();
-            sorted.sort_unstable();
-            let at = |percent: usize| {
-                let place = sorted.len().saturating_mul(percent).div_ceil(100).saturating_sub(1);
-                sorted.get(place).copied().unwrap_or_default()
-            };
-            let (times, median, high, worst) = (sorted.len(), at(50), at(99), at(100));
+            let (times, [median, high, worst]) =
+                (waits.len(), [50, 99, 100].map(|percent| percentile(waits, percent)));
             lines.push(format!(
                 "  {fault:48} {times:5}x  wait median {median} ms, 99 % {high}, worst {worst}"
             ));

@@ -42,7 +42,7 @@ impl Report {
             })
             .collect();
         let available = self.findings.iter().filter(|finding| finding.available).count();
-        let missing = self.findings.len().saturating_sub(available);
+        let missing = self.findings.len() - available;
         lines.push(format!("{available} available, {missing} missing\n"));
         lines.concat()
     }

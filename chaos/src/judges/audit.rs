@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Complaint;
+use super::{Complaint, sum_reported};
 
 /// The content of a line, without its index.
 #[derive(Clone, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
@@ -106,7 +106,7 @@ pub fn begins_with(whole: &[Line], read: &[Line]) -> Option<Complaint> {
 /// Checks that the sightings of `name` add up to between `least` and `most`. They are equal if no node failed.
 pub fn sightings(name: &str, (least, most): (u64, u64), lines: &[Line]) -> Option<Complaint> {
     let about = lines.iter().filter(|line| line.said.subject == name);
-    let told = about.fold(0, |sum: u64, line| sum.saturating_add(line.count));
+    let told = sum_reported(about.map(|line| line.count));
     (told < least || told > most)
         .then(|| format!("{name} was seen {least} to {most} times, but the audit log counts {told}"))
 }
@@ -127,8 +127,8 @@ mod tests {
 
     /// An action that runs from `10 * number` to 5 later.
     fn act(number: u64, event: &str, subject: &str) -> Act {
-        let called_us = number.saturating_mul(10);
-        Act { said: said(event, subject), called_us, ended_us: Some(called_us.saturating_add(5)) }
+        let called_us = number * 10;
+        Act { said: said(event, subject), called_us, ended_us: Some(called_us + 5) }
     }
 
     fn line(index: u64, event: &str, subject: &str) -> Line {

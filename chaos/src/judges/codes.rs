@@ -30,7 +30,7 @@ pub struct Codes(BTreeMap<u64, Code>);
 impl Codes {
     /// Records a new code and returns its number.
     pub fn issued(&mut self) -> u64 {
-        let number = u64::try_from(self.0.len()).unwrap_or(u64::MAX);
+        let number = self.0.len() as u64;
         self.0.insert(number, Code::default());
         number
     }

@@ -4,8 +4,8 @@
 //! Invariant: a client is judged only by the events it received. After a reconnect the last event may repeat with the
 //! same numbers, because it carries the state, not a change.
 
-use super::Complaint;
 use super::pages::Pages;
+use super::{Complaint, sum_reported};
 use crate::count_history::{CountHistory, Sums};
 
 /// The numbers of an event.
@@ -28,8 +28,8 @@ pub struct EventNumbers {
 impl EventNumbers {
     fn adds_up(&self) -> bool {
         let [valid, invalid, all] = self.sums;
-        let votes = self.votes.iter().fold(0, |sum: u64, votes| sum.saturating_add(*votes));
-        votes == valid && valid.saturating_add(invalid) == all && self.reported <= self.stations
+        let votes = sum_reported(self.votes.iter().copied());
+        votes == valid && valid.checked_add(invalid) == Some(all) && self.reported <= self.stations
     }
 }
 
@@ -95,7 +95,7 @@ impl Stream {
                 return (Some(format!("event {id} says {sums:?}, the log makes {should:?}")), met);
             }
             let Some(shown) = pages.shown(region, said.version) else { continue };
-            met = met.saturating_add(1);
+            met += 1;
             let event = (said.index, said.reported, said.stations, &said.votes);
             let page = (shown.index, shown.reported, shown.stations, &shown.votes);
             if event != page || !said.sums.iter().eq(shown.sums.iter().take(said.sums.len())) {

@@ -54,7 +54,7 @@ impl Feed {
                 });
             }
             let newest = self.revisions.entry(*station).or_default();
-            if newest.saturating_add(1) != *revision {
+            if newest.checked_add(1) != Some(*revision) {
                 complaint.get_or_insert_with(|| {
                     format!("station {station}: revision {revision} comes after {newest}, at index {index}")
                 });

@@ -14,8 +14,7 @@ impl Levels {
         let now = (level, log_time_ms);
         let first = *self.0.entry(index).or_insert(now);
         let before = self.0.range(..index).next_back().map(|(_, seen)| *seen).unwrap_or_default();
-        let after =
-            self.0.range(index.saturating_add(1)..).next().map_or((u32::MAX, u64::MAX), |(_, seen)| *seen);
+        let after = self.0.range(index..).nth(1).map_or((u32::MAX, u64::MAX), |(_, seen)| *seen);
         let ordered =
             before.0 <= level && before.1 <= log_time_ms && level <= after.0 && log_time_ms <= after.1;
         (first != now || !ordered).then(|| {

@@ -117,11 +117,11 @@ impl Events {
             if is_return && let Some(slot) = returns.get_mut(operation) {
                 *slot = place;
             }
-            let (before, after) = (place.saturating_sub(1), place.saturating_add(1));
+            let (before, after) = (place - 1, place + 1);
             list.push(Event { operation, is_return, before, after });
         }
         let end = list.len();
-        list.push(Event { before: end.saturating_sub(1), after: end, ..nothing });
+        list.push(Event { before: end - 1, after: end, ..nothing });
         Self { list, returns }
     }
 
@@ -164,7 +164,7 @@ impl Events {
 
 /// A hash of an operation. The sum of these hashes identifies a set of operations.
 fn token(operation: usize) -> u128 {
-    let number = u64::try_from(operation).unwrap_or(u64::MAX);
+    let number = operation as u64;
     let mut chance = crate::chance::Chance::new(number ^ 0x5851_f42d_4c95_7f2d);
     (u128::from(chance.next()) << 64) | u128::from(chance.next())
 }
@@ -192,7 +192,7 @@ pub fn check(operations: &[Operation], steps_max: u64) -> Linearizability {
                 Some(next) => {
                     path.push((place, state));
                     (state, set) = (next, next_set);
-                    done = done.saturating_add(usize::from(known(operation)));
+                    done += usize::from(known(operation));
                     events.lift(place, operation);
                     place = events.first();
                 }
@@ -213,7 +213,7 @@ pub fn check(operations: &[Operation], steps_max: u64) -> Linearizability {
         let Some((call, before)) = path.pop() else { return Linearizability::Violated(blocked) };
         let Some(event) = events.at(call) else { return Linearizability::Violated(blocked) };
         (state, set) = (before, set ^ token(event.operation));
-        done = done.saturating_sub(usize::from(known(event.operation)));
+        done -= usize::from(known(event.operation));
         events.unlift(call, event.operation);
         place = event.after;
     }

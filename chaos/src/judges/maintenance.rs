@@ -24,8 +24,7 @@ pub enum RequestFailure {
 pub fn tally(missed: &[RequestFailure]) -> BTreeMap<&RequestFailure, usize> {
     let mut tally = BTreeMap::new();
     for missed in missed {
-        let count: &mut usize = tally.entry(missed).or_default();
-        *count = count.saturating_add(1);
+        *tally.entry(missed).or_default() += 1;
     }
     tally
 }

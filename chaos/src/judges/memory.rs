@@ -8,7 +8,7 @@ pub const RESIDENT_KIB_MAX: u64 = 768 * 1024;
 
 /// Checks one sample of a node's resident memory.
 pub fn judge(node: u64, resident_kib: u64) -> Option<Complaint> {
-    let mib = |kib: u64| kib.div_euclid(1024);
+    let mib = |kib: u64| kib / 1024;
     (resident_kib > RESIDENT_KIB_MAX).then(|| {
         format!("node {node} holds {} MiB, must be at most {}", mib(resident_kib), mib(RESIDENT_KIB_MAX))
     })

@@ -47,6 +47,11 @@ pub mod words;
 /// A violation found by a judge, in one line.
 pub type Complaint = String;
 
+/// Adds up numbers that a node reported. Absurd ones must lead to a violation, not to an overflow.
+pub(crate) fn sum_reported(numbers: impl IntoIterator<Item = u64>) -> u64 {
+    numbers.into_iter().fold(0, u64::saturating_add)
+}
+
 /// Each judge's module name and the property it checks.
 pub const ALL: [(&str, &str); 29] = [
     ("linearizability", "P3: writes and linearizable reads of a station are linearizable"),

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Complaint;
+use super::{Complaint, sum_reported};
 
 /// The numbers that an answer shows for a region.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -26,11 +26,9 @@ pub struct PageNumbers {
 impl PageNumbers {
     /// Whether the child rows add up to the totals.
     fn adds_up(&self) -> bool {
-        let below = |column: usize| {
-            let votes = self.below.iter().filter_map(|part| part.get(column));
-            votes.fold(0, |sum: u64, votes| sum.saturating_add(*votes))
-        };
-        let all = self.votes.iter().fold(0, |sum: u64, votes| sum.saturating_add(*votes));
+        let below =
+            |column: usize| sum_reported(self.below.iter().filter_map(|part| part.get(column)).copied());
+        let all = sum_reported(self.votes.iter().copied());
         let columns = self.votes.iter().copied().chain([all]);
         columns.enumerate().all(|(column, votes)| votes == below(column))
     }
@@ -80,7 +78,7 @@ mod tests {
     use super::*;
 
     fn shown(votes: u64) -> PageNumbers {
-        let below = vec![vec![votes, 1, votes.saturating_add(1)], vec![0, 2, 2]];
+        let below = vec![vec![votes, 1, votes + 1], vec![0, 2, 2]];
         PageNumbers { index: 9, reported: 2, stations: 3, votes: vec![votes, 3], sums: vec![votes], below }
     }
 

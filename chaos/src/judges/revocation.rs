@@ -37,7 +37,7 @@ pub struct Tokens(BTreeMap<u64, State>);
 impl Tokens {
     /// Records a new session and returns the number of its token.
     pub fn opened(&mut self) -> u64 {
-        let number = u64::try_from(self.0.len()).unwrap_or(u64::MAX);
+        let number = self.0.len() as u64;
         self.0.insert(number, State::Open);
         number
     }
@@ -61,10 +61,7 @@ impl Tokens {
     pub fn outlives(&self, token: u64, node: u64, after_us: u64) -> Option<Complaint> {
         let late = after_us > DEATH_US_MAX && self.0.get(&token) == Some(&State::Closed);
         late.then(|| {
-            format!(
-                "node {node} takes token {token} {} ms after the end of its session",
-                after_us.div_euclid(1_000)
-            )
+            format!("node {node} takes token {token} {} ms after the end of its session", after_us / 1_000)
         })
     }
 

@@ -63,8 +63,8 @@ impl Survivor {
         }
         let before = self.ages.insert((address.to_owned(), index), (age_ms, ended_ms));
         let (before_ms, since_ms) = before.filter(|(before_ms, _)| *before_ms >= 0 && age_ms >= 0)?;
-        let passed_ms = milliseconds(called_ms).saturating_sub(milliseconds(since_ms));
-        let least_ms = before_ms.saturating_add(passed_ms).saturating_sub(GRAIN_MS);
+        let passed_ms = milliseconds(called_ms) - milliseconds(since_ms);
+        let least_ms = before_ms.saturating_add(passed_ms - GRAIN_MS);
         (age_ms < least_ms).then(|| {
             format!(
                 "{address} was {before_ms} ms old, and {passed_ms} ms later says {age_ms} ms at one index"
@@ -79,7 +79,7 @@ mod tests {
 
     fn answer(index: u64, age_ms: i64, called_ms: u64) -> Answer {
         let (status, index, age_ms) = (Some(200), Some(index), Some(age_ms));
-        Answer { status, index, age_ms, called_ms, ended_ms: called_ms.saturating_add(10) }
+        Answer { status, index, age_ms, called_ms, ended_ms: called_ms + 10 }
     }
 
     #[test]

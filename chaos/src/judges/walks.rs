@@ -28,7 +28,7 @@ impl Walk {
     /// Checks a page of at most `limit` codes and its `next` cursor.
     pub fn page(&mut self, limit: u64, codes: &[String], next: Option<&str>) -> Option<Complaint> {
         let mut complaint = None;
-        let count = u64::try_from(codes.len()).unwrap_or(u64::MAX);
+        let count = codes.len() as u64;
         if count > limit {
             complaint = Some(format!("{limit} were asked for, {count} came"));
         }

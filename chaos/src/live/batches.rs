@@ -89,7 +89,7 @@ async fn send(
 }
 
 fn draw(record: &Record, name: &str, (first, count): (u64, u64), chance: &mut Chance) -> Vec<Form> {
-    let mut stations: Vec<u64> = (first..first.saturating_add(count)).collect();
+    let mut stations: Vec<u64> = (first..first + count).collect();
     chance.shuffle(&mut stations);
     stations.truncate(usize::try_from(chance.between(FORMS.0, FORMS.1)).unwrap_or(usize::MAX));
     let form = |station: u64, seen: u32| Form::new(record, name, station, seen);

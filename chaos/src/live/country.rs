@@ -41,8 +41,8 @@ const NAMES: [(&str, &str); 15] = [
 
 /// Code of a station, counted from 0.
 pub(super) fn station(number: u64) -> String {
-    let village = usize::try_from(number).ok().and_then(|number| VILLAGES.get(number.checked_rem(6)?));
-    let place = number.checked_div(6).unwrap_or(0).saturating_add(1);
+    let village = usize::try_from(number).ok().and_then(|number| VILLAGES.get(number % 6));
+    let place = number / 6 + 1;
     format!("{}{place:03}", village.map_or("", |(code, _)| code))
 }
 
@@ -93,8 +93,7 @@ pub(super) fn regions(stations: u64) -> RegionsBody {
 
 /// Votes of the form of a number, in ballot order.
 pub(super) fn votes(number: u64) -> [u64; 3] {
-    let digit = |over: u64| number.checked_div(over).and_then(|rest| rest.checked_rem(VOTES)).unwrap_or(0);
-    [digit(1), digit(VOTES), digit(VOTES.saturating_mul(VOTES))]
+    [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
 }
 
 /// Votes of a form as it came from a node, in ballot order.
@@ -127,7 +126,7 @@ pub(super) fn body(number: u64) -> Result<TallyBody, Trouble> {
     let form = form::of_votes(votes(number).map(small), 0);
     let mut body: TallyBody = serde_json::from_value(form::body(&form)).map_err(harness)?;
     if let Some(ballots) = &mut body.form.ballots {
-        ballots.returned = small(number.div_euclid(TRIPLES).rem_euclid(RETURNED));
+        ballots.returned = small(number / TRIPLES % RETURNED);
         ballots.unused = ballots.unused.saturating_sub(ballots.returned);
     }
     Ok(body)

@@ -51,8 +51,8 @@ impl PowerDisk {
         let (mut taken, mut part) = (0_u64, FILL_BYTES);
         while part >= FILL_BYTES_MIN {
             match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), taken, part) {
-                Ok(()) => taken = taken.saturating_add(part),
-                Err(rustix::io::Errno::NOSPC) => part = part.div_euclid(2),
+                Ok(()) => taken += part,
+                Err(rustix::io::Errno::NOSPC) => part /= 2,
                 Err(error) => return Err(error.to_string()),
             }
         }

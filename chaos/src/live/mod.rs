@@ -39,6 +39,7 @@ mod window;
 
 pub use nemesis::Fault;
 pub use plant::Plant;
+pub(crate) use window::percentile;
 
 /// Why a run failed.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -53,7 +53,7 @@ pub(super) async fn contend(
             batches::write(client, record, &name, (first, OWN), &mut chance).await?;
             continue;
         }
-        let own = first.saturating_add(chance.below(OWN));
+        let own = first + chance.below(OWN);
         let station = if chance.percent(25) { chance.below(RACED) } else { own };
         let seen = record.revision(station);
         // Sometimes use a stale revision.
@@ -74,7 +74,7 @@ pub(super) async fn write_steadily(
 ) -> Result<(), Trouble> {
     let offset = chance.below(OWN);
     while !stop.get() {
-        let station = first_own(officer).saturating_add(offset.saturating_add(chance.below(stations)) % OWN);
+        let station = first_own(officer) + (offset + chance.below(stations)) % OWN;
         let seen = record.revision(station);
         if let Some(error) =
             write(client, record, format!("officer {officer}"), (station, seen), tries).await?
@@ -93,7 +93,7 @@ pub(super) async fn write_steadily(
 
 /// The first of an officer's own stations.
 pub(super) const fn first_own(officer: u64) -> u64 {
-    RACED.saturating_add(officer.saturating_mul(OWN))
+    RACED + officer * OWN
 }
 
 /// Sends one form and records its outcome. Returns the last error if the form was not accepted.

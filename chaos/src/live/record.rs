@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use tally::units::micros;
 use tokio::time::Instant;
 
 use crate::judges::acknowledged::{WriteId, WriteRecord};
@@ -94,13 +95,13 @@ impl Record {
 
     /// Microseconds since the start of the run.
     pub(super) fn now_us(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX)
+        micros(self.began.elapsed())
     }
 
     /// A form that was never used; its number is the value that is written.
     pub(super) fn next_form(&self) -> u64 {
         let mut inner = self.inner.borrow_mut();
-        inner.forms = inner.forms.saturating_add(1);
+        inner.forms += 1;
         inner.forms
     }
 
@@ -130,7 +131,7 @@ impl Record {
     /// Records the failed attempts of a write that then succeeded.
     pub(super) fn retried(&self, attempts: u32) {
         let mut inner = self.inner.borrow_mut();
-        inner.retries = inner.retries.saturating_add(u64::from(attempts));
+        inner.retries += u64::from(attempts);
     }
 
     /// The sum of those attempts.
@@ -158,7 +159,7 @@ impl Record {
                 inner.acknowledged.insert(place, WriteRecord { value, index });
                 inner.by_time.wrote(now, index);
                 inner.sent.accepted.insert(value, place);
-                inner.writes = inner.writes.saturating_add(1);
+                inner.writes += 1;
                 inner.last_write_us = now;
                 (linearizability::WriteResult::Accepted(revision), OperationOutcome::Done, revision, index)
             }
@@ -223,8 +224,8 @@ impl Record {
     pub(super) fn refused(&self, name: &str, known: bool) {
         let mut inner = self.inner.borrow_mut();
         let (least, most) = inner.refused.entry(name.to_owned()).or_default();
-        *least = least.saturating_add(u64::from(known));
-        *most = most.saturating_add(1);
+        *least += u64::from(known);
+        *most += 1;
     }
 
     /// Minimum and maximum number of failed sign-ins, by user name.
@@ -258,8 +259,7 @@ impl Record {
     /// Counts one check by `judge` and keeps its complaint, if any.
     pub(super) fn judged(&self, judge: &'static str, complaint: Option<String>) {
         let mut inner = self.inner.borrow_mut();
-        let checks = inner.checks.entry(judge).or_default();
-        *checks = checks.saturating_add(1);
+        *inner.checks.entry(judge).or_default() += 1;
         let complaints = inner.complaints.entry(judge).or_default();
         complaints.extend(complaint);
         complaints.truncate(COMPLAINTS_MAX);

@@ -76,7 +76,7 @@ impl Stage<'_> {
         let clients = self.fleet.spread(&self.officers, OFFICERS, self.guests);
         let (record, stop) = (self.record, &Cell::new(false));
         let writers = (0_u64..).zip(&clients).map(|(officer, client)| async move {
-            let chance = Chance::of(seed, officer.saturating_add(1));
+            let chance = Chance::of(seed, officer + 1);
             let tries = match load {
                 Load::Contended => return officers::contend(client, record, officer, chance, stop).await,
                 Load::Steady | Load::Paced | Load::Narrow | Load::Abandoned => officers::PATIENCE,

@@ -9,6 +9,7 @@ use api_contract::client::{Transport, TransportError};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
+use tally::units::millis;
 use tokio::time::Instant;
 
 use super::{Trouble, harness};
@@ -136,7 +137,7 @@ impl Transport for HttpTransport {
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+        millis(self.began.elapsed())
     }
 
     fn random(&self) -> u64 {

@@ -131,7 +131,7 @@ fn take_message(buffer: &mut Vec<u8>) -> Option<Message> {
     const END: &[u8] = b"\n\n";
     loop {
         let end = buffer.windows(END.len()).position(|window| window == END)?;
-        let block: Vec<u8> = buffer.drain(..end.saturating_add(END.len())).collect();
+        let block: Vec<u8> = buffer.drain(..end + END.len()).collect();
         let message = message(&String::from_utf8_lossy(&block));
         if message.is_some() {
             return message;

@@ -59,10 +59,10 @@ impl<'r> Window<'r> {
 }
 
 /// The nearest-rank percentile; the default value for an empty list.
-pub(super) fn percentile<T: Copy + Default + Ord>(values: &[T], percent: usize) -> T {
+pub(crate) fn percentile<T: Copy + Default + Ord>(values: &[T], percent: usize) -> T {
     let mut sorted = values.to_vec();
     sorted.sort_unstable();
-    let rank = sorted.len().saturating_mul(percent).div_ceil(100).saturating_sub(1);
+    let rank = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
     sorted.get(rank).copied().unwrap_or_default()
 }
 

@@ -108,15 +108,20 @@ impl Availability {
 
     /// Time in gaps of more than 100 ms.
     pub fn missing_us(&self) -> u64 {
-        self.gaps.iter().map(Gap::length_us).fold(0, u64::saturating_add)
+        self.gaps.iter().map(Gap::length_us).sum()
     }
 
     /// Share of the run outside these gaps, in percent with three decimals.
     pub fn percent(&self) -> String {
-        let there = u128::from(self.took_us.saturating_sub(self.missing_us()));
-        let share = there.saturating_mul(100_000).checked_div(u128::from(self.took_us)).unwrap_or(100_000);
-        format!("{}.{:03}", share.div_euclid(1_000), share.rem_euclid(1_000))
+        percent_available(self.took_us, self.missing_us())
     }
+}
+
+/// Share of `took_us` that is not missing, in percent with three decimals.
+pub(crate) fn percent_available(took_us: u64, missing_us: u64) -> String {
+    let available = u128::from(took_us.saturating_sub(missing_us));
+    let share = (available * 100_000).checked_div(u128::from(took_us)).unwrap_or(100_000);
+    format!("{}.{:03}", share / 1_000, share % 1_000)
 }
 
 #[cfg(test)]

@@ -47,11 +47,12 @@ pub(super) struct Drawing {
     pub(super) width: u64,
 }
 
+/// The length of the run in microseconds, at least 1.
 struct Scale(u64);
 
 impl Scale {
     fn x(&self, at_us: u64) -> u64 {
-        at_us.min(self.0).saturating_mul(WIDTH).checked_div(self.0).unwrap_or(0).saturating_add(LEFT)
+        LEFT + at_us.min(self.0) * WIDTH / self.0
     }
 
     fn width(&self, from_us: u64, to_us: u64) -> u64 {
@@ -59,28 +60,28 @@ impl Scale {
     }
 
     fn column(&self, at_us: u64) -> usize {
-        let column = at_us.min(self.0).saturating_mul(COLUMNS).checked_div(self.0).unwrap_or(0);
-        usize::try_from(column.min(COLUMNS.saturating_sub(1))).unwrap_or(0)
+        let column = at_us.min(self.0) * COLUMNS / self.0;
+        usize::try_from(column.min(COLUMNS - 1)).unwrap_or(0)
     }
 }
 
 impl Drawing {
     pub(super) fn of(story: &RunReport) -> Self {
         let scale = Scale(story.took_us.max(1));
-        let mut drawing = Self { width: WIDTH.saturating_add(LEFT).saturating_add(20), ..Self::default() };
+        let mut drawing = Self { width: WIDTH + LEFT + 20, ..Self::default() };
         let mut y = 8;
         for (place, name) in story.nodes.iter().enumerate() {
             drawing.node(story, &scale, (place, name), y);
-            y = y.saturating_add(LANE);
+            y += LANE;
         }
-        y = y.saturating_add(10);
+        y += 10;
         drawing.rate(story, &scale, y);
-        y = y.saturating_add(TALL).saturating_add(14);
+        y += TALL + 14;
         drawing.latency(story, &scale, y);
-        y = y.saturating_add(TALL);
+        y += TALL;
         drawing.gaps(story, &scale, y);
-        drawing.seconds(story.took_us, &scale, y.saturating_add(16));
-        drawing.height = y.saturating_add(28);
+        drawing.seconds(story.took_us, &scale, y + 16);
+        drawing.height = y + 28;
         drawing
     }
 
@@ -89,7 +90,7 @@ impl Drawing {
     }
 
     fn node(&mut self, story: &RunReport, scale: &Scale, (place, name): (usize, &String), y: u64) {
-        self.label(LEFT.saturating_sub(8), y.saturating_add(15), "name", name.clone());
+        self.label(LEFT - 8, y + 15, "name", name.clone());
         for stretch in story.stretches.iter().filter(|stretch| stretch.node == place) {
             let class = match stretch.role {
                 Role::Leader => "leader",
@@ -101,9 +102,8 @@ impl Drawing {
         }
         for strike in story.strikes.iter().filter(|strike| strike.nodes.contains(&place)) {
             let (x, width) = (scale.x(strike.from_us), scale.width(strike.from_us, strike.to_us));
-            let title = format!("{} at {} ms", strike.name, strike.from_us.div_euclid(1_000));
-            let bar =
-                Bar { x, y: y.saturating_add(13), width: width.max(3), height: 9, class: "fault", title };
+            let title = format!("{} at {} ms", strike.name, strike.from_us / 1_000);
+            let bar = Bar { x, y: y + 13, width: width.max(3), height: 9, class: "fault", title };
             self.bars.push(bar);
         }
     }
@@ -124,17 +124,15 @@ impl Drawing {
 
     fn rate(&mut self, story: &RunReport, scale: &Scale, y: u64) {
         let columns = Self::columns(story, scale);
-        let most = columns.iter().map(Vec::len).max().unwrap_or(0).max(1);
-        let most_rate = u64::try_from(most).unwrap_or(0).saturating_mul(COLUMNS).saturating_mul(1_000_000);
-        let most_rate = most_rate.checked_div(scale.0).unwrap_or(0);
-        self.label(LEFT.saturating_sub(8), y.saturating_add(12), "name", "answered".to_owned());
-        self.label(LEFT.saturating_sub(8), y.saturating_add(27), "unit", format!("top {most_rate}/s"));
+        let most = columns.iter().map(Vec::len).max().unwrap_or(0).max(1) as u64;
+        let most_rate = most * COLUMNS * 1_000_000 / scale.0;
+        self.label(LEFT - 8, y + 12, "name", "answered".to_owned());
+        self.label(LEFT - 8, y + 27, "unit", format!("top {most_rate}/s"));
         for (place, column) in (0_u64..).zip(&columns) {
-            let share = u64::try_from(column.len()).unwrap_or(0).saturating_mul(TALL);
-            let height = share.checked_div(u64::try_from(most).unwrap_or(1)).unwrap_or(0);
+            let height = column.len() as u64 * TALL / most;
             if height > 0 {
-                let x = place.saturating_mul(WIDTH).div_euclid(COLUMNS).saturating_add(LEFT);
-                let top = y.saturating_add(TALL.saturating_sub(height));
+                let x = place * WIDTH / COLUMNS + LEFT;
+                let top = y + TALL - height;
                 self.bars.push(Bar { x, y: top, width: 2, height, class: "rate", title: String::new() });
             }
         }
@@ -142,18 +140,18 @@ impl Drawing {
 
     /// Draws latency on a log scale: each tenth of the height doubles it, starting at 1 ms.
     fn latency(&mut self, story: &RunReport, scale: &Scale, y: u64) {
-        self.label(LEFT.saturating_sub(8), y.saturating_add(12), "name", "latency".to_owned());
+        self.label(LEFT - 8, y + 12, "name", "latency".to_owned());
         for (exponent, text) in [(0, "1 ms"), (4, "16 ms"), (7, "128 ms"), (10, "1 s")] {
-            let line = y.saturating_add(TALL).saturating_sub(u64::saturating_mul(exponent, 9));
-            self.label(LEFT.saturating_sub(8), line, "unit", text.to_owned());
+            let line = y + TALL - exponent * 9;
+            self.label(LEFT - 8, line, "unit", text.to_owned());
         }
         let columns = Self::columns(story, scale);
         for (class, percent) in [("middle", 50), ("worst", 100)] {
             let points = (0_u64..).zip(&columns).filter_map(|(place, column)| {
-                let rank = column.len().saturating_mul(percent).div_ceil(100).checked_sub(1)?;
+                let rank = (column.len() * percent).div_ceil(100).checked_sub(1)?;
                 let height = height_of(*column.get(rank)?);
-                let x = place.saturating_mul(WIDTH).div_euclid(COLUMNS).saturating_add(LEFT);
-                Some(format!("{x},{}", y.saturating_add(TALL).saturating_sub(height)))
+                let x = place * WIDTH / COLUMNS + LEFT;
+                Some(format!("{x},{}", y + TALL - height))
             });
             let points: Vec<String> = points.collect();
             self.lines.push((class, points.join(" ")));
@@ -164,34 +162,33 @@ impl Drawing {
         let mut gaps = story.availability().gaps;
         for gap in &gaps {
             let (x, width) = (scale.x(gap.from_us), scale.width(gap.from_us, gap.to_us).max(2));
-            let title = format!("no write answered for {} ms", gap.length_us().div_euclid(1_000));
-            self.bars.push(Bar { x, y: 4, width, height: bottom.saturating_sub(4), class: "gap", title });
+            let title = format!("no write answered for {} ms", gap.length_us() / 1_000);
+            self.bars.push(Bar { x, y: 4, width, height: bottom - 4, class: "gap", title });
         }
         gaps.sort_unstable_by_key(|gap| std::cmp::Reverse(gap.length_us()));
         for gap in gaps.iter().take(LABELS_MAX) {
-            let text = gap.length_us().div_euclid(1_000).to_string();
-            self.label(scale.x(gap.from_us), bottom.saturating_sub(2), "length", text);
+            let text = (gap.length_us() / 1_000).to_string();
+            self.label(scale.x(gap.from_us), bottom - 2, "length", text);
         }
     }
 
     fn seconds(&mut self, took_us: u64, scale: &Scale, y: u64) {
-        let step = took_us.div_euclid(10_000_000).max(1);
-        let last = took_us.div_euclid(1_000_000);
+        let step = (took_us / 10_000_000).max(1);
+        let last = took_us / 1_000_000;
         let mut second = 0;
         while second <= last {
-            self.label(scale.x(second.saturating_mul(1_000_000)), y, "second", format!("{second} s"));
-            second = second.saturating_add(step);
+            self.label(scale.x(second * 1_000_000), y, "second", format!("{second} s"));
+            second += step;
         }
     }
 }
 
-/// Nine units for each doubling above one millisecond.
+/// Nine units for each doubling above one millisecond, up to the height of the lane.
 fn height_of(latency_us: u64) -> u64 {
-    let thousandths = latency_us.saturating_mul(1_000).div_euclid(1_000).max(1_000);
-    let whole = u64::from(thousandths.div_euclid(1_000).max(1).ilog2());
-    let floor = 1_000_u64.saturating_mul(1_u64.checked_shl(u32::try_from(whole).unwrap_or(0)).unwrap_or(1));
-    let part = thousandths.saturating_sub(floor).saturating_mul(9).checked_div(floor).unwrap_or(0);
-    whole.saturating_mul(9).saturating_add(part.min(8)).min(TALL)
+    let latency_us = latency_us.clamp(1_000, 1_024_000);
+    let doublings = (latency_us / 1_000).ilog2();
+    let floor_us = 1_000_u64 << doublings;
+    u64::from(doublings) * 9 + (latency_us - floor_us) * 9 / floor_us
 }
 
 #[cfg(test)]

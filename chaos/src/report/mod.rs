@@ -12,6 +12,7 @@ use std::path::Path;
 
 use serde::Serialize;
 
+pub(crate) use availability::percent_available;
 pub use availability::{Availability, Gap};
 
 /// A node's observed role.
@@ -184,7 +185,7 @@ impl RunReport {
             self.operations.len(),
             self.strikes.len(),
             availability.percent(),
-            availability.longest_us().div_euclid(1_000)
+            availability.longest_us() / 1_000
         )];
         lines.extend(self.waits.iter().map(|waits| {
             let must = waits.must_ms.map_or_else(String::new, |must_ms| format!(", must {must_ms}"));
@@ -232,7 +233,7 @@ impl RunReport {
         let summary = Summary {
             kept: self.kept(),
             availability_percent: availability.percent(),
-            longest_gap_ms: availability.longest_us().div_euclid(1_000),
+            longest_gap_ms: availability.longest_us() / 1_000,
             missing_us: availability.missing_us(),
             operations: self.operations.len(),
             unknown: self
@@ -295,7 +296,7 @@ mod tests {
             kind: "write",
             object: "3101011001001".to_owned(),
             called_us,
-            ended_us: called_us.saturating_add(2_000),
+            ended_us: called_us + 2_000,
             ended,
             revision: 1,
             index: 9,

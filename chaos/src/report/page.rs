@@ -43,9 +43,9 @@ fn figures(story: &RunReport) -> Vec<(String, String)> {
         story.operations.iter().filter(|operation| operation.ended == ended).count()
     };
     let mut figures = vec![
-        ("took".to_owned(), format!("{} s", story.took_us.div_euclid(1_000_000))),
+        ("took".to_owned(), format!("{} s", story.took_us / 1_000_000)),
         ("writes were answered".to_owned(), format!("{} % of the time", availability.percent())),
-        ("longest wait".to_owned(), format!("{} ms", availability.longest_us().div_euclid(1_000))),
+        ("longest wait".to_owned(), format!("{} ms", availability.longest_us() / 1_000)),
         ("waits over 100 ms".to_owned(), availability.gaps.len().to_string()),
         ("operations done".to_owned(), ended(OperationOutcome::Done).to_string()),
         ("refused".to_owned(), ended(OperationOutcome::Refused).to_string()),

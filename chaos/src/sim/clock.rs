@@ -31,6 +31,6 @@ impl WallClock {
 
 impl Clock for WallClock {
     fn now(&self) -> LogTime {
-        LogTime(BEGIN_MS.saturating_add(now_ms()).saturating_add_signed(self.0.load(Ordering::Relaxed)))
+        LogTime((BEGIN_MS + now_ms()).saturating_add_signed(self.0.load(Ordering::Relaxed)))
     }
 }

@@ -95,7 +95,7 @@ fn one(arguments: &Arguments, mut plan: Plan, print: &mut dyn FnMut(&str)) -> u8
     let mut number = 0_usize;
     plan.steps.retain(|_| {
         let kept = !arguments.without.contains(&number);
-        number = number.saturating_add(1);
+        number += 1;
         kept
     });
     let complaints = Complaints::default();
@@ -134,7 +134,7 @@ fn plants(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
         let first = arguments.seed;
         let noticed = child.first_noticed(plant.judge(), (first, PLANT_SEEDS_MAX), arguments.jobs);
         if let Some((seed, judges)) = noticed {
-            let runs = seed.saturating_sub(first).saturating_add(1);
+            let runs = seed - first + 1;
             print(&format!("{} | {} | {judges} | {seed} | {runs}", plant.name(), plant.judge()));
         } else {
             print(&format!("{} | {} | NOT NOTICED | - | {PLANT_SEEDS_MAX}", plant.name(), plant.judge()));

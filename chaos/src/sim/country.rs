@@ -49,13 +49,13 @@ pub(super) const OFFICER: Principal = sample::ADMIN;
 
 /// A staff member, counted from 1, with a separate account and session.
 pub(super) fn person(number: u64) -> Principal {
-    sample::signed_in(u8::try_from(number.saturating_add(1)).unwrap_or(u8::MAX))
+    sample::signed_in(u8::try_from(number + 1).unwrap_or(u8::MAX))
 }
 
 /// The station of that number.
 pub(super) fn station(number: u64) -> Option<StationCode> {
-    let village = VILLAGES.get(usize::try_from(number.checked_rem(3)?).ok()?)?;
-    StationCode::new(village.checked_mul(1_000)?.checked_add(number)?.checked_add(1)?)
+    let village = VILLAGES.get(usize::try_from(number % 3).ok()?)?;
+    StationCode::new(village * 1_000 + number + 1)
 }
 
 /// All regions, the nation among them.
@@ -91,14 +91,15 @@ pub(super) fn founding() -> Vec<(Principal, Command)> {
     commands.into_iter().chain(country.sign_in()).chain(contest).map(principal).collect()
 }
 
+/// Votes of the form of a number, in ballot order.
+fn votes(number: u64) -> [u64; 3] {
+    [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
+}
+
 /// The form of a number.
 fn form(number: u64) -> Form {
-    let digit = |power: u64| {
-        let digit = number.checked_div(power).unwrap_or_default().checked_rem(VOTES).unwrap_or_default();
-        u32::try_from(digit).unwrap_or_default()
-    };
-    let votes = vec![digit(1), digit(VOTES), digit(VOTES.saturating_mul(VOTES))];
-    let total = votes.iter().fold(0_u32, |sum, votes| sum.saturating_add(*votes));
+    let votes = votes(number).map(|votes| u32::try_from(votes).unwrap_or_default()).to_vec();
+    let total: u32 = votes.iter().sum();
     let all = People { male: total, female: 0, total };
     let none = People::default();
     Form {
@@ -115,12 +116,8 @@ fn form(number: u64) -> Form {
 
 /// The number of a form that no rule holds. It is unique for each `serial` below 80,000.
 pub(super) fn calm_number(serial: u64) -> u64 {
-    let digit = |over: u64, bound: u64, least: u64| {
-        let digit = serial.checked_div(over).and_then(|rest| rest.checked_rem(bound));
-        digit.unwrap_or_default().saturating_add(least)
-    };
-    let votes = [digit(1, 50, 60), digit(50, 40, 40), digit(2_000, 40, 10)];
-    votes.into_iter().rev().fold(0, |number: u64, votes| number.saturating_mul(VOTES).saturating_add(votes))
+    let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
+    votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
 /// The form for such a number: its voters match the register, and turnout is below 100 %.
@@ -128,7 +125,7 @@ pub(super) fn calm_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);
     let used = form.total.unwrap_or_default();
-    let received = REGISTERED.saturating_add(REGISTERED.div_ceil(50));
+    let received = REGISTERED + REGISTERED.div_ceil(50);
     let ballots = Ballots { received, used, returned: 0, unused: received.saturating_sub(used) };
     Form { registered: people(REGISTERED), ballots: Some(ballots), ..form }
 }
@@ -147,11 +144,6 @@ pub(super) fn calm_submission(at: u64, seen: u32, (number, reason): (u64, bool))
 
 /// Whether replacing `old` by `new` is a large change (R27).
 pub(super) fn is_large_change(old: u64, new: u64) -> bool {
-    let votes = |number: u64| {
-        [1, VOTES, VOTES.saturating_mul(VOTES)].map(|power| {
-            number.checked_div(power).and_then(|rest| rest.checked_rem(VOTES)).unwrap_or_default()
-        })
-    };
     steps::is_large_change(votes(old), votes(new))
 }
 

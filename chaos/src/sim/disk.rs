@@ -77,7 +77,7 @@ impl DiskState {
         match chance.below(4) {
             0 => 0,
             1 => count,
-            _ => chance.place(count.saturating_add(1)),
+            _ => chance.place(count + 1),
         }
     }
 
@@ -98,7 +98,7 @@ impl DiskState {
 
     /// Sets the free space, in percent.
     pub(super) fn set_free_percent(&self, percent: u64) {
-        let free_bytes = ROOM.total_bytes.div_euclid(100).saturating_mul(percent);
+        let free_bytes = ROOM.total_bytes / 100 * percent;
         locked(&self.content).set_space(Space { free_bytes, ..ROOM });
     }
 

@@ -69,14 +69,14 @@ impl History {
         let Write { station, seen, value, called_us } = write;
         let ended = match told {
             ClientOutcome::Accepted { revision, index } => {
-                self.counts.acknowledged = self.counts.acknowledged.saturating_add(1);
+                self.counts.acknowledged += 1;
                 self.sent.accepted.insert(value, (station, revision));
                 self.by_time.wrote(returned_us, index);
                 self.acknowledged.insert((station, revision), WriteRecord { value, index });
                 WriteResult::Accepted(revision)
             }
             ClientOutcome::Stale { revision } => {
-                self.counts.stale = self.counts.stale.saturating_add(1);
+                self.counts.stale += 1;
                 self.sent.refused.insert(value);
                 WriteResult::Stale(revision)
             }
@@ -85,7 +85,7 @@ impl History {
                 return;
             }
             ClientOutcome::Unknown => {
-                self.counts.unknown = self.counts.unknown.saturating_add(1);
+                self.counts.unknown += 1;
                 self.sent.unknown.insert(value);
                 WriteResult::Unknown
             }
@@ -104,7 +104,7 @@ impl History {
         returned_us: u64,
         (revision, value): (u32, u64),
     ) {
-        self.counts.reads = self.counts.reads.saturating_add(1);
+        self.counts.reads += 1;
         let action = Action::Read { revision, value };
         let operation = Operation { called: called_us, returned: Some(returned_us), action };
         self.operations.entry(station).or_default().push(operation);

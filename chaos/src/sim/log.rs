@@ -33,7 +33,7 @@ pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {
         if progress(&world) == Some((true, false)) {
-            insist(&world, Principal::System, &item, now_ms().saturating_add(POLL_MS)).await;
+            insist(&world, Principal::System, &item, now_ms() + POLL_MS).await;
         }
         sleep_ms(POLL_MS).await;
     }

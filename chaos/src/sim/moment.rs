@@ -6,6 +6,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use tally::units::micros;
 use tokio::time::Instant;
 
 thread_local! {
@@ -23,13 +24,13 @@ pub(super) fn begin() {
 /// Microseconds since the start.
 pub(super) fn now_us() -> u64 {
     let begun = BEGUN.get();
-    let passed = begun.map_or(Duration::ZERO, |begun| Instant::now().saturating_duration_since(begun));
-    u64::try_from(passed.as_micros()).unwrap_or(u64::MAX)
+    let passed = begun.map_or(Duration::ZERO, |begun| begun.elapsed());
+    micros(passed)
 }
 
 /// Milliseconds since the start.
 pub(super) fn now_ms() -> u64 {
-    let now_ms = now_us().div_euclid(1_000);
+    let now_ms = now_us() / 1_000;
     REACHED_MS.store(now_ms, Ordering::Relaxed);
     now_ms
 }
@@ -41,7 +42,7 @@ pub(super) fn reached_ms() -> u64 {
 
 /// The store's clock: never zero.
 pub(super) fn store_us() -> u64 {
-    now_us().saturating_add(1)
+    now_us() + 1
 }
 
 pub(super) async fn sleep_ms(duration_ms: u64) {

@@ -153,15 +153,15 @@ impl Plan {
         let nodes = if chance.percent(70) { 3 } else { 5 };
         let latency_ms = *[1, 2, 2, 5, 10].get(chance.place(5)).unwrap_or(&2);
         let loss_percent = *[0, 0, 0, 1].get(chance.place(4)).unwrap_or(&0);
-        let end_ms = seconds.saturating_mul(1_000).max(BEGIN_MS.saturating_add(LAST_MS));
+        let end_ms = seconds.saturating_mul(1_000).max(BEGIN_MS + LAST_MS);
         let mut steps = Vec::new();
         let mut at_ms = BEGIN_MS;
         loop {
             // Leave some long pauses between faults, so that the cluster makes progress.
             let pause_ms =
                 if chance.percent(25) { chance.between(2_500, 5_000) } else { chance.between(200, 2_200) };
-            at_ms = at_ms.saturating_add(pause_ms);
-            if at_ms > end_ms.saturating_sub(LAST_MS) {
+            at_ms += pause_ms;
+            if at_ms > end_ms - LAST_MS {
                 break;
             }
             steps.push(Step { at_ms, fault: draw(&mut chance) });
@@ -176,7 +176,7 @@ impl Plan {
 /// Every plan has one: other faults seldom make a leader lose entries that its followers have committed.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
     let mut chance = Chance::of(seed, 79);
-    let at_ms = chance.between(BEGIN_MS, end_ms.saturating_sub(LAST_MS).max(BEGIN_MS.saturating_add(1)));
+    let at_ms = chance.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));
     Step { at_ms, fault: Fault::PowerDip(chance.between(30, 150), chance.between(5, 80)) }
 }
 
@@ -188,9 +188,9 @@ fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeS
         steps.insert(0, Step { at_ms: BEGIN_MS, fault: Fault::RaiseLevel });
         return BTreeSet::new();
     }
-    let latest_ms = end_ms.saturating_sub(LAST_MS);
+    let latest_ms = end_ms - LAST_MS;
     let mut add = |chance: &mut Chance, fault: Fault| {
-        let at_ms = chance.between(BEGIN_MS, latest_ms.max(BEGIN_MS.saturating_add(1)));
+        let at_ms = chance.between(BEGIN_MS, latest_ms.max(BEGIN_MS + 1));
         steps.push(Step { at_ms, fault });
     };
     if chance.percent(80) {

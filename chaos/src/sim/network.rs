@@ -75,12 +75,12 @@ impl Network {
             let mut lost_ms = 0_u64;
             let mut again_ms = RETRANSMIT_MS;
             while again_ms <= 1_600 && chance.percent(ways.loss_percent) {
-                lost_ms = lost_ms.saturating_add(again_ms);
-                again_ms = again_ms.saturating_mul(2);
+                lost_ms += again_ms;
+                again_ms *= 2;
             }
-            ordinary.saturating_add(lost_ms)
+            ordinary + lost_ms
         });
-        Some(now_ms().saturating_add(delay_ms))
+        Some(now_ms() + delay_ms)
     }
 
     /// Records that a node received data.
@@ -91,12 +91,12 @@ impl Network {
     /// Time since a node last received data; `None` if it never did.
     pub(super) fn silent_ms(&self, at: u64) -> Option<u64> {
         let heard_ms = locked(&self.ways).heard_ms.get(&at).copied()?;
-        Some(now_ms().saturating_sub(heard_ms))
+        Some(now_ms() - heard_ms)
     }
 
     /// Draws a retransmission delay.
     pub(super) fn retransmit_ms(&self) -> u64 {
-        self.draw(|_, chance| chance.between(1, RETRANSMIT_MS.saturating_mul(2)))
+        self.draw(|_, chance| chance.between(1, RETRANSMIT_MS * 2))
     }
 
     /// Whether this direction is cut.
@@ -109,8 +109,7 @@ impl Network {
     pub(super) fn cut(&self, cuts: &BTreeSet<(u64, u64)>) {
         let mut ways = locked(&self.ways);
         for way in cuts {
-            let count = ways.cut.entry(*way).or_default();
-            *count = count.saturating_add(1);
+            *ways.cut.entry(*way).or_default() += 1;
         }
     }
 
@@ -187,7 +186,7 @@ impl Network {
         loop {
             match (self.due_ms(here, to), self.due_ms(to, here)) {
                 (Some(there_ms), Some(back_ms)) => {
-                    sleep_ms(there_ms.max(back_ms).saturating_sub(now_ms())).await;
+                    sleep_ms(there_ms.max(back_ms) - now_ms()).await;
                     break;
                 }
                 _ => sleep_ms(CONNECT_AGAIN_MS).await,

@@ -81,10 +81,10 @@ impl Watch {
         let purged = ends.purged.map_or(0, |purged| purged.index);
         let last = ends.last.map_or(0, |last| last.index);
         if self.applied.insert(id, applied.index).is_some_and(|before| before < purged) {
-            self.installs = self.installs.saturating_add(1);
+            self.installs += 1;
         }
         let compared = self.compared.get(&id).copied().unwrap_or_default().max(purged);
-        let entries = log.read(compared.saturating_add(1), last.saturating_add(1), usize::MAX);
+        let entries = log.read(compared + 1, last + 1, usize::MAX);
         let entries = entries.map_err(|error| ("agreement", format!("the log of node {id}: {error}")))?;
         for entry in &entries {
             let index = entry.id.index;
@@ -169,7 +169,7 @@ pub(super) async fn observe(world: Arc<World>) {
     let mut round = 0_u64;
     loop {
         sleep_ms(ROUND_MS).await;
-        round = round.saturating_add(1);
+        round += 1;
         look_around(&world, round.is_multiple_of(SLOW_ROUNDS));
     }
 }
@@ -188,7 +188,7 @@ pub(super) fn look_around(world: &World, thoroughly: bool) {
             _ => node.cluster.leader_age_ms(),
         };
         let shown = (node.cluster.machine().state_hash().index, said_ms);
-        let asked_us = now_us().saturating_sub(GRAIN_MS.saturating_mul(1_000));
+        let asked_us = now_us().saturating_sub(GRAIN_MS * 1_000);
         let young = locked(&world.history).by_time.judge(id, shown, asked_us);
         found = found.and_then(|()| judged("age", young));
         let silent_ms = world.network.silent_ms(id).unwrap_or_default().saturating_sub(GRAIN_MS);

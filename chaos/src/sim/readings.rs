@@ -40,7 +40,7 @@ const REASON: &str = "rapat pleno";
 /// Starts the workers. They end with the run.
 pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let worker = |number: u64| {
-        let (world, chance) = (Arc::clone(world), Chance::of(world.seed, number.saturating_add(5_500)));
+        let (world, chance) = (Arc::clone(world), Chance::of(world.seed, number + 5_500));
         tokio::spawn(work(world, number, chance))
     };
     (0..WORKERS).map(worker).collect()
@@ -49,7 +49,7 @@ pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
 async fn work(world: Arc<World>, number: u64, mut chance: Chance) {
     while !world.is_over() {
         sleep_ms(chance.between(PAUSE_MS.0, PAUSE_MS.1)).await;
-        let station = country::READ_FIRST.saturating_add(chance.below(country::READ));
+        let station = country::READ_FIRST + chance.below(country::READ);
         let sheet = locked(&world.history).sheets.get(&station).cloned().unwrap_or_default();
         let serial = next_value();
         let deed = sheet.next(country::calm_number(serial), &mut chance);
@@ -71,7 +71,7 @@ async fn take(
     chance: &mut Chance,
 ) {
     let Some(command) = command(station, &asked) else { return };
-    let item = country::keyed(KEYS_FIRST.saturating_add(serial), command);
+    let item = country::keyed(KEYS_FIRST + serial, command);
     let called_us = now_us();
     let Some(told) = insist(world, country::person(asked.by), &item, chance).await else { return };
     let ended_us = now_us();
@@ -90,7 +90,7 @@ async fn take(
             }
         }
     }
-    history.counts.steps = history.counts.steps.saturating_add(1);
+    history.counts.steps += 1;
     history.steps.entry(station).or_default().push(Step { asked, called_us, ended_us, told });
 }
 
@@ -101,7 +101,7 @@ async fn insist(
     item: &Item,
     chance: &mut Chance,
 ) -> Option<StepOutcome> {
-    let give_up_ms = now_ms().saturating_add(chance.between(2_000, PATIENCE_MS));
+    let give_up_ms = now_ms() + chance.between(2_000, PATIENCE_MS);
     let mut perhaps = false;
     while now_ms() < give_up_ms && !world.is_over() {
         sleep_ms(chance.between(1, 3)).await;

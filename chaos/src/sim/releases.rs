@@ -30,7 +30,7 @@ pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
             let raised = asked(&node, |cluster| async move {
                 // Levels rise one at a time. If one step fails, the last one fails too.
                 let active = cluster.view().ledger().map_or(LEVEL_OLD, |ledger| ledger.level);
-                for level in active.saturating_add(1)..LEVEL_NEW {
+                for level in active + 1..LEVEL_NEW {
                     drop(cluster.raise_level(level).await);
                 }
                 cluster.raise_level(LEVEL_NEW).await.is_ok() || is_in_force(&cluster)
@@ -59,7 +59,7 @@ pub(super) async fn roll_out(world: &World) {
         install(world, id, LEVEL_NEW).await;
         let wanted =
             world.leader().and_then(|id| world.node(id)).map(|node| node.cluster.status().last_index);
-        let give_up_ms = now_ms().saturating_add(COME_BACK_MS);
+        let give_up_ms = now_ms() + COME_BACK_MS;
         while now_ms() < give_up_ms {
             sleep_ms(20).await;
             let reached = world.node(id).map(|node| node.cluster.applied_index());
@@ -68,7 +68,7 @@ pub(super) async fn roll_out(world: &World) {
             }
         }
     }
-    raise_level(world, now_ms().saturating_add(OPERATOR_MS)).await;
+    raise_level(world, now_ms() + OPERATOR_MS).await;
 }
 
 /// Runs the old release on a node for a while.

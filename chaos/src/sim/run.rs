@@ -103,10 +103,10 @@ async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summa
         world.complain("liveness", "not all nodes came back from the last loss of power");
     }
     // All nodes restarted with the new release.
-    if !raise_level(&world, now_ms().saturating_add(liveness::CATCH_UP_MS_MAX)).await {
+    if !raise_level(&world, now_ms() + liveness::CATCH_UP_MS_MAX).await {
         world.complain("level", "all run the new release, and its level is not raised");
     }
-    log::completed(&world, now_ms().saturating_add(liveness::CATCH_UP_MS_MAX)).await;
+    log::completed(&world, now_ms() + liveness::CATCH_UP_MS_MAX).await;
     caught_up(&world, liveness::CATCH_UP_MS_MAX).await;
     look_around(&world, true);
     let open = judge(&world);
@@ -128,9 +128,8 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
         first.call(|cluster| async move { cluster.initialize(members, "Uji".into(), Vec::new()).await });
     made.await.ok_or("node 1 ended")?.map_err(|error| error.to_string())?;
     for (number, (principal, command)) in country::founding().into_iter().enumerate() {
-        let key = u64::MAX.saturating_sub(u64::try_from(number).unwrap_or_default());
-        let answer =
-            insist(world, principal, &country::keyed(key, command), now_ms().saturating_add(10_000)).await;
+        let key = u64::MAX - number as u64;
+        let answer = insist(world, principal, &country::keyed(key, command), now_ms() + 10_000).await;
         let outcome = answer.ok_or("the country was not made")?.outcome;
         if let tally::outcome::Outcome::Refused(refusal) = outcome {
             return Err(format!("the country was refused: {refusal:?}"));
@@ -143,10 +142,10 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
 async fn heal(world: &Arc<World>) -> (Option<u64>, Option<u64>) {
     world.heal().await;
     let begun_ms = now_ms();
-    let give_up_ms = begun_ms.saturating_add(liveness::CATCH_UP_MS_MAX);
+    let give_up_ms = begun_ms + liveness::CATCH_UP_MS_MAX;
     let item = Item { request: None, command: Command::AllocateNode };
     let written = insist(world, Principal::Operator, &item, give_up_ms).await;
-    let written_ms = written.map(|_| now_ms().saturating_sub(begun_ms));
+    let written_ms = written.map(|_| now_ms() - begun_ms);
     let caught_up_ms = caught_up(world, liveness::CATCH_UP_MS_MAX).await;
     if let Some(complaint) = liveness::judge(written_ms, caught_up_ms) {
         world.complain("liveness", &complaint);
@@ -165,14 +164,14 @@ fn members(world: &World) -> Option<Vec<(u64, Node)>> {
 async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     let begun_ms = now_ms();
     let mut wanted = None;
-    while now_ms() < begun_ms.saturating_add(patience_ms) {
+    while now_ms() < begun_ms + patience_ms {
         sleep_ms(20).await;
         let leader = world.leader().and_then(|id| world.node(id));
         wanted = wanted.or_else(|| leader.map(|leader| leader.cluster.status().last_index));
         let reached = |node: &Node| Some(node.cluster.applied_index()) >= wanted;
         let all = members(world).is_some_and(|members| members.iter().all(|(_, node)| reached(node)));
         if all && wanted.is_some() {
-            return Some(now_ms().saturating_sub(begun_ms));
+            return Some(now_ms() - begun_ms);
         }
     }
     None
@@ -233,7 +232,7 @@ fn judge(world: &World) -> usize {
     for (station, operations) in &history.operations {
         match check(operations, STEPS_MAX) {
             Linearizability::Linearizable => {}
-            Linearizability::Open => open = open.saturating_add(1),
+            Linearizability::Open => open += 1,
             Linearizability::Violated(place) => {
                 let (at, count) = (operations.get(place), operations.len());
                 let said = format!("station {station}: {count} operations have no order; stuck at {at:?}");
@@ -268,7 +267,7 @@ fn summary(
     }
     let watch = locked(&world.watch);
     let (terms, entries, states) = watch.seen();
-    let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
+
     let numbers = BTreeMap::from([
         ("acknowledged", acknowledged),
         ("stale", stale),
@@ -278,9 +277,9 @@ fn summary(
         ("session-reads", session_reads),
         ("failed-reads", failed_reads),
         ("steps", steps),
-        ("terms", count(terms)),
-        ("entries", count(entries)),
-        ("states", count(states)),
+        ("terms", terms as u64),
+        ("entries", entries as u64),
+        ("states", states as u64),
         ("installs", watch.installs),
     ]);
     let (trace, events) = world.trace.sum();

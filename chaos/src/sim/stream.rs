@@ -59,7 +59,7 @@ pub(super) struct Connection {
 }
 
 const fn other(side: usize) -> usize {
-    1_usize.saturating_sub(side)
+    1 - side
 }
 
 impl Connection {
@@ -119,7 +119,7 @@ impl Connection {
                 continue;
             }
             if pipe.parts.iter().any(|part| part.due_ms.is_none()) {
-                let due_ms = now_ms().saturating_add(network.retransmit_ms()).max(pipe.last_due_ms);
+                let due_ms = (now_ms() + network.retransmit_ms()).max(pipe.last_due_ms);
                 pipe.parts.iter_mut().for_each(|part| part.due_ms = part.due_ms.or(Some(due_ms)));
                 pipe.last_due_ms = due_ms;
             }
@@ -135,7 +135,7 @@ impl Connection {
         let held = pipe.parts.back().is_some_and(|part| part.due_ms.is_none());
         let due_ms = due_ms.filter(|_| !held).map(|due_ms| due_ms.max(pipe.last_due_ms));
         pipe.last_due_ms = due_ms.unwrap_or(pipe.last_due_ms);
-        pipe.bytes = pipe.bytes.saturating_add(bytes.len());
+        pipe.bytes += bytes.len();
         network.trace.add(Kind::Sent, &[from, to, due_ms.unwrap_or_default(), number_of(&bytes)]);
         pipe.parts.push_back(Part { due_ms, bytes });
         pipe.reader.take().into_iter().for_each(Waker::wake);
@@ -233,12 +233,12 @@ impl AsyncRead for Stream {
                 if part.bytes.is_empty() {
                     pipe.parts.pop_front();
                 }
-                pipe.bytes = pipe.bytes.saturating_sub(count);
+                pipe.bytes -= count;
                 pipe.writer.take().into_iter().for_each(Waker::wake);
                 return Poll::Ready(Ok(()));
             }
             drop(connection);
-            let mut wait = Box::pin(sleep_ms_handle(due_ms.saturating_sub(now_ms)));
+            let mut wait = Box::pin(sleep_ms_handle(due_ms - now_ms));
             let waited = Future::poll(wait.as_mut(), context);
             self.wait = Some(wait);
             if waited.is_pending() {

@@ -38,18 +38,17 @@ pub(super) async fn carry_out(world: Arc<World>, plan: Plan) -> FaultCounts {
     let operator = Arc::new(tokio::sync::Mutex::new(()));
     for (number, Step { at_ms, fault }) in plan.steps.iter().copied().enumerate() {
         until_ms(at_ms).await;
-        let seed = world.seed ^ u64::try_from(number).unwrap_or_default();
+        let seed = world.seed ^ number as u64;
         let chance = Chance::of(seed, 9_000);
         world.trace.add(Kind::Fault, &[3, at_ms]);
-        let count = struck.entry(fault.kind()).or_default();
-        *count = count.saturating_add(1);
+        *struck.entry(fault.kind()).or_default() += 1;
         let (world, operator) = (Arc::clone(&world), Arc::clone(&operator));
         faults.push(tokio::spawn(async move { strike(&world, fault, chance, &operator).await }));
     }
     until_ms(plan.end_ms).await;
     for fault in faults {
         // Operator actions time out by themselves. All other faults have ended.
-        drop(tokio::time::timeout(Duration::from_millis(OPERATOR_MS.saturating_mul(2)), fault).await);
+        drop(tokio::time::timeout(Duration::from_millis(OPERATOR_MS * 2), fault).await);
     }
     struck
 }
@@ -61,8 +60,7 @@ pub(super) fn target(world: &World, who: FaultTarget) -> Option<u64> {
         FaultTarget::Follower(place) => {
             let others: Vec<u64> =
                 world.nodes().into_iter().map(|(id, _)| id).filter(|id| Some(*id) != leader).collect();
-            let count = u64::try_from(others.len()).unwrap_or_default();
-            others.get(usize::try_from(place.checked_rem(count)?).ok()?).copied()
+            others.get(usize::try_from(place).ok()?.checked_rem(others.len())?).copied()
         }
     }
 }
@@ -221,7 +219,7 @@ fn bridge(world: &World, mut chance: Chance) -> Ways {
     let mut ids = world.ids();
     chance.shuffle(&mut ids);
     let others: Vec<u64> = ids.into_iter().skip(1).collect();
-    let (one, two) = others.split_at(others.len().div_euclid(2));
+    let (one, two) = others.split_at(others.len() / 2);
     one.iter().flat_map(|one| two.iter().flat_map(move |two| [(*one, *two), (*two, *one)])).collect()
 }
 
@@ -234,7 +232,7 @@ fn ring(world: &World, mut chance: Chance) -> Ways {
     for (place, one) in ids.iter().enumerate() {
         for (other_place, two) in ids.iter().enumerate() {
             let apart = place.abs_diff(other_place);
-            if apart > 1 && apart.saturating_add(1) < count {
+            if apart > 1 && apart + 1 < count {
                 ways.insert((*one, *two));
             }
         }
@@ -250,7 +248,7 @@ fn ring(world: &World, mut chance: Chance) -> Ways {
 async fn flap(world: &World, who: FaultTarget, during_ms: u64) {
     let Some(id) = target(world, who) else { return };
     let ways = around(world, id, true, true);
-    let end_ms = now_ms().saturating_add(during_ms);
+    let end_ms = now_ms() + during_ms;
     while now_ms() < end_ms {
         cut(world, ways.clone(), 200).await;
         sleep_ms(200).await;
@@ -282,7 +280,7 @@ async fn join(world: &World) {
     if world.ids().len() >= NODES_MAX {
         return;
     }
-    let give_up_ms = now_ms().saturating_add(OPERATOR_MS);
+    let give_up_ms = now_ms() + OPERATOR_MS;
     let item = Item { request: None, command: Command::AllocateNode };
     let answer = insist(world, Principal::Operator, &item, give_up_ms).await;
     let Some(Outcome::NodeAllocated(id)) = answer.map(|answer| answer.outcome) else { return };
@@ -307,7 +305,7 @@ async fn leave(world: &World, who: FaultTarget) {
     if world.ids().len() <= 3 {
         return;
     }
-    let give_up_ms = now_ms().saturating_add(OPERATOR_MS);
+    let give_up_ms = now_ms() + OPERATOR_MS;
     while now_ms() < give_up_ms {
         sleep_ms(100).await;
         let Some(node) = world.leader().and_then(|leader| world.node(leader)) else { continue };

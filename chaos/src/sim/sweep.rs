@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 
 use serde_json::{Value, json};
+use tally::units::millis;
 
 use super::nemesis::kinds;
 use super::report::{BROKEN, HARNESS, KEPT, TOO_LITTLE};
@@ -139,7 +140,7 @@ impl Child {
         (first, seeds): (u64, u64),
         jobs: usize,
     ) -> Option<(u64, String)> {
-        let batch = u64::try_from(jobs.max(1)).unwrap_or(1);
+        let batch = jobs.max(1) as u64;
         let mut begin = first;
         while begin < first.saturating_add(seeds) {
             let sweep = Sweep { first: begin, seeds: batch, jobs, child: self, twice: false };
@@ -209,7 +210,7 @@ impl Sweep {
                 total.add(&outcome);
             }
         });
-        total.took_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        total.took_ms = millis(begun.elapsed());
         total.kinds_missing = self.seeds >= ALL_KINDS_SEEDS && total.faults.len() < kinds().len();
         total
     }
@@ -217,8 +218,7 @@ impl Sweep {
 
 fn sum_into(sums: &mut BTreeMap<String, u64>, more: BTreeMap<String, u64>) {
     for (name, count) in more {
-        let sum = sums.entry(name).or_default();
-        *sum = sum.saturating_add(count);
+        *sums.entry(name).or_default() += count;
     }
 }
 
@@ -230,7 +230,7 @@ impl Total {
             self.failed.insert(outcome.seed);
         }
         let told = |key: &str| outcome.of(key).as_u64().unwrap_or_default();
-        self.virtual_ms = self.virtual_ms.saturating_add(told("virtual_ms"));
+        self.virtual_ms += told("virtual_ms");
         self.written_again_ms_max = self.written_again_ms_max.max(told("written_again_ms"));
         self.caught_up_ms_max = self.caught_up_ms_max.max(told("caught_up_ms"));
         sum_into(&mut self.faults, outcome.counts("faults"));
@@ -270,16 +270,15 @@ impl Total {
         let list = |counts: &BTreeMap<String, u64>| {
             counts.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
         };
-        let runs = self.by_code.values().fold(0_u64, |sum, runs| sum.saturating_add(*runs));
+        let runs = self.by_code.values().sum::<u64>();
         let codes: Vec<String> =
             self.by_code.iter().map(|(code, runs)| format!("{runs} with code {code}")).collect();
-        let (hours, minutes) =
-            (self.virtual_ms.div_euclid(3_600_000), self.virtual_ms.div_euclid(60_000) % 60);
+        let (hours, minutes) = (self.virtual_ms / 3_600_000, self.virtual_ms / 60_000 % 60);
         let missing = if self.kinds_missing { "\nTOO LITTLE: not every kind of fault struck" } else { "" };
         format!(
             "{runs} runs in {} s: {}; {hours} h {minutes} min of virtual time\nfaults: {}\nseen: {}\nafter the last \
              fault: written again within {} ms, caught up within {} ms{missing}",
-            self.took_ms.div_euclid(1_000),
+            self.took_ms / 1_000,
             codes.join(", "),
             list(&self.faults),
             list(&self.numbers),
@@ -303,7 +302,7 @@ pub(super) fn shrink(
     while size > 0 {
         let mut begin = 0_usize;
         while begin < count {
-            let end = begin.saturating_add(size);
+            let end = begin + size;
             let more: BTreeSet<usize> = (begin..end.min(count)).collect();
             let attempt: BTreeSet<usize> = left_out.union(&more).copied().collect();
             if attempt.len() > left_out.len() && child.run(plan.seed, &attempt).code == BROKEN {

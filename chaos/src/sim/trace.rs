@@ -54,7 +54,7 @@ impl Trace {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let first = fold(fold(state.hash, kind.number()), now_us());
         state.hash = numbers.iter().fold(first, |hash, number| fold(hash, *number));
-        state.events = state.events.saturating_add(1);
+        state.events += 1;
     }
 
     /// The hash so far and how many events it covers.

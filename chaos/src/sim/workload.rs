@@ -65,16 +65,15 @@ pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let client = |number: u64| Client {
         world: Arc::clone(world),
         number,
-        chance: Chance::of(world.seed, number.saturating_add(5_000)),
+        chance: Chance::of(world.seed, number + 5_000),
         session: Session::default(),
         node: None,
     };
     let officers = (0..OFFICERS).map(|number| tokio::spawn(client(number).write_on()));
     let first = OFFICERS;
-    let readers = (first..first.saturating_add(READERS)).map(|number| tokio::spawn(client(number).read_on()));
-    let first = first.saturating_add(READERS);
-    let followers =
-        (first..first.saturating_add(FOLLOWERS)).map(|number| tokio::spawn(client(number).follow_on()));
+    let readers = (first..first + READERS).map(|number| tokio::spawn(client(number).read_on()));
+    let first = first + READERS;
+    let followers = (first..first + FOLLOWERS).map(|number| tokio::spawn(client(number).follow_on()));
     officers.chain(readers).chain(followers).chain(readings::start(world)).collect()
 }
 
@@ -140,19 +139,19 @@ impl Client {
             self.world.complain("session", &format!("client {}: {complaint}", self.number));
         }
         let mut history = locked(&self.world.history);
-        history.counts.session_reads = history.counts.session_reads.saturating_add(1);
+        history.counts.session_reads += 1;
     }
 
     async fn write(&mut self, station: u64, seen: u32) {
         let value = next_value();
         let Some(command) = country::submission(station, seen, value) else { return };
         let write = Write { station, seen, value, called_us: now_us() };
-        let give_up_ms = now_ms().saturating_add(self.chance.between(2_000, PATIENCE_MS));
+        let give_up_ms = now_ms() + self.chance.between(2_000, PATIENCE_MS);
         let mut key = value;
         let mut attempts = 0_u64;
         let mut maybe = false;
         let told = loop {
-            attempts = attempts.saturating_add(1);
+            attempts += 1;
             match self.attempt(country::keyed(key, command.clone())).await {
                 Some(ClientOutcome::Unknown) => maybe = true,
                 Some(ClientOutcome::Nothing) | None => {}
@@ -172,7 +171,7 @@ impl Client {
         }
         self.world.trace.add(Kind::Answered, &[self.number, value, number_of(told)]);
         let mut history = locked(&self.world.history);
-        history.counts.retried = history.counts.retried.saturating_add(attempts.saturating_sub(1));
+        history.counts.retried += attempts - 1;
         history.wrote(write, told, returned_us);
     }
 
@@ -202,7 +201,7 @@ impl Client {
             let mut history = locked(&self.world.history);
             match found {
                 Some((_, revision, value)) => history.read(station, called_us, now_us(), (revision, value)),
-                None => history.counts.failed_reads = history.counts.failed_reads.saturating_add(1),
+                None => history.counts.failed_reads += 1,
             }
             drop(history);
             // Use another node each time: every node must know what one has returned.
@@ -284,7 +283,7 @@ pub(super) async fn insist(
         sleep_ms(10).await;
         let nodes = world.nodes();
         let Some((_, node)) = nodes.get(turn.checked_rem(nodes.len()).unwrap_or(0)) else { continue };
-        turn = turn.saturating_add(1);
+        turn += 1;
         if let Ok(answer) = propose(node, principal, item.clone(), 2_000).await {
             return Some(answer);
         }

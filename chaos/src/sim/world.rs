@@ -75,8 +75,7 @@ impl World {
 
     /// Adds a machine for the node `id`.
     pub(super) fn add_site(&self, id: u64) {
-        let mut disk =
-            DiskState::new(id, Chance::of(self.seed, id.saturating_add(1_000)), self.trace.clone());
+        let mut disk = DiskState::new(id, Chance::of(self.seed, id + 1_000), self.trace.clone());
         for (begin, plant) in self.plant.map(|plant| plant.in_store(id)).unwrap_or_default() {
             disk.plant(begin, &plant);
         }
@@ -172,10 +171,10 @@ impl World {
         let id = site.id;
         let number = {
             let mut starts = locked(&self.starts);
-            *starts = starts.saturating_add(1);
+            *starts += 1;
             *starts
         };
-        let seed = Chance::of(self.seed, number.saturating_add(2_000)).next();
+        let seed = Chance::of(self.seed, number + 2_000).next();
         let process = if self.plant == Some(Plant::LeaderRestore) {
             Process::restoring_leaders(seed)
         } else {
@@ -211,8 +210,7 @@ impl World {
     /// Takes a node down until [`World::let_up`].
     pub(super) fn keep_down(&self, id: u64, silently: bool) {
         let mut kept = locked(&self.kept_down);
-        let count = kept.entry(id).or_default();
-        *count = count.saturating_add(1);
+        *kept.entry(id).or_default() += 1;
         drop(kept);
         self.take_down(id, silently);
     }

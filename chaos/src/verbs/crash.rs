@@ -36,7 +36,7 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let named = &arguments.fault;
     let faults = if named.is_empty() { Fault::CRASHES.to_vec() } else { named.clone() };
     let (rounds, seed, plant) = (arguments.rounds, arguments.seed, arguments.plant);
-    let database_rounds = arguments.database_rounds.unwrap_or(rounds.div_euclid(2));
+    let database_rounds = arguments.database_rounds.unwrap_or(rounds / 2);
     let below = arguments.ground.dir.clone();
     complain(&format!("crash: {rounds} rounds, seed {seed}, faults {faults:?}, plant {plant:?}"));
     let played = play(&arguments.ground, |rakit| {

@@ -157,7 +157,7 @@ impl Form {
         let follows_up =
             |before: &Self| before.certified.is_some() || before.pending || large(before.value, value);
         Self {
-            revision: before.map_or(0, |before| before.revision).saturating_add(1),
+            revision: before.map_or(0, |before| before.revision) + 1,
             value,
             author,
             readings,

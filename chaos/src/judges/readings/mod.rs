@@ -167,7 +167,7 @@ impl MatchedHistory {
     ) -> Option<Complaint> {
         let taken = || self.taken.iter().map(|at| steps.get(*at));
         let ended = |step: &Step| step.told != StepOutcome::Unknown && step.ended_us < refused.called_us;
-        let first = taken().rposition(|step| step.is_some_and(ended)).map_or(0, |at| at.saturating_add(1));
+        let first = taken().rposition(|step| step.is_some_and(ended)).map_or(0, |at| at + 1);
         let begun = |step: &Step| step.called_us > refused.ended_us;
         let last = taken().position(|step| step.is_some_and(begun)).unwrap_or(self.taken.len());
         let stood = self.forms.get(first..=last.max(first)).unwrap_or_default();

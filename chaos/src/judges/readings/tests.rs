@@ -15,13 +15,8 @@ fn step(number: u64, by: Person, seen: u32, deed: FormAction, told: StepOutcome)
         4 => Role::Certifier,
         _ => Role::Chief,
     };
-    let called_us = number.saturating_mul(10);
-    Step {
-        asked: FormStepRequest { by, role, seen, deed },
-        called_us,
-        ended_us: called_us.saturating_add(5),
-        told,
-    }
+    let called_us = number * 10;
+    Step { asked: FormStepRequest { by, role, seen, deed }, called_us, ended_us: called_us + 5, told }
 }
 
 fn done(state: &str, revision: u32, index: u64) -> StepOutcome {

@@ -140,7 +140,7 @@ struct Findings(BTreeMap<&'static str, (u64, String)>);
 impl Findings {
     fn add(&mut self, kind: &'static str, detail: String) {
         let (count, _) = self.0.entry(kind).or_insert((0, detail));
-        *count = count.saturating_add(1);
+        *count += 1;
     }
 }
 
@@ -165,7 +165,7 @@ impl SmsHistory {
     /// when it is sent again.
     fn due(&self, stored: &Revisions<'_>) -> BTreeSet<(usize, usize)> {
         self.complete(|delivery, form| {
-            let before = || RevisionId { revision: form.id.revision.saturating_sub(1), ..form.id.clone() };
+            let before = || RevisionId { revision: form.id.revision - 1, ..form.id.clone() };
             let is_in_turn = form.id.revision == 1 || (delivery.resent && stored.contains_key(&before()));
             !delivery.damaged && !form.forged && is_in_turn
         })
@@ -281,7 +281,7 @@ impl SmsHistory {
             let is_inside =
                 |form: &&&StoredForm| form.id.contest == *contest && form.id.station.starts_with(region);
             for form in newest.values().filter(is_inside) {
-                reported = reported.saturating_add(1);
+                reported += 1;
                 for (sum, count) in counts.iter_mut().zip(&form.counts) {
                     *sum = sum.saturating_add(*count);
                 }

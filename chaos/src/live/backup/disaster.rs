@@ -39,7 +39,7 @@ pub(super) async fn recover(
     let (kept, _) = plan_and_apply(fleet, survivor).await?;
     report.kept_through = kept;
     report.kept = judge(fleet, record, kept).await?;
-    report.lost = report.acknowledged.saturating_sub(report.kept);
+    report.lost = report.acknowledged - report.kept;
     if report.lost == 0 {
         return Err(Trouble::TooLittle("nothing was lost".to_owned()));
     }

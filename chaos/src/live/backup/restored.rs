@@ -43,7 +43,7 @@ pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCop
     // Nodes keep hashes for some indexes only.
     for node in fleet.operators() {
         if let Ok(answer) = node.state_hash(Some(index)).await {
-            report.hashes = report.hashes.saturating_add(1);
+            report.hashes += 1;
             if answer.value.hash != hash {
                 let value = answer.value.hash;
                 return Err(Trouble::Violation(format!(

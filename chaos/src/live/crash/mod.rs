@@ -123,7 +123,7 @@ struct Choices {
 impl Choices {
     fn draw(chance: &mut Chance) -> Self {
         Self {
-            before: chance.below(BEFORE_MORE).saturating_add(BEFORE_MIN),
+            before: chance.below(BEFORE_MORE) + BEFORE_MIN,
             jitter: Duration::from_millis(chance.below(JITTER_MS)),
             disk_first: chance.coin(),
             leader: chance.coin(),
@@ -160,7 +160,7 @@ async fn conduct(
     };
     let led = leader.is_some_and(|leader| targets.contains(&leader));
     sleep(choices.jitter).await;
-    let before = record.writes().saturating_sub(begin);
+    let before = record.writes() - begin;
     let takeover = fault.strike(&mut stage.fleet, &targets, choices.disk_first).await?;
     if fault == Fault::PauseLeader {
         for target in &targets {
@@ -172,7 +172,7 @@ async fn conduct(
     }
     let ready = stage.fleet.revive(&targets).await?;
     progress(record, BETWEEN).await?;
-    let after = record.writes().saturating_sub(begin).saturating_sub(before);
+    let after = record.writes() - begin - before;
     Ok(Round { fault, targets, led, disk_first: choices.disk_first, before, after, ready, takeover })
 }
 
@@ -183,7 +183,7 @@ async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), Tro
     for station in officers::first_own(0)..officers::first_own(officers::OFFICERS) {
         let answered =
             checks::read_linearizably((place, stage.fleet.public(place)?), stage.record, station).await;
-        unanswered = unanswered.saturating_add(u64::from(!answered));
+        unanswered += u64::from(!answered);
         if unanswered > UNANSWERED_MAX {
             break;
         }

@@ -47,7 +47,7 @@ impl Fleet {
 
     fn officer_urls(&self, guests: usize) -> Vec<String> {
         let first = self.nodes.len();
-        let guests = first..first.saturating_add(guests.min(setup::GUESTS_MAX));
+        let guests = first..first + guests.min(setup::GUESTS_MAX);
         let known = self.nodes.iter().map(|node| node.spec.officer.clone());
         known
             .chain(guests.map(|place| format!("https://127.0.0.1:{}", ports::of(self.base_port, place)[1])))
@@ -93,7 +93,7 @@ impl Fleet {
         const PATIENCE_MS: u64 = 3_000;
         let settings = settings_of(vec![url.to_owned()], PATIENCE_MS, PATIENCE_MS);
         // Jitter shortens a pause by at most half, so this pause always exceeds the deadline.
-        let pause_ms = PATIENCE_MS.saturating_mul(2);
+        let pause_ms = PATIENCE_MS * 2;
         let settings = ClientSettings { backoff_first_ms: pause_ms, backoff_ms_max: pause_ms, ..settings };
         Client::new(Arc::clone(&self.transport), settings)
     }

@@ -31,7 +31,7 @@ impl Fleet {
 
     /// A port above those of all nodes, for the harness.
     pub(in crate::live) fn spare_port(&self) -> u16 {
-        let places = NODES.saturating_add(super::setup::GUESTS_MAX);
+        let places = NODES + super::setup::GUESTS_MAX;
         let [first, ..] = ports::of(self.base_port, places);
         first
     }

@@ -8,6 +8,7 @@ use api_contract::client::Client;
 
 use super::Fleet;
 use super::node::settings_of;
+use crate::judges::sum_reported;
 use crate::live::transport::HttpTransport;
 use crate::live::{Trouble, harness};
 
@@ -65,6 +66,6 @@ impl Fleet {
             let (key, value) = line.rsplit_once(' ')?;
             (key.split('{').next() == Some(name)).then(|| value.parse::<u64>().ok()).flatten()
         };
-        text.lines().filter_map(of).fold(0, u64::saturating_add)
+        sum_reported(text.lines().filter_map(of))
     }
 }

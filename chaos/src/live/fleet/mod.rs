@@ -327,7 +327,7 @@ impl Fleet {
 
     /// The first port for another cluster on this machine.
     pub(super) const fn port_beside(&self) -> u16 {
-        self.base_port.saturating_add(setup::PORTS_BESIDE)
+        self.base_port + setup::PORTS_BESIDE
     }
 
     /// Starts the cluster that `rakit restore` created in `directory`; `printed` is that command's output.

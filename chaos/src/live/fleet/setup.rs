@@ -43,7 +43,7 @@ fn behind(base_port: u16, place: usize) -> String {
     /// Beyond the ports that `rakit init` gives a node.
     const BEHIND: u16 = 5;
     let [public, ..] = ports::of(base_port, place);
-    format!("127.0.0.1:{}", public.saturating_add(BEHIND))
+    format!("127.0.0.1:{}", public + BEHIND)
 }
 
 /// Proxies for the initial nodes.

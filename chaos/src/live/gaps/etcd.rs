@@ -69,11 +69,11 @@ async fn write(
     writer: u64,
     stop: &Cell<bool>,
 ) -> Result<(), Trouble> {
-    let value = "0123456789ab".repeat(VALUE_LETTERS.div_euclid(12));
+    let value = "0123456789ab".repeat(VALUE_LETTERS / 12);
     let mut turn: u64 = 0;
     while !stop.get() {
         turn = turn.wrapping_add(1);
-        let key = format!("{writer:04}{:04}", turn.rem_euclid(300));
+        let key = format!("{writer:04}{:04}", turn % 300);
         let call = Call::new(Method::POST, "/v3/kv/put").with_json(&json!({ "key": key, "value": value }));
         let put = record::Call { client: String::new(), station: writer, called_us: record.now_us() };
         if client.send(&call.map_err(harness)?).await.is_ok() {

@@ -100,7 +100,7 @@ impl Hosts {
 
     /// The address of a node.
     pub(super) fn address(place: usize) -> String {
-        address(place.saturating_add(1))
+        address(place + 1)
     }
 
     /// Drops all packets, or one in five, in these directions.

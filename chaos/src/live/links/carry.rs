@@ -32,7 +32,7 @@ pub(super) async fn carry(
         while let Ok(length @ 1..) = from.read(&mut buffer).await {
             let Some(bytes) = buffer.get(..length) else { return };
             let delay = orders.borrow().way(pair).delay;
-            let at = Instant::now().checked_add(delay).unwrap_or_else(Instant::now);
+            let at = Instant::now() + delay;
             if taken.send(Piece(bytes.to_vec(), at)).await.is_err() {
                 return;
             }
@@ -61,8 +61,7 @@ pub(super) async fn carry(
 /// Transmission time of `bytes` at the given rate.
 fn time_of(bytes: usize, bytes_per_second: Option<u32>) -> Duration {
     let Some(rate) = bytes_per_second.filter(|rate| *rate > 0) else { return Duration::ZERO };
-    let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
-    Duration::from_micros(bytes.saturating_mul(1_000_000).div_euclid(u64::from(rate)))
+    Duration::from_micros(bytes as u64 * 1_000_000 / u64::from(rate))
 }
 
 #[cfg(test)]

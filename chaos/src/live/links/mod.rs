@@ -51,7 +51,7 @@ impl LinkControls {
     /// Resets of a link, counting both directions.
     fn resets(&self, pair: Pair) -> u64 {
         let of = |pair: Pair| self.resets.get(&pair).copied().unwrap_or_default();
-        of(pair).saturating_add(of((pair.1, pair.0)))
+        of(pair) + of((pair.1, pair.0))
     }
 }
 
@@ -112,8 +112,7 @@ impl Links {
     /// Closes every connection of a link.
     pub(super) fn reset(&self, pair: Pair) {
         self.order(|orders| {
-            let resets = orders.resets.entry(pair).or_default();
-            *resets = resets.saturating_add(1);
+            *orders.resets.entry(pair).or_default() += 1;
         });
     }
 

@@ -97,16 +97,16 @@ async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), Trouble> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;
     let wanted = before.saturating_add(time_ms.div_ceil(LOG_TIME_STEP_MS_MAX));
-    let ahead_s = i64::try_from(time_ms.saturating_add(LOG_TIME_STEP_MS_MAX) / 1_000).map_err(harness)?;
+    let ahead_s = i64::try_from((time_ms + LOG_TIME_STEP_MS_MAX) / 1_000).map_err(harness)?;
     fleet.members().into_iter().try_for_each(|place| fleet.set_clock(place, ahead_s))?;
     let followed = async || (node.status().await.ok()?.value.index >= wanted).then_some(());
-    poll_every(PACE, PATIENCE.saturating_mul(3), followed)
+    poll_every(PACE, PATIENCE * 3, followed)
         .await
         .ok_or_else(|| violation("log time does not follow the clocks"))
 }
 
 pub(super) async fn offline_witness(stage: &mut Stage<'_>, history: &History, hours: u8) -> Verdicts {
-    let absence_ms = HOUR_MS.saturating_mul(hours.into());
+    let absence_ms = HOUR_MS * u64::from(hours);
     let mut online = history.current.copy(stage.fleet.folder())?;
     let mut offline = history.behind.copy(stage.fleet.folder())?;
     // The witnesses share the first node's clock.

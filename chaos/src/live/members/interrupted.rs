@@ -61,7 +61,7 @@ pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), 
                 *took = stage.measured(verb, async |stage| change(stage, verb, place, id).await).await?;
                 continue;
             };
-            let delay = took.saturating_mul(percent).checked_div(100).unwrap_or_default();
+            let delay = *took * percent / 100;
             let what = format!("{number}: {verb}, the leader killed after {} ms", delay.as_millis());
             stage.measured(&what, async |stage| interrupt(stage, verb, place, id, delay).await).await?;
         }
@@ -71,8 +71,7 @@ pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), 
 
 /// When the leader dies in that round, in percent of the time that the change takes.
 fn share(round: u32) -> Option<u32> {
-    let places = usize::try_from(round).ok()?.checked_rem(SHARES.len())?;
-    SHARES.get(places).copied()
+    SHARES.get(round as usize % SHARES.len()).copied()
 }
 
 /// Promotes or removes the node without a fault. Returns the command's duration.
@@ -113,9 +112,9 @@ async fn interrupt(
         // Kill the operator's command too, if it is still running: it would retry by itself.
     };
     stage.fleet.kill(leader);
-    stage.report.interrupted = stage.report.interrupted.saturating_add(1);
+    stage.report.interrupted += 1;
     if !given {
-        stage.report.repeated = stage.report.repeated.saturating_add(1);
+        stage.report.repeated += 1;
     }
     stage.insist(&words).await?;
     if leader != place || verb == "promote" {

@@ -124,7 +124,7 @@ impl MembersRun<'_> {
         let mut times: u32 = 0;
         loop {
             let ended = self.fleet.ordered(words).await?;
-            times = times.saturating_add(1);
+            times += 1;
             if ended.done() {
                 return Ok(times);
             }
@@ -162,7 +162,7 @@ impl MembersRun<'_> {
             )));
         }
         (self.say)(&format!("refused, {what}: {line}"));
-        self.report.refused = self.report.refused.saturating_add(1);
+        self.report.refused += 1;
         Ok(())
     }
 

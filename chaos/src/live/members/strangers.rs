@@ -52,7 +52,7 @@ async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<()
         return Err(Trouble::Violation(format!("{what}: it ended with {status}, saying: {last_line}")));
     }
     (stage.say)(&format!("refused, {what}: {last_line}"));
-    stage.report.refused = stage.report.refused.saturating_add(1);
+    stage.report.refused += 1;
     Ok(())
 }
 

@@ -4,6 +4,7 @@
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
+use tally::units::to_u64;
 
 use crate::live::{Trouble, harness};
 
@@ -56,13 +57,9 @@ fn bits_of(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| bits(*byte, 8)).collect()
 }
 
-fn wide(count: usize) -> u64 {
-    u64::try_from(count).unwrap_or(u64::MAX)
-}
-
 fn golomb(number: impl Into<u64>, order: usize) -> String {
-    let binary = format!("{:b}", number.into().saturating_add(1 << order));
-    format!("{}{binary}", "0".repeat(binary.len().saturating_sub(order.saturating_add(1))))
+    let binary = format!("{:b}", number.into() + (1_u64 << order));
+    format!("{}{binary}", "0".repeat(binary.len() - (order + 1)))
 }
 
 /// The characters of bits, padded with zeros.
@@ -97,7 +94,7 @@ pub(in crate::live) fn has_checksum(text: &str) -> bool {
 
 impl AppWrite<'_> {
     fn fields(&self, key: &AppKey) -> String {
-        let letter = |letter| bits(wide(ALPHABET.find(letter).unwrap_or(0)), 6);
+        let letter = |letter| bits(to_u64(ALPHABET.find(letter).unwrap_or(0)), 6);
         let confirmed = (1..=32).map(|rule| if self.confirm.contains(&rule) { '1' } else { '0' });
         let largest = self.boxes.iter().max().copied().unwrap_or(0);
         let width = format!("{largest:b}").trim_start_matches('0').len();
@@ -109,7 +106,7 @@ impl AppWrite<'_> {
             bits(key.expires_day, 16),
             bits_of(&self.key),
             bits(self.station, 44),
-            bits(wide(self.contest.len()), 5),
+            bits(to_u64(self.contest.len()), 5),
             self.contest.chars().map(letter).collect(),
             golomb(self.replaces, 0),
             "0".to_owned(),
@@ -120,12 +117,12 @@ impl AppWrite<'_> {
                 std::iter::once('1').chain(confirmed).collect()
             },
             "1".repeat(7),
-            bits(wide(width), 5),
+            bits(to_u64(width), 5),
             self.boxes.iter().map(|count| bits(*count, width)).collect(),
-            golomb(wide(self.votes.len()), 2),
-            bits(wide(order), 5),
+            golomb(to_u64(self.votes.len()), 2),
+            bits(to_u64(order), 5),
             votes(order),
-            golomb(self.reason.map_or(0, |reason| wide(reason.len()).saturating_add(1)), 0),
+            golomb(self.reason.map_or(0, |reason| to_u64(reason.len()) + 1), 0),
             bits_of(self.reason.unwrap_or_default().as_bytes()),
         ];
         characters(&fields.concat()).collect()

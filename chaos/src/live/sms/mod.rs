@@ -88,7 +88,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), Troubl
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), Trouble> {
     let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
     // A station sends more than 5/3 messages on average.
-    let stations = (plan.messages / 5).saturating_mul(3).saturating_add(100);
+    let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
     let mut traffic = Traffic::draw(&register, (plan.messages, plan.seed), &plan.plants)?;
     let events = traffic.first_round();
@@ -156,7 +156,7 @@ async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), Tr
     // Many, because a phone may get one answer for each message, and another plant loses answers.
     let mut kept = 0_usize;
     loop {
-        kept = kept.saturating_add(courier.run_modem(keep_files)?);
+        kept += courier.run_modem(keep_files)?;
         keep_files &= kept < 500;
         sleep(MODEM_PAUSE).await;
     }

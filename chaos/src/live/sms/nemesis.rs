@@ -34,14 +34,14 @@ pub(super) struct Nemesis(Vec<(usize, Strike)>);
 impl Nemesis {
     pub(super) fn plan(events: usize, mut chance: Chance) -> Self {
         let kills = (events / EVENTS_PER_KILL).max(KILLS_MIN);
-        let stretch = events.checked_div(kills).unwrap_or(0);
+        let stretch = events / kills;
         let kill = |number: usize| {
-            let progress = number.saturating_mul(stretch).saturating_add(chance.place(stretch));
+            let progress = number * stretch + chance.place(stretch);
             (progress, Strike::RestartGateway(number % 2))
         };
         let mut strikes: Vec<_> = (0..kills).map(kill).collect();
-        let down = (events / 4).saturating_add(chance.place(events / 4));
-        strikes.extend([(down, Strike::KillLeader), (down.saturating_add(events / 10), Strike::StartNode)]);
+        let down = events / 4 + chance.place(events / 4);
+        strikes.extend([(down, Strike::KillLeader), (down + events / 10, Strike::StartNode)]);
         strikes.sort_by_key(|(progress, _)| *progress);
         Self(strikes)
     }
@@ -59,7 +59,7 @@ impl Nemesis {
     ) -> Result<(), Trouble> {
         let mut killed = Vec::new();
         for (progress, strike) in &self.0 {
-            courier.progress_max.set(progress.saturating_add(CONCURRENT_MAX));
+            courier.progress_max.set(progress + CONCURRENT_MAX);
             let reached = poll_every(PROGRESS_POLL, PROGRESS_MAX, async || {
                 let alive = gateways.iter_mut().try_for_each(Gateway::check_alive);
                 (alive.is_err() || courier.progress.get() >= *progress).then_some(alive)
@@ -97,7 +97,7 @@ async fn wipe_with_waiting_messages(
     let paused: Vec<usize> =
         fleet.members().into_iter().filter(|node| fleet.signal(*node, Signal::STOP).is_ok()).collect();
     let progress = courier.progress.get();
-    courier.progress_max.set(progress.saturating_add(CONCURRENT_MAX));
+    courier.progress_max.set(progress + CONCURRENT_MAX);
     // The traffic may end first, or stall on posts that wait for the nodes.
     let _ = poll_every(PROGRESS_POLL, PAUSED_TRAFFIC_MAX, async || {
         (courier.progress.get() >= courier.progress_max.get()).then_some(())

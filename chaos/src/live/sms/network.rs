@@ -43,7 +43,7 @@ pub(super) struct NetworkFaults {
 /// Returns true with a chance of `percent`, and counts that.
 fn happens(count: &mut usize, percent: u64, chance: &mut Chance) -> bool {
     let happens = chance.percent(percent);
-    *count = count.saturating_add(happens.into());
+    *count += usize::from(happens);
     happens
 }
 
@@ -80,7 +80,7 @@ impl NetworkFaults {
                 if is_delayed { chance.between(HOUR_S, DELAY_S_MAX) } else { chance.below(MINUTE_S) };
             let gateway = intended.gateway ^ usize::from(is_stray);
             let delivery = Delivery { gateway, damaged: is_damaged, ..intended };
-            copies.push((sent_s.saturating_add(delay_s), Arrival { delivery, text, sent_s }));
+            copies.push((sent_s + delay_s, Arrival { delivery, text, sent_s }));
             arrives = copies.len() < COPIES_MAX && happens(&mut self.repeated, COPY_PERCENT, chance);
         }
         copies

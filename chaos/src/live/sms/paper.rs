@@ -77,7 +77,7 @@ impl Paper {
             // The first options get more votes than the last.
             let place = chance.place(votes.len()).min(chance.place(votes.len()));
             if let Some(count) = votes.get_mut(place) {
-                *count = count.saturating_add(1);
+                *count += 1;
             }
         }
         Self { ballot, votes, invalid: u32::try_from(chance.below(12)).unwrap_or(0) }
@@ -87,7 +87,7 @@ impl Paper {
     pub(super) fn recounted(&self, chance: &mut Chance) -> Self {
         let mut paper = self.clone();
         if let Some(count) = paper.votes.get_mut(chance.place(self.votes.len())) {
-            *count = count.saturating_add(u32::try_from(chance.between(1, 5)).unwrap_or(1));
+            *count += u32::try_from(chance.between(1, 5)).unwrap_or(1);
         }
         paper
     }
@@ -97,7 +97,7 @@ impl Paper {
     }
 
     pub(super) fn total(&self) -> u32 {
-        self.valid().saturating_add(self.invalid)
+        self.valid() + self.invalid
     }
 
     pub(super) fn named_votes(&self) -> Vec<(String, u32)> {
@@ -109,7 +109,7 @@ impl Paper {
         let row = |total| [people(total).male, people(total).female, total];
         let total = self.total();
         let voters = [REGISTERED, total, 0, 0, total].map(row).concat();
-        let ballots = [BALLOTS_RECEIVED, total, 0, BALLOTS_RECEIVED.saturating_sub(total)];
+        let ballots = [BALLOTS_RECEIVED, total, 0, BALLOTS_RECEIVED - total];
         let boxes = [voters.as_slice(), &ballots, &row(0), &[self.valid(), self.invalid, total]].concat();
         boxes.as_slice().try_into().map_err(harness)
     }
@@ -132,7 +132,7 @@ impl Paper {
     /// The form in the entry app.
     pub(super) fn whole_form(&self) -> Form {
         let (used, none) = (self.total(), people(0));
-        let unused = BALLOTS_RECEIVED.saturating_sub(used);
+        let unused = BALLOTS_RECEIVED - used;
         Form {
             registered: Some(people(REGISTERED)),
             turnout: Some(Turnout { dpt: people(used), dptb: none, dpk: none, total: people(used) }),

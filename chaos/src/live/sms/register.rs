@@ -60,7 +60,7 @@ pub(super) struct Register {
 fn village_code(number: usize) -> String {
     let [province, regency, district, village] =
         [(number / 2_000, 51), (number / 200 % 10, 1), (number / 20 % 10, 1), (number % 20, 2_001)]
-            .map(|(place, first)| place.saturating_add(first));
+            .map(|(place, first)| place + first);
     format!("{province}{regency:02}{district:02}{village}")
 }
 

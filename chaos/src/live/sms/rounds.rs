@@ -85,7 +85,7 @@ impl Courier<'_> {
         let form = self.traffic.sent.get(position).zip(self.traffic.forms.get(position));
         let (sent, form) = form.ok_or_else(|| harness("no such form"))?;
         let officer = self.register.officers.get(form.village).ok_or_else(|| harness("no such officer"))?;
-        let replaces = sent.id.revision.saturating_sub(new_key.is_none().into());
+        let replaces = sent.id.revision - u32::from(new_key.is_none());
         let (target, body) = ((sent.id.contest.as_str(), sent.id.station.as_str()), self.traffic.body(form)?);
         let receipt =
             match officer.client.put_tally(target, replaces, new_key.unwrap_or(form.key), &body).await {
@@ -100,10 +100,10 @@ impl Courier<'_> {
     async fn deliver(&self, event: Event) -> Result<(), Trouble> {
         let is_open = || self.progress.get() < self.progress_max.get() && self.backlog.get() < BACKLOG_MAX;
         if !is_open() {
-            let opened = poll(PATIENCE.saturating_mul(2), async || is_open().then_some(())).await;
+            let opened = poll(PATIENCE * 2, async || is_open().then_some(())).await;
             opened.ok_or_else(|| violation("the gateway does not empty its inbox"))?;
         }
-        let id = self.progress.replace(self.progress.get().saturating_add(1));
+        let id = self.progress.replace(self.progress.get() + 1);
         let arrival = match event {
             Event::Sms(arrival) => arrival,
             Event::Online(position) => {
@@ -114,7 +114,7 @@ impl Courier<'_> {
         };
         self.history.borrow_mut().deliveries.push(arrival.delivery);
         if arrival.delivery.gateway == MODEM {
-            self.backlog.set(self.backlog.get().saturating_add(1));
+            self.backlog.set(self.backlog.get() + 1);
             return self.spool.receive(&arrival, self.traffic.timestamp(arrival.sent_s)?);
         }
         let unanswered = self.post((id, arrival)).await?;

@@ -82,7 +82,7 @@ impl Traffic {
     ) -> Result<Self, Trouble> {
         let now_s = u64::try_from(Timestamp::now().as_second()).map_err(harness)?;
         let mut traffic = Self {
-            began_s: now_s.saturating_sub(END_S),
+            began_s: now_s - END_S,
             sent: Vec::new(),
             forms: Vec::new(),
             events: Vec::new(),
@@ -113,12 +113,11 @@ impl Traffic {
 
     /// The network's time stamp for a time of the count.
     pub(super) fn timestamp(&self, at_s: u64) -> Result<Timestamp, Trouble> {
-        Timestamp::from_second(self.began_s.saturating_add(at_s).try_into().map_err(harness)?)
-            .map_err(harness)
+        Timestamp::from_second((self.began_s + at_s).try_into().map_err(harness)?).map_err(harness)
     }
 
     fn new_phone(&mut self) -> u64 {
-        self.phones = self.phones.saturating_add(1);
+        self.phones += 1;
         self.phones
     }
 
@@ -126,7 +125,7 @@ impl Traffic {
         let chance = &mut self.chance;
         // The reason makes a large ballot take two, three or four messages.
         let reason = (paper.ballot == Ballot::Council && chance.coin())
-            .then(|| "Dicocokkan dengan C.Hasil dan saksi. ".repeat(chance.place(6).saturating_add(1)));
+            .then(|| "Dicocokkan dengan C.Hasil dan saksi. ".repeat(chance.place(6) + 1));
         PhoneForm {
             paper,
             source,
@@ -160,7 +159,7 @@ impl Traffic {
             let source = if self.chance.percent(30) { Source::App } else { source };
             let recounted = paper.recounted(&mut self.chance);
             let mut correction = self.new_form(station, recounted, source);
-            correction.sent_s = first_s.saturating_add(self.chance.between(MINUTE_S, 30 * MINUTE_S));
+            correction.sent_s = first_s + self.chance.between(MINUTE_S, 30 * MINUTE_S);
             correction.reason.get_or_insert_with(|| "Salah salin".to_owned());
             if source == Source::App && has_arrived && self.chance.percent(20) {
                 self.online_later.push(self.forms.len());
@@ -191,8 +190,7 @@ impl Traffic {
     /// Passes a message to the network. Returns whether an intact copy reaches the intended gateway.
     fn transmit(&mut self, kind: &'static str, message: &Message, intended: (Delivery, u64)) -> bool {
         let copies = self.faults.carry(message, intended, &mut self.chance);
-        let count = self.kinds.entry(kind).or_default();
-        *count = count.saturating_add(copies.len());
+        *self.kinds.entry(kind).or_default() += copies.len();
         let is_intact = |copy: &Delivery| !copy.damaged && copy.gateway == intended.0.gateway;
         let has_arrived = copies.iter().any(|(_, copy)| is_intact(&copy.delivery));
         self.events.extend(copies.into_iter().map(|(at_s, copy)| (at_s, Event::Sms(copy))));
@@ -223,8 +221,8 @@ impl Traffic {
             key: form.key.into_bytes(),
             station: station.code.parse().map_err(harness)?,
             contest: form.paper.ballot.contest(),
-            replaces: revision.saturating_sub(1),
-            observed_at_ms: self.began_s.saturating_add(form.sent_s).saturating_mul(1_000),
+            replaces: revision - 1,
+            observed_at_ms: (self.began_s + form.sent_s) * 1_000,
             confirm: &[],
             boxes: form.paper.boxes()?,
             votes: form.paper.named_votes(),

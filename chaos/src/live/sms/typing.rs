@@ -69,7 +69,7 @@ pub(super) fn typed(
     let numbers: Vec<String> = counts.map(|count| spelled(count, chance)).collect();
     let end = one_of(&["", "", ".", "\n"], chance);
     Message {
-        unchecked: start.len()..start.len().saturating_add(target.len()),
+        unchecked: start.len()..start.len() + target.len(),
         text: format!("{start}{target}{}{end}", numbers.join(separator)),
     }
 }

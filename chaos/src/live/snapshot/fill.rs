@@ -21,10 +21,10 @@ use crate::live::{Trouble, country, harness};
 /// Concurrent batches.
 const FILLERS: u64 = 6;
 /// Forms per batch and bytes per reason. Together they stay just below the limit for one proposal.
-const FORMS: u64 = 100;
+const FORMS: usize = 100;
 const REASON_BYTES: usize = 1_900;
-/// Approximate size of a form without its reason.
-const FORM_BYTES: u64 = 300;
+/// Approximate size of a form with its reason.
+const FORM_BYTES: u64 = 300 + REASON_BYTES as u64;
 /// Interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(20);
 /// Maximum attempts for a deferred form, with a pause between them.
@@ -72,8 +72,7 @@ pub(super) async fn fill(
         let size = newest(&fleet.data_of(leader)?)?;
         report.snapshot_bytes = size;
         report.filled_in = began.elapsed();
-        report.forms =
-            sent.get().div_euclid(FORM_BYTES.saturating_add(u64::try_from(REASON_BYTES).unwrap_or(0)));
+        report.forms = sent.get() / FORM_BYTES;
         say(&format!(
             "{} forms written in {} s; the snapshot has {} MiB",
             report.forms,
@@ -83,8 +82,8 @@ pub(super) async fn fill(
         if size >= bytes {
             return Ok(());
         }
-        let lacking = bytes.saturating_sub(size).max(1024 * 1024);
-        wanted = sent.get().saturating_add(lacking.saturating_add(lacking.div_euclid(10)));
+        let lacking = (bytes - size).max(1024 * 1024);
+        wanted = sent.get() + lacking + lacking / 10;
     }
 }
 
@@ -100,7 +99,7 @@ fn newest(data: &Path) -> Result<u64, Trouble> {
     let newest = snapshots.into_iter().max().ok_or_else(|| harness("no snapshot was built"))?;
     let mut size = 0_u64;
     for file in std::fs::read_dir(newest.join("state")).map_err(harness)? {
-        size = size.saturating_add(file.map_err(harness)?.metadata().map_err(harness)?.len());
+        size += file.map_err(harness)?.metadata().map_err(harness)?.len();
     }
     Ok(size)
 }
@@ -113,10 +112,9 @@ async fn send(
     sent: &Cell<u64>,
     wanted: u64,
 ) -> Result<(), Trouble> {
-    let own: Vec<u64> = (0..FILLED).filter(|number| number.checked_rem(FILLERS) == Some(filler)).collect();
-    let mut chance = Chance::new(filler.saturating_add(sent.get()));
-    let each = FORM_BYTES.saturating_add(u64::try_from(REASON_BYTES).unwrap_or(0));
-    for batch in own.chunks(usize::try_from(FORMS).unwrap_or(1)).cycle() {
+    let own: Vec<u64> = (0..FILLED).filter(|number| number % FILLERS == filler).collect();
+    let mut chance = Chance::new(filler + sent.get());
+    for batch in own.chunks(FORMS).cycle() {
         if sent.get() >= wanted {
             return Ok(());
         }
@@ -125,11 +123,11 @@ async fn send(
             let revision = usize::try_from(*number).ok().and_then(|place| revisions.get(place));
             let revision = revision.ok_or_else(|| harness("no such station"))?;
             items.push(item(*number, revision.get(), &mut chance)?);
-            revision.set(revision.get().saturating_add(1));
+            revision.set(revision.get() + 1);
         }
-        let count = u64::try_from(items.len()).unwrap_or(0);
+        let count = items.len() as u64;
         batched(officers, items).await?;
-        sent.set(sent.get().saturating_add(count.saturating_mul(each)));
+        sent.set(sent.get() + count * FORM_BYTES);
     }
     Ok(())
 }
@@ -156,11 +154,11 @@ async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) ->
 }
 
 fn item(number: u64, revision: u32, chance: &mut Chance) -> Result<BatchItem, Trouble> {
-    let body = country::body(u64::from(revision).saturating_add(number))?;
+    let body = country::body(u64::from(revision) + number)?;
     Ok(BatchItem {
         key: Uuid::new_v4().hyphenated().to_string(),
         contest: country::CONTEST.to_owned(),
-        station: country::station(country::STATIONS.saturating_add(number)),
+        station: country::station(country::STATIONS + number),
         if_revision: revision,
         form: body.form,
         confirm: Vec::new(),

@@ -11,6 +11,8 @@ mod transfer;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use tally::units::millis;
+
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
@@ -43,7 +45,7 @@ pub struct Plan {
 /// The first broken promise, or a harness failure.
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
     let mut blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
-    blueprint.stations = country::STATIONS.saturating_add(FILLED);
+    blueprint.stations = country::STATIONS + FILLED;
     if plan.bytes < DEFAULT_RETENTION_FROM {
         // Even with little data, the log must be purged so that a new node needs the snapshot.
         let keep = |key: &str, value: u64| (format!("RAKIT_LOG_{key}"), value.to_string());
@@ -70,10 +72,9 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
 }
 
 fn mebibytes(bytes: u64) -> u64 {
-    bytes.div_euclid(1024 * 1024)
+    bytes / (1024 * 1024)
 }
 
 fn mebibytes_a_second(bytes: u64, took: Duration) -> u64 {
-    let millis = u64::try_from(took.as_millis()).unwrap_or(u64::MAX).max(1);
-    mebibytes(bytes.saturating_mul(1_000).div_euclid(millis))
+    mebibytes(bytes * 1_000 / millis(took).max(1))
 }

@@ -60,7 +60,7 @@ impl Proxy {
     /// Closes every connection.
     pub(super) fn slam(&self) {
         if let Some(orders) = &self.orders {
-            orders.send_modify(|orders| orders.slammed = orders.slammed.saturating_add(1));
+            orders.send_modify(|orders| orders.slammed += 1);
         }
     }
 }
@@ -113,7 +113,7 @@ async fn hand_on(
     let inwards = async {
         let mut buffer = vec![0; BUFFER_BYTES];
         while let Ok(length @ 1..) = from_peer.read(&mut buffer).await {
-            let length_bytes = u64::try_from(length).unwrap_or(u64::MAX);
+            let length_bytes = length as u64;
             let fits = |orders: &ProxyControls| passed.load(Ordering::Relaxed) < orders.mark;
             if orders.wait_for(fits).await.is_err() {
                 return;

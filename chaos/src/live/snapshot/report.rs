@@ -50,10 +50,10 @@ impl Report {
     /// Checks the figures against the limits.
     pub(super) fn judge(&self, judged: bool) -> Result<(), Trouble> {
         // A new leader's snapshot has different files, so the transfer restarts.
-        let times = self.planted.saturating_add(1);
-        let lost = u64::from(self.cuts).saturating_mul(LOST_BYTES);
-        let most = self.snapshot_bytes.saturating_mul(times).saturating_add(lost);
-        let most_passed = most.saturating_add(most.div_euclid(10)).saturating_add(BESIDE_BYTES);
+        let times = self.planted + 1;
+        let lost = u64::from(self.cuts) * LOST_BYTES;
+        let most = self.snapshot_bytes * times + lost;
+        let most_passed = most + most / 10 + BESIDE_BYTES;
         if self.passed_bytes > most_passed || self.sent_bytes > most {
             return Err(Trouble::Violation(format!(
                 "a snapshot of {} bytes, cut {} times: {} were sent and {} passed, so some were sent twice",
@@ -72,7 +72,7 @@ impl Report {
             )));
         }
         let (before, during) = (self.before.percentile_99, self.during.percentile_99);
-        if judged && during > SLOW_MAX && during > before.saturating_mul(SLOWER_MAX) {
+        if judged && during > SLOW_MAX && during > before * SLOWER_MAX {
             return Err(Trouble::Violation(format!(
                 "99 % of the writes took {} ms before and {} ms during the transfer",
                 before.as_millis(),

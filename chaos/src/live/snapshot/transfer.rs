@@ -11,6 +11,7 @@ use futures_util::future::join;
 use http::Method;
 use kit::node::Guest;
 use kit::wait::poll_every;
+use tally::units::millis;
 use tokio::time::{Instant, interval};
 
 use super::proxy::Proxy;
@@ -85,8 +86,8 @@ async fn course(
     say: &mut dyn FnMut(&str),
 ) -> Result<(), Trouble> {
     let began = Instant::now();
-    let parts = u64::from(plan.cuts).saturating_add(1);
-    let mark = |number: u32| report.snapshot_bytes.saturating_mul(u64::from(number)).div_euclid(parts);
+    let parts = u64::from(plan.cuts) + 1;
+    let mark = |number: u32| report.snapshot_bytes.saturating_mul(u64::from(number)) / parts;
     let marks: Vec<u64> = (1..=plan.cuts).map(mark).collect();
     for (number, mark) in (0_u32..).zip(marks) {
         proxy.set_mark(mark);
@@ -94,27 +95,27 @@ async fn course(
             fleet.launch_only(place)?;
         }
         until("a part of the snapshot does not arrive", PART_MAX, async || proxy.passed() >= mark).await?;
-        let what = match number.checked_rem(3) {
-            Some(0) => {
+        let what = match number % 3 {
+            0 => {
                 fleet.kill(place);
                 proxy.slam();
                 fleet.launch_only(place)?;
                 "the receiver was killed"
             }
-            Some(1) => {
+            1 => {
                 proxy.slam();
                 "its connections were ended"
             }
             _ => {
                 let leader = fleet.require_leader().await?;
                 fleet.kill(leader);
-                report.planted = report.planted.saturating_add(1);
+                report.planted += 1;
                 proxy.slam();
                 fleet.start(&[leader]).await?;
                 "the leader was killed"
             }
         };
-        report.cuts = report.cuts.saturating_add(1);
+        report.cuts += 1;
         let at = began.elapsed().as_millis();
         say(&format!(
             "{what} after {} of {} MiB, {at} ms",
@@ -163,7 +164,7 @@ async fn oldest<T>(
                 if let Some(age_ms) = age_ms(voter).await {
                     *last = (age_ms, Instant::now());
                 }
-                let silent_ms = u64::try_from(last.1.elapsed().as_millis()).unwrap_or(u64::MAX);
+                let silent_ms = millis(last.1.elapsed());
                 oldest = oldest.max(last.0.saturating_add(silent_ms));
             }
         }

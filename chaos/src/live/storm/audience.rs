@@ -69,7 +69,7 @@ impl AudienceClients {
             codes: fleet.desks(),
             archive: fleet.desks(),
             signed_in: signed_in.map_err(|_| harness("no clients"))?,
-            staff: fleet.spread(officers, people::STAFF_COUNT.saturating_add(1), 0),
+            staff: fleet.spread(officers, people::STAFF_COUNT + 1, 0),
             visitors: fleet.visitors(),
             flagged: flagged::report(officers, record).await?,
             probes: fleet.lookers(),

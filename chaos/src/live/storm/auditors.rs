@@ -15,6 +15,7 @@ use super::accounts::{self, said};
 use super::plant::{PlantSet, StormPlant};
 use crate::chance::Chance;
 use crate::judges::audit::{self, Line, LineContent};
+use crate::judges::sum_reported;
 use crate::live::record::Record;
 use crate::live::transport::HttpTransport;
 
@@ -149,7 +150,7 @@ async fn wait_for_strangers(archive: AuditorContext<'_>) {
     while let Some(node) = archive.nodes.first().filter(|_| began.elapsed() < TOLD_MAX) {
         if let Ok(lines) = whole(node, LIMIT_MAX).await {
             let strangers = lines.iter().filter(|line| line.said.subject == STRANGER);
-            if strangers.fold(0, |sum: u64, line| sum.saturating_add(line.count)) >= least {
+            if sum_reported(strangers.map(|line| line.count)) >= least {
                 return;
             }
         }

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use api_contract::client::Client;
 use futures_util::future::join;
+use tally::units::micros;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
@@ -80,7 +81,7 @@ impl CodesState {
     /// Whether one more wrong credential may be sent.
     fn may_fail(&self) -> bool {
         let wrong = self.wrong.get();
-        self.wrong.set(wrong.saturating_add(1));
+        self.wrong.set(wrong + 1);
         wrong < WRONG_MAX
     }
 }
@@ -122,7 +123,7 @@ pub(super) async fn finish(counter: CodesContext<'_>, left: &CodesState, mut cha
 
 impl CodesContext<'_> {
     async fn issue(&self, left: &CodesState) -> Option<CodeInUse> {
-        left.rounds.set(left.rounds.get().saturating_add(1));
+        left.rounds.set(left.rounds.get() + 1);
         let username = format!("kode-{}", left.rounds.get());
         let since_us = self.office.record.now_us();
         let code = self.office.create(&username, ROLE).await?;
@@ -188,7 +189,7 @@ impl CodesContext<'_> {
         }
         // Use two nodes, because a client holds one token at a time.
         let here = chance.place(self.nodes.len());
-        let there = here.saturating_add(1).checked_rem(self.nodes.len()).unwrap_or(0);
+        let there = (here + 1) % self.nodes.len();
         for attempt in [one, other] {
             // Record both before either is answered.
             left.judges.borrow_mut().0.sent(paper.number, attempt.0);
@@ -291,7 +292,7 @@ impl CodesContext<'_> {
     }
 
     fn judged_use(&self, left: &CodesState, (token, place): (u64, usize), answer: &Answer) {
-        let node = u64::try_from(place).unwrap_or(u64::MAX);
+        let node = place as u64;
         self.office.record.judged("revocation", left.judges.borrow().1.used(token, node, answer));
     }
 
@@ -387,8 +388,8 @@ impl CodesContext<'_> {
                 if after > LAST_MAX || self.me(place, token).await != Answer::Heard {
                     break;
                 }
-                let node = u64::try_from(place).unwrap_or(u64::MAX);
-                let after_us = u64::try_from(after.as_micros()).unwrap_or(u64::MAX);
+                let node = place as u64;
+                let after_us = micros(after);
                 let complaint = left.judges.borrow().1.outlives(*number, node, after_us);
                 self.office.record.judged("revocation", complaint);
                 sleep(LAST_PACE).await;

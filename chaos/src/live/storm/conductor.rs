@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use tally::units::millis;
 use tokio::time::{Instant, sleep};
 
 use super::Plan;
@@ -72,7 +73,7 @@ impl Conductor<'_> {
             let to_us = self.record.now_us();
             let besides = beside.map(|beside| format!(", {}", beside.name())).unwrap_or_default();
             let (name, nodes) = (format!("{}{besides}", kind.name()), strike.nodes.clone());
-            let second = from_us.div_euclid(1_000_000);
+            let second = from_us / 1_000_000;
             say(&format!("{second:4} s  {name} {nodes:?}"));
             let steps = self.releases.take_steps();
             if kind.is_planned() && beside.is_none() {
@@ -164,7 +165,7 @@ impl Conductor<'_> {
             }
             sleep(LOOK_PACE).await;
         };
-        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+
         self.record.judged("liveness", liveness::judge(written.map(millis), caught_up.map(millis)));
         Ok(())
     }

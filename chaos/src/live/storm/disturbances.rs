@@ -46,7 +46,7 @@ impl Disturbance {
         let something = chance.percent(percent);
         let place = chance.place(fleet.members().len());
         let kinds = [Self::Flood, Self::Backup, Self::SlowLines(place)];
-        let count = if fleet.links().is_some() { kinds.len() } else { kinds.len().saturating_sub(1) };
+        let count = if fleet.links().is_some() { kinds.len() } else { kinds.len() - 1 };
         let kind = kinds.get(chance.place(count)).copied();
         kind.filter(|_| something)
     }

@@ -30,7 +30,7 @@ pub(super) async fn report(
     client: &Client<HttpTransport>,
     record: &Record,
 ) -> Result<FlaggedStations, Trouble> {
-    let stations = (0..FLAGGED).map(|number| country::station(country::STATIONS.saturating_add(number)));
+    let stations = (0..FLAGGED).map(|number| country::station(country::STATIONS + number));
     let stations: Vec<String> = stations.collect();
     let reported = stations.iter().map(|station| async {
         let mut body = country::body(record.next_form())?;

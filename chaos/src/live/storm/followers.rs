@@ -60,7 +60,7 @@ async fn ask(
         Ok(page) => {
             let complaint = read(feed, &page.value);
             record.judged("feed", complaint.map(|complaint| format!("feed of node {place}: {complaint}")));
-            let count = u64::try_from(page.value.changes.len()).unwrap_or(u64::MAX);
+            let count = page.value.changes.len() as u64;
             record.did(call, "read-feed", (OperationOutcome::Done, count, page.value.next_after));
             Ok(())
         }
@@ -102,10 +102,10 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, fee
         while feed.after() < index && began.elapsed() < PATIENCE {
             let Some(node) = nodes.get(place.checked_rem(nodes.len()).unwrap_or(0)) else { break };
             if ask((place, node), record, feed, (LIMIT.1, 0)).await.is_err() {
-                place = place.saturating_add(1);
+                place += 1;
             }
         }
-        let number = u64::try_from(reader).unwrap_or(u64::MAX);
+        let number = reader as u64;
         let late = (feed.after() < index)
             .then(|| format!("feed reader {reader} is at {} and does not come to {index}", feed.after()));
         record.judged("feed", late.or_else(|| feed.end(number, &acknowledged_writes, &sent)));

@@ -133,7 +133,7 @@ fn enough(plan: &Plan, report: &RunReport) -> Result<(), Trouble> {
 
     let (strikes, writes) = plan.scenario.least(plan.seconds);
     let done = |operation: &&Operation| operation.is_write() && operation.ended == OperationOutcome::Done;
-    let written = u64::try_from(report.operations.iter().filter(done).count()).unwrap_or(u64::MAX);
+    let written = report.operations.iter().filter(done).count() as u64;
     if report.strikes.len() >= strikes && written >= writes {
         return Ok(());
     }
@@ -159,7 +159,7 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         links: needs(Needs::Links) && plan.scenario != Scenario::Hosts,
         hosts: plan.scenario == Scenario::Hosts,
         power: needs(Needs::Disks),
-        stations: country::STATIONS.saturating_add(flagged::FLAGGED),
+        stations: country::STATIONS + flagged::FLAGGED,
         plant: needs(Needs::Library).then_some(Plant::Machine),
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
         founders,

@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::readers::ReaderContext;
 use crate::chance::Chance;
 use crate::judges::pages::{PageNumbers, Pages};
+use crate::judges::sum_reported;
 use crate::live::country;
 use crate::live::record::Record;
 use crate::live::transport::HttpTransport;
@@ -46,7 +47,7 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pag
             for (place, node) in nodes.iter().enumerate() {
                 versions.extend(look((place, node), record, &region, pages).await);
             }
-            let all = nodes.len().saturating_mul(2);
+            let all = nodes.len() * 2;
             let same = versions.iter().all(|version| versions.first() == Some(version));
             if same && versions.len() == all {
                 break;
@@ -106,8 +107,7 @@ fn shown(page: &ResultsPage) -> (u64, PageNumbers) {
             ResultChild::Region(line) => votes(&line.totals),
             ResultChild::Station(line) => line.totals.as_ref().map(votes).unwrap_or_default(),
         };
-        let sum = votes.iter().fold(0, |sum: u64, votes| sum.saturating_add(*votes));
-        votes.into_iter().chain([sum]).collect()
+        votes.into_iter().chain([sum_reported(votes)]).collect()
     };
     let totals = &page.totals;
     let shown = PageNumbers {

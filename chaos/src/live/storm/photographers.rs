@@ -37,7 +37,7 @@ const REST_MAX: Duration = Duration::from_secs(30);
 /// A photo that shows `number` as black and white squares, which survive re-encoding.
 pub(in crate::live) fn photo(number: u64) -> Result<Bytes, Trouble> {
     let pixels = ImageBuffer::from_fn(64, 64, |x, y| {
-        let field = y.div_euclid(8).saturating_mul(8).saturating_add(x.div_euclid(8));
+        let field = y / 8 * 8 + x / 8;
         let lit = number.checked_shr(field).is_some_and(|rest| rest & 1 == 1);
         Luma([if lit { 255_u8 } else { 0 }])
     });
@@ -118,7 +118,7 @@ async fn hand_in(
             return Ok(());
         }
     };
-    let station = PHOTOGRAPHED_FIRST.saturating_add(chance.below(PHOTOGRAPHED));
+    let station = PHOTOGRAPHED_FIRST + chance.below(PHOTOGRAPHED);
     let seen = desk.record.revision(station);
     let call = Call { client: "photographer".to_owned(), station, called_us: desk.record.now_us() };
     let body = TallyBody { attachments: vec![uploaded.sha256.clone()], ..country::body(number)? };
@@ -129,7 +129,7 @@ async fn hand_in(
     let place = chance.place(desk.nodes.len());
     if let Some(node) = desk.nodes.get(place) {
         let shown = look(node, &uploaded.sha256, index).await;
-        desk.record.judged("photos", photos.looked(id(place), &uploaded.sha256, &shown));
+        desk.record.judged("photos", photos.looked(place as u64, &uploaded.sha256, &shown));
     }
     Ok(())
 }
@@ -170,17 +170,13 @@ async fn look(node: &Client<HttpTransport>, name: &str, index: u64) -> PhotoAnsw
     }
 }
 
-fn id(place: usize) -> u64 {
-    u64::try_from(place).unwrap_or(u64::MAX)
-}
-
 /// Requests every file from every node. Call after writes have stopped.
 pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, photos: &Photos) {
     let index = record.index();
     for name in photos.all_named().chain(photos.all_refused()) {
         let answers = join_all(nodes.iter().map(|node| settled(node, name, index))).await;
         for (place, shown) in answers.iter().enumerate() {
-            record.judged("photos", photos.at_rest(id(place), name, shown));
+            record.judged("photos", photos.at_rest(place as u64, name, shown));
         }
     }
 }

@@ -11,6 +11,7 @@ use api_contract::dto::stations::TallyPage;
 
 use crate::chance::Chance;
 use crate::judges::session::Session;
+use crate::judges::sum_reported;
 use crate::live::officers::{RACED, STATIONS};
 use crate::live::record::{Call, Record};
 use crate::live::transport::HttpTransport;
@@ -42,7 +43,7 @@ impl<'r> ReaderContext<'r> {
 }
 
 fn some_station(chance: &mut Chance) -> u64 {
-    if chance.percent(70) { chance.below(RACED) } else { chance.between(RACED, STATIONS.saturating_sub(1)) }
+    if chance.percent(70) { chance.below(RACED) } else { chance.between(RACED, STATIONS - 1) }
 }
 
 /// Sends linearizable reads of stations to any node.
@@ -98,7 +99,7 @@ fn judge_sums(place: usize, page: &ResultsPage) -> Option<String> {
             ResultChild::Region(line) => line.totals.votes.of(option),
             ResultChild::Station(line) => line.totals.as_ref().and_then(|totals| totals.votes.of(option)),
         });
-        votes.flatten().fold(0, u64::saturating_add)
+        sum_reported(votes.flatten())
     };
     country::OPTIONS.into_iter().find_map(|option| {
         let (has, should) = (page.totals.votes.of(option).unwrap_or_default(), below(option));

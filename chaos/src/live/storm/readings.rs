@@ -69,12 +69,12 @@ impl ReadingsContext<'_> {
     async fn take_steps(&self, book: &StepLog, mut chance: Chance, stop: &Cell<bool>) {
         while !stop.get() {
             sleep(PACE).await;
-            let station = READ_FIRST.saturating_add(chance.below(READ));
+            let station = READ_FIRST + chance.below(READ);
             let sheet = book.sheets.borrow().get(&station).cloned().unwrap_or_default();
             let deed = sheet.next(self.record.next_form(), &mut chance);
             let Some(person) = self.somebody(deed, &mut chance) else { return };
             let behind = chance.percent(BEHIND_PERCENT) && sheet.revision > 1;
-            let seen = sheet.revision.saturating_sub(u32::from(behind));
+            let seen = sheet.revision - u32::from(behind);
             let mut asked = FormStepRequest { by: person.number, role: person.role, seen, deed };
             if self.planted.has(StormPlant::BorrowedName) && matches!(deed, FormAction::Read { .. }) {
                 (asked.by, asked.role) = (sheet.author, Role::Chief);

@@ -204,7 +204,7 @@ impl Scenario {
 
     /// How many of `nodes` one fault goes through in turn.
     pub(super) fn in_turn(self, nodes: usize) -> u64 {
-        if self.goes_round() { u64::try_from(nodes).unwrap_or(u64::MAX) } else { 1 }
+        if self.goes_round() { nodes as u64 } else { 1 }
     }
 
     /// The faults that a run of `seconds` still wants after `elapsed_seconds`, counted from its start.
@@ -218,7 +218,7 @@ impl Scenario {
         seconds: u64,
         elapsed_seconds: u64,
     ) -> usize {
-        let extended = self.goes_round() && elapsed_seconds < seconds.saturating_add(seconds.div_euclid(2));
+        let extended = self.goes_round() && elapsed_seconds < seconds.saturating_add(seconds / 2);
         let judged = if extended { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
         let each_kind = if self == Self::Upgrades { kinds } else { 0 };
         usize::try_from(judged).unwrap_or(usize::MAX).max(each_kind)
@@ -245,9 +245,8 @@ impl Scenario {
         } else {
             8
         };
-        let strikes = usize::try_from(seconds.div_euclid(seconds_each)).unwrap_or(usize::MAX);
-        let writes_per_second =
-            if self == Self::SideBySide { HOUR_FORMS.div_euclid(HOUR_SECONDS) } else { 20 };
+        let strikes = usize::try_from(seconds / seconds_each).unwrap_or(usize::MAX);
+        let writes_per_second = if self == Self::SideBySide { HOUR_FORMS / HOUR_SECONDS } else { 20 };
         (strikes.max(1), seconds.saturating_mul(writes_per_second))
     }
 }

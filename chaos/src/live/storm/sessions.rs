@@ -70,7 +70,7 @@ pub(super) async fn finish(desks: SessionsContext<'_>, left: &SessionsState) {
                 Ok(_) => Answer::Heard,
                 Err(error) => accounts::answer_of(&error),
             };
-            desks.record.judged("revocation", left.tokens.used(*number, id(place), &answer));
+            desks.record.judged("revocation", left.tokens.used(*number, place as u64, &answer));
         }
     }
 }
@@ -93,7 +93,7 @@ impl SessionsContext<'_> {
             Ok(_) => OperationOutcome::Done,
             Err(ClientError::Unavailable { .. }) => OperationOutcome::Unknown,
             Err(error) => {
-                let message = format!("node {}: a right password was refused: {error}", id(place));
+                let message = format!("node {place}: a right password was refused: {error}");
                 self.record.judged("revocation", Some(message));
                 OperationOutcome::Refused
             }
@@ -109,7 +109,7 @@ impl SessionsContext<'_> {
             let Some((place, node)) = self.pick(chance) else { return };
             let (answer, sent) = self.write((place, node), &token, chance).await;
             sent.end(self.record, &answer);
-            self.record.judged("revocation", left.tokens.used(number, id(place), &answer.0));
+            self.record.judged("revocation", left.tokens.used(number, place as u64, &answer.0));
         }
         if !self.sign_out(left, (number, &token), chance).await {
             return;
@@ -125,7 +125,7 @@ impl SessionsContext<'_> {
         for (place, (answer, sent)) in places.into_iter().zip(join_all(uses).await) {
             sent.end_closed(self.record, &answer);
             if answer.0 != Answer::None {
-                self.record.judged("revocation", left.tokens.used(number, id(place), &answer.0));
+                self.record.judged("revocation", left.tokens.used(number, place as u64, &answer.0));
             }
         }
         left.closed.push((number, token));
@@ -159,7 +159,7 @@ impl SessionsContext<'_> {
             };
             self.record.did(called, "sign-out", (ended, 0, 0));
             // Until a sign-out goes unanswered, the session is known to be open.
-            self.record.judged("revocation", left.tokens.used(number, id(place), &answer));
+            self.record.judged("revocation", left.tokens.used(number, place as u64, &answer));
             match answer {
                 Answer::Heard => {
                     acted(true);
@@ -187,7 +187,7 @@ impl SessionsContext<'_> {
         token: &str,
         chance: &mut Chance,
     ) -> ((Answer, Option<Fate>), TokenWrite) {
-        let station = first_own(OFFICERS).saturating_add(chance.below(OWN));
+        let station = first_own(OFFICERS) + chance.below(OWN);
         let (seen, value) = (self.record.revision(station), self.record.next_form());
         let client = format!("officer who comes and goes, at node {place}");
         let call = Call { client, station, called_us: self.record.now_us() };
@@ -236,8 +236,4 @@ impl TokenWrite {
         record.barred(self.value);
         record.other_read(&self.call, "write-signed-out", (ended, 0, 0));
     }
-}
-
-fn id(place: usize) -> u64 {
-    u64::try_from(place).unwrap_or(u64::MAX)
 }

@@ -23,7 +23,7 @@ pub(super) fn words(fleet: &Fleet, record: &Record, strikes: &[Strike]) -> Resul
 /// Each node's peak memory, as text.
 pub(super) fn memory(record: &Record) -> String {
     let most = record.most_memory();
-    let of = |(node, kib): (&u64, &u64)| format!("node {node} {} MiB", kib.div_euclid(1024));
+    let of = |(node, kib): (&u64, &u64)| format!("node {node} {} MiB", kib / 1024);
     most.iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
@@ -51,7 +51,7 @@ impl MinimumChecks {
             Self::Minute(least) => least.saturating_mul(seconds).div_ceil(60),
             Self::Faults(least) => {
                 let in_turn = if in_turn > IN_TURN { in_turn } else { IN_TURN };
-                least.saturating_mul(seconds).saturating_mul(IN_TURN).div_ceil(in_turn.saturating_mul(60))
+                seconds.saturating_mul(least * IN_TURN).div_ceil(in_turn * 60)
             }
         }
     }

@@ -31,7 +31,7 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
     let mut all = Vec::new();
     for (fault, mut gaps) in gaps_by_name(report) {
         gaps.sort_unstable_by_key(Gap::length_us);
-        let longest_ms: Vec<u64> = gaps.iter().map(|gap| gap.length_us().div_euclid(1_000)).collect();
+        let longest_ms: Vec<u64> = gaps.iter().map(|gap| gap.length_us() / 1_000).collect();
         let [median_ms, percentile_99_ms, worst_ms] =
             [50, 99, 100].map(|percent| percentile(&longest_ms, percent));
         // Faults with an overlapping disturbance have no limit, because one machine runs all nodes and clients.
@@ -55,7 +55,7 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
 pub(super) fn judge(waits: &[Waits], record: &Record) {
     for Waits { fault, worst_ms, worst_from_us, must_ms, .. } in waits {
         let Some(must_ms) = must_ms else { continue };
-        let second = worst_from_us.div_euclid(1_000_000);
+        let second = worst_from_us / 1_000_000;
         let complaint = format!(
             "{fault}: no write was answered for {worst_ms} ms in second {second}, must be at most {must_ms} ms"
         );

@@ -12,6 +12,7 @@ use api_contract::client::{Call, Client};
 use api_contract::dto::cluster::HashPoints;
 use api_contract::dto::status::Status;
 use http::Method;
+use tally::units::millis;
 use tokio::time::{Instant, sleep};
 
 use super::plant::{PlantSet, StormPlant};
@@ -61,7 +62,7 @@ impl Silence {
 
     /// Records a round of checks during which the survivor stayed alone.
     pub(super) fn visited(&self) {
-        self.visits.set(self.visits.get().saturating_add(1));
+        self.visits.set(self.visits.get() + 1);
     }
 
     /// The number of such rounds.
@@ -169,7 +170,7 @@ async fn look((place, node): (usize, &NodeProbe), record: &Record, silence: &Sil
     if let (Some(age_ms), Some(silent)) = (age, silent)
         && silence.since(place) == since
     {
-        let silent_ms = u64::try_from(silent.as_millis()).unwrap_or(u64::MAX).saturating_sub(ON_ITS_WAY_MS);
+        let silent_ms = millis(silent).saturating_sub(ON_ITS_WAY_MS);
         record.judged("age", judges::age::judge(node.id, age_ms, silent_ms));
     }
     match serde_json::from_slice::<Status>(response.body()) {

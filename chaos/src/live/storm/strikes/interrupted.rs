@@ -62,7 +62,7 @@ impl RolloutFailure {
         (nodes, fails, last): (usize, bool, bool),
     ) -> Mishap {
         let drawn = chance.place(nodes);
-        let turn = if last { nodes.saturating_sub(1) } else { drawn };
+        let turn = if last { nodes - 1 } else { drawn };
         let moment = Moment::of(turn, chance);
         let hit = strike.nodes.first().copied().unwrap_or_default();
         match self {

@@ -28,8 +28,7 @@ const QUICK: u32 = 8;
 pub(super) async fn kill(strike: &Strike, fleet: &mut Fleet) -> Result<(), Trouble> {
     strike.nodes.iter().for_each(|node| fleet.kill(*node));
     if strike.kind != Kind::KillAll {
-        let hold = if strike.first_way { strike.hold.checked_div(QUICK) } else { None };
-        sleep(hold.unwrap_or(strike.hold)).await;
+        sleep(if strike.first_way { strike.hold / QUICK } else { strike.hold }).await;
     }
     fleet.start(&strike.nodes).await.map(drop)
 }
@@ -58,9 +57,9 @@ pub(super) async fn crash(strike: &Strike, fleet: &mut Fleet, fault: Fault) -> R
 
 /// Skews clocks long enough for the nodes to notice. They compare clocks every two seconds.
 pub(super) async fn skew(strike: &Strike, fleet: &Fleet) -> Result<(), Trouble> {
-    let seconds = if strike.first_way { SKEW_SECONDS } else { SKEW_SECONDS.saturating_neg() };
+    let seconds = if strike.first_way { SKEW_SECONDS } else { -SKEW_SECONDS };
     strike.nodes.iter().try_for_each(|node| fleet.set_clock(*node, seconds))?;
-    sleep(strike.hold.saturating_mul(4)).await;
+    sleep(strike.hold * 4).await;
     strike.nodes.iter().try_for_each(|node| fleet.set_clock(*node, 0))
 }
 

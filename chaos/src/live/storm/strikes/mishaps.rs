@@ -44,7 +44,7 @@ impl Moment {
         let [first, ..] = STEPS;
         let mut turns: usize = 0;
         announced(output).any(|(_, what)| {
-            turns = turns.saturating_add(usize::from(what.starts_with(first)));
+            turns += usize::from(what.starts_with(first));
             turns > self.turn && what.starts_with(self.step)
         })
     }

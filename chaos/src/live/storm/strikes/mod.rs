@@ -232,7 +232,7 @@ impl Strike {
                 let leader = fleet.require_leader().await?;
                 let mut others: Vec<usize> = (0..count).filter(|node| *node != leader).collect();
                 chance.shuffle(&mut others);
-                others.truncate(count.saturating_sub(1).div_euclid(2).saturating_sub(1));
+                others.truncate(count.saturating_sub(3) / 2);
                 others.push(leader);
                 others
             }

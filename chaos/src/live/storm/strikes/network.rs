@@ -26,7 +26,7 @@ fn between(one: &[usize], other: &[usize]) -> Vec<Pair> {
 fn across(count: usize) -> Vec<Pair> {
     let far = |left: usize, right: usize| {
         let apart = left.abs_diff(right);
-        apart > 1 && (count == 3 || apart.saturating_add(1) != count)
+        apart > 1 && (count == 3 || apart + 1 != count)
     };
     (0..count)
         .flat_map(|left| (0..count).map(move |right| (left, right)))
@@ -75,13 +75,13 @@ pub(in crate::live::storm) fn heal(fleet: &Fleet) -> Result<(), Trouble> {
 /// Repeatedly cuts and heals a node's links.
 pub(super) async fn flap(strike: &Strike, fleet: &Fleet) -> Result<(), Trouble> {
     let pairs = between(&strike.nodes, &others(fleet, &strike.nodes));
-    let mut left = strike.hold.saturating_mul(2);
+    let mut left = strike.hold * 2;
     while !left.is_zero() {
         cut(fleet, &pairs)?;
         sleep(BEAT).await;
         heal(fleet)?;
         sleep(BEAT).await;
-        left = left.saturating_sub(BEAT.saturating_mul(2));
+        left = left.saturating_sub(BEAT * 2);
     }
     Ok(())
 }
@@ -134,7 +134,7 @@ pub(super) async fn spoil(
             cut(fleet, &both.into_iter().filter(|(_, to)| hit(to)).collect::<Vec<_>>())?;
         }
         LinkFault::Bridge => {
-            let (left, right) = others.split_at(others.len().div_euclid(2));
+            let (left, right) = others.split_at(others.len() / 2);
             cut(fleet, &between(left, right))?;
         }
         LinkFault::Ring => cut(fleet, &across(strike.nodes.len()))?,

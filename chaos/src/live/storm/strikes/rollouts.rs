@@ -146,7 +146,7 @@ impl<'r> RolloutDriver<'r> {
     /// The complete lines of the command's output so far.
     fn output(&self) -> Result<String, Trouble> {
         let mut output = std::fs::read_to_string(self.folder.path().join(OUTPUT_FILE)).map_err(harness)?;
-        output.truncate(output.rfind('\n').map_or(0, |end| end.saturating_add(1)));
+        output.truncate(output.rfind('\n').map_or(0, |end| end + 1));
         Ok(output)
     }
 

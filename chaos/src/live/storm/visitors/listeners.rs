@@ -103,7 +103,7 @@ impl EventListener {
         let before = self.stream.seen().len();
         self.connects(square);
         self.listen(square, (visitor.id, heard), stay).await;
-        let count = u64::try_from(self.stream.seen().len().saturating_sub(before)).unwrap_or(u64::MAX);
+        let count = (self.stream.seen().len() - before) as u64;
         square.record.did(
             call,
             "read-events",
@@ -113,7 +113,7 @@ impl EventListener {
 
     fn connects(&mut self, square: VisitorContext<'_>) {
         self.stream.connects();
-        self.connections = self.connections.saturating_add(1);
+        self.connections += 1;
         if square.planted.has(StormPlant::OldEvent)
             && let [.., before, _] = self.stream.seen()
         {

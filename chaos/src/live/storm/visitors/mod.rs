@@ -70,7 +70,7 @@ fn some_region(regions: &[String], chance: &mut Chance) -> String {
 
 /// The codes of all stations.
 fn stations() -> BTreeSet<String> {
-    (0..country::STATIONS.saturating_add(FLAGGED)).map(country::station).collect()
+    (0..country::STATIONS + FLAGGED).map(country::station).collect()
 }
 
 /// Runs all visitors until stopped.
@@ -119,7 +119,7 @@ async fn course(nodes: &[Client<HttpTransport>]) -> Option<CountHistory> {
         let node = nodes.get(failures.checked_rem(nodes.len())?)?;
         let path = format!("/api/v1/changes?after={after}&limit={CHANGES}");
         let Ok(page) = node.read::<Changes>(path).await else {
-            failures = failures.saturating_add(1);
+            failures += 1;
             if failures > ATTEMPTS {
                 return None;
             }

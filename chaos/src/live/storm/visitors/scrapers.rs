@@ -70,7 +70,7 @@ pub(super) fn read(code: &str, bytes: &[u8]) -> Result<SirekapContent, String> {
     }
     let file: Region = serde_json::from_slice(bytes).map_err(wrong)?;
     let is_in = |line: &&BTreeMap<String, Value>| line.get("status_progress") == Some(&Value::Bool(true));
-    let reported = u64::try_from(file.table.values().filter(is_in).count()).unwrap_or(u64::MAX);
+    let reported = file.table.values().filter(is_in).count() as u64;
     Ok(SirekapContent::Region {
         sums: Sums { reported: file.progres.progres, votes: votes(&file.chart) },
         below: file.table.values().map(votes).collect(),

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use tally::units::millis;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::collectors::CollectorRequest;
@@ -54,7 +55,7 @@ impl SurvivorCheck<'_> {
     }
 
     fn silent_ms(&self) -> u64 {
-        u64::try_from(self.alone.since.elapsed().as_millis()).unwrap_or(u64::MAX)
+        millis(self.alone.since.elapsed())
     }
 
     /// Requests everything once. Returns whether the node was alone throughout.
@@ -160,7 +161,7 @@ impl SurvivorCheck<'_> {
             answer.age_ms = answer.age_ms.map(|_| 0);
         }
         let record = self.square.record;
-        let took_us = self.silent_ms().saturating_sub(called_ms).saturating_mul(1_000);
+        let took_us = (self.silent_ms() - called_ms) * 1_000;
         let began_us = record.now_us().saturating_sub(took_us);
         let call = (format!("vigil at node {}", self.visitor.id), address.to_owned(), began_us);
         let ended =

@@ -38,7 +38,7 @@ pub(super) async fn walk(square: VisitorContext<'_>, mut chance: Chance) {
         let call = ("walker".to_owned(), region.clone(), called_us);
         let ended = if walked.is_some() { OperationOutcome::Done } else { OperationOutcome::Refused };
         let met = walked.as_ref().map_or(0, Walk::len);
-        square.record.did(call, "walk-anomalies", (ended, u64::try_from(met).unwrap_or(u64::MAX), 0));
+        square.record.did(call, "walk-anomalies", (ended, met as u64, 0));
         let Some(walk) = walked else { continue };
         let within = |station: &&String| region == "0" || station.starts_with(&region);
         let complaint = walk.end(square.flagged.stations.iter().filter(within));
@@ -52,7 +52,7 @@ async fn through(square: VisitorContext<'_>, region: &str, chance: &mut Chance) 
     let mut attempts: u32 = 0;
     while !square.stop.get() && attempts < ATTEMPTS {
         sleep(PAUSE).await;
-        attempts = attempts.saturating_add(1);
+        attempts += 1;
         let (limit, visitor) = (chance.between(LIMIT.0, LIMIT.1), square.pick(chance)?);
         let visit = visitor.get(&path(region, limit, next.as_deref()), &[], PATIENCE).await;
         let Some(visit) = visit.filter(|visit| visit.status == 200) else { continue };
