@@ -1,7 +1,7 @@
-//! Wire types for amendments: the request, the history, and refusal messages.
+//! Wire types for amendments: the request and the history.
 
 use serde::{Deserialize, Serialize};
-use tally::amendment::{Amendment, Obstacle, Withdrawal};
+use tally::amendment::{Amendment, Withdrawal};
 use tally::command::{NAME_BYTES_MAX, REASON_BYTES_MAX};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use super::contests;
 use super::description::{BodyField, body};
+pub use crate::error::withdrawal_message;
 
 /// Limit on amendments per request: enough for all stations of a village.
 pub const AMENDMENTS_MAX: usize = 1_000;
@@ -210,32 +211,4 @@ fn amendment(entry: &BodyField<'_>) -> Option<Amendment> {
     let (_, keys, read) = entry.get("action").parsed(action, detail)?;
     entry.object(&[keys, &["action"]].concat())?;
     read(entry)
-}
-
-/// Why a station is out of the count.
-pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
-    match withdrawal {
-        Withdrawal::NotHeld => texts::station_withdrawn(),
-        Withdrawal::MergedInto(station) => texts::station_merged(station),
-        Withdrawal::MovedTo(station) => texts::station_moved(station),
-    }
-}
-
-/// Explains an obstacle and how to resolve it.
-pub(crate) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
-    match obstacle {
-        Obstacle::Withdrawn(withdrawal) => withdrawal_message(withdrawal),
-        Obstacle::RegionMissing(region) => texts::region_missing(region),
-        Obstacle::RegionHasForms(region) => texts::region_has_forms(region),
-        Obstacle::ContestNotAtTarget(contest) => texts::contest_not_at_target(contest),
-        Obstacle::Retired => texts::contest_retired(),
-        Obstacle::RegionHasStations => texts::region_has_stations(),
-        Obstacle::OptionsHaveForms => texts::options_have_forms(),
-        Obstacle::TargetUnfit => texts::target_unfit(),
-        Obstacle::CodeTaken => texts::code_taken(),
-        Obstacle::FormsExist => texts::rehearsal_after_forms(),
-        Obstacle::RehearsalEnding => texts::rehearsal_ending(),
-        Obstacle::OptionUnknown => texts::option_not_on_ballot(),
-        Obstacle::RehearsalOver => texts::rehearsal_over(),
-    }
 }

@@ -124,11 +124,6 @@ fn write_canonical(value: &Value, text: &mut String) {
     }
 }
 
-/// Escapes a key for use in a JSON pointer.
-pub fn escape(key: &str) -> String {
-    key.replace('~', "~0").replace('/', "~1")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -13,6 +13,7 @@ use std::ops::RangeInclusive;
 use serde_json::{Map, Value};
 use texts::Message;
 
+use super::subject::escape;
 use crate::error::{FieldError, Problem};
 
 /// Limit on field errors per response.
@@ -113,7 +114,7 @@ impl Display for Pointer<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Root(pointer) => formatter.write_str(pointer),
-            Self::Key(parent, key) => write!(formatter, "{parent}/{}", super::body::escape(key)),
+            Self::Key(parent, key) => write!(formatter, "{parent}/{}", escape(key)),
             Self::Item(parent, position) => write!(formatter, "{parent}/{position}"),
         }
     }

@@ -3,14 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tally::contest::Contest;
-use tally::form::{Field, Form};
 use tally::rules;
-use tally::station::Station;
 use utoipa::ToSchema;
 
-use super::body::escape;
 use super::messages;
+pub use super::subject::{Subject, pointer};
 
 /// One broken rule, with an explanation.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -34,26 +31,6 @@ pub struct Proposal {
     pub reason: String,
     /// Rules it would satisfy.
     pub repairs: Vec<String>,
-}
-
-/// The context needed to build a flag's message.
-#[derive(Clone, Copy, Debug)]
-pub struct Subject<'a> {
-    /// The form.
-    pub form: &'a Form,
-    /// Its contest.
-    pub contest: &'a Contest,
-    /// Its station.
-    pub station: &'a Station,
-}
-
-/// The JSON pointer of a box in the form.
-pub fn pointer(field: Field, contest: &Contest) -> String {
-    if let Some(fixed) = field.fixed_pointer() {
-        return fixed.to_owned();
-    }
-    let option = field.option_position().and_then(|position| contest.options.get(position));
-    option.map_or_else(|| "/votes".to_owned(), |option| format!("/votes/{}", escape(&option.id)))
 }
 
 impl Flag {

@@ -3,12 +3,10 @@
 //! Invariant: stored rows hold only rule numbers. All text about a rule is built here.
 
 use tally::form::{Form, People};
-use tally::outcome::FormProblem;
 use tally::rules;
 
-use super::flags::{Subject, pointer};
+use super::subject::Subject;
 use super::text::grouped;
-use crate::error::FieldError;
 
 /// The message for a rule that a form breaks.
 pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
@@ -243,29 +241,6 @@ fn same_elsewhere(flag: &rules::Flag) -> String {
             "Semua angka sama dengan formulir TPS lain di kelurahan ini.".to_owned()
         }
     }
-}
-
-/// Field errors for form values that cannot be a correct copy of the paper.
-pub fn form_problems(problems: &[FormProblem], subject: Subject<'_>) -> Vec<FieldError> {
-    problems.iter().map(|problem| form_problem(*problem, subject)).collect()
-}
-
-fn form_problem(problem: FormProblem, subject: Subject<'_>) -> FieldError {
-    let (pointer, detail) = match problem {
-        FormProblem::CountTooLarge { field, count_max } => (
-            format!("/form{}", pointer(field, subject.contest)),
-            texts::count_too_large(grouped(u64::from(count_max))),
-        ),
-        FormProblem::PartMissing(field) => {
-            let place = pointer(field, subject.contest);
-            let part = place.split('/').nth(1).unwrap_or_default();
-            (format!("/form/{part}"), texts::part_missing())
-        }
-        FormProblem::OptionsDiffer => ("/form/votes".to_owned(), texts::options_differ()),
-        FormProblem::ReasonTooLong => ("/reason".to_owned(), texts::reason_too_long()),
-        FormProblem::TooManyAttachments => ("/attachments".to_owned(), texts::too_many_attachments()),
-    };
-    FieldError::new(pointer, detail)
 }
 
 #[cfg(test)]

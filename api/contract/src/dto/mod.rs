@@ -1,4 +1,4 @@
-//! Wire types of the HTTP contract (`docs/using/api.md`), their parsers, and the functions that fill them from a state view.
+//! Wire types of the HTTP contract (`docs/using/api.md`) and their parsers.
 //!
 //! Invariant: request bodies are parsed only here. Code behind this module sees typed values, never raw JSON or text.
 //! `description.rs` explains how a body and its parser are written.
@@ -43,6 +43,7 @@ pub mod stations;
 pub mod status;
 pub mod steps;
 pub mod storage;
+mod subject;
 pub mod submission;
 pub mod text;
 pub mod trend;

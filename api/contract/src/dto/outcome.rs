@@ -2,14 +2,14 @@
 
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
-use tally::outcome::{Outcome, Refusal};
+use tally::outcome::{FormProblem, Outcome, Refusal};
 use utoipa::ToSchema;
 
-use super::flags::{Flag, Subject};
-use super::messages;
+use super::flags::{Flag, Subject, pointer};
 use super::proposals::proposals;
 use super::receipt::Receipt;
-use crate::error::{Code, Problem};
+use super::text::grouped;
+use crate::error::{Code, FieldError, Problem};
 
 /// Response to an accepted form.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -76,7 +76,8 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     match refusal {
         Refusal::InvalidForm(problems) => {
-            problem.extra.errors = Some(messages::form_problems(problems, subject));
+            problem.extra.errors =
+                Some(problems.iter().map(|problem| form_error(*problem, subject)).collect());
         }
         Refusal::ConfirmationRequired { flags, reason_missing, photo_missing } => {
             problem.extra.flags = Some(Flag::all(flags, subject));
@@ -113,4 +114,23 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
         | Refusal::InvalidComplaint(_) => {}
     }
     problem
+}
+
+/// The field error for a value that cannot be a correct copy of the paper.
+fn form_error(problem: FormProblem, subject: Subject<'_>) -> FieldError {
+    let (pointer, detail) = match problem {
+        FormProblem::CountTooLarge { field, count_max } => (
+            format!("/form{}", pointer(field, subject.contest)),
+            texts::count_too_large(grouped(u64::from(count_max))),
+        ),
+        FormProblem::PartMissing(field) => {
+            let place = pointer(field, subject.contest);
+            let part = place.split('/').nth(1).unwrap_or_default();
+            (format!("/form/{part}"), texts::part_missing())
+        }
+        FormProblem::OptionsDiffer => ("/form/votes".to_owned(), texts::options_differ()),
+        FormProblem::ReasonTooLong => ("/reason".to_owned(), texts::reason_too_long()),
+        FormProblem::TooManyAttachments => ("/attachments".to_owned(), texts::too_many_attachments()),
+    };
+    FieldError::new(pointer, detail)
 }

@@ -4,6 +4,7 @@
 
 mod cause;
 mod code;
+mod obstacle;
 
 use axum_core::body::Body;
 use axum_core::response::IntoResponse;
@@ -15,11 +16,11 @@ use tally::outcome::{ComplaintProblem, Refusal};
 use texts::Message;
 use utoipa::ToSchema;
 
-use crate::dto::amendments::obstacle_message;
 use crate::dto::flags::{Flag, Proposal};
 
 pub use cause::Cause;
 pub use code::Code;
+pub use obstacle::withdrawal_message;
 
 /// An error in one field of a request.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -216,7 +217,7 @@ impl Problem {
             Refusal::ComplaintUnknown => problem.explain(texts::complaint_unknown()),
             Refusal::ComplaintAnswered => problem.explain(texts::complaint_answered()),
             Refusal::InvalidComplaint(wrong) => problem.extra.errors = Some(vec![complaint_error(*wrong)]),
-            Refusal::Obstructed(obstacle) => problem.explain(obstacle_message(*obstacle)),
+            Refusal::Obstructed(obstacle) => problem.explain(obstacle::obstacle_message(*obstacle)),
             Refusal::ComplaintsFull
             | Refusal::Unauthenticated
             | Refusal::Forbidden

@@ -1,0 +1,31 @@
+//! Messages for commands that the master data obstructs.
+
+use tally::amendment::{Obstacle, Withdrawal};
+
+/// Why a station is out of the count.
+pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
+    match withdrawal {
+        Withdrawal::NotHeld => texts::station_withdrawn(),
+        Withdrawal::MergedInto(station) => texts::station_merged(station),
+        Withdrawal::MovedTo(station) => texts::station_moved(station),
+    }
+}
+
+/// Explains an obstacle and how to resolve it.
+pub(super) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
+    match obstacle {
+        Obstacle::Withdrawn(withdrawal) => withdrawal_message(withdrawal),
+        Obstacle::RegionMissing(region) => texts::region_missing(region),
+        Obstacle::RegionHasForms(region) => texts::region_has_forms(region),
+        Obstacle::ContestNotAtTarget(contest) => texts::contest_not_at_target(contest),
+        Obstacle::Retired => texts::contest_retired(),
+        Obstacle::RegionHasStations => texts::region_has_stations(),
+        Obstacle::OptionsHaveForms => texts::options_have_forms(),
+        Obstacle::TargetUnfit => texts::target_unfit(),
+        Obstacle::CodeTaken => texts::code_taken(),
+        Obstacle::FormsExist => texts::rehearsal_after_forms(),
+        Obstacle::RehearsalEnding => texts::rehearsal_ending(),
+        Obstacle::OptionUnknown => texts::option_not_on_ballot(),
+        Obstacle::RehearsalOver => texts::rehearsal_over(),
+    }
+}
