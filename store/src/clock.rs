@@ -23,14 +23,13 @@ impl Stopwatch {
     }
 
     pub(crate) fn elapsed(self) -> std::time::Duration {
-        now().saturating_duration_since(self.0)
+        now().duration_since(self.0)
     }
 }
 
 /// Microseconds since some moment of this process; never zero, never going back.
 pub(crate) fn monotonic_us() -> u64 {
-    let elapsed = now().saturating_duration_since(*STARTED).as_micros();
-    u64::try_from(elapsed).unwrap_or(u64::MAX).saturating_add(1)
+    tally::units::micros(now().duration_since(*STARTED)) + 1
 }
 
 /// The clock of a log and its wake-up hook. Simulations replace both.

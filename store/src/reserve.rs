@@ -16,7 +16,7 @@ const PERCENT: u64 = 2;
 
 /// Size of the reserve on a file system.
 fn bytes_of(space: Space) -> u64 {
-    space.total_bytes.saturating_mul(PERCENT).div_euclid(100).min(BYTES_MAX)
+    (space.total_bytes.saturating_mul(PERCENT) / 100).min(BYTES_MAX)
 }
 
 /// Releases the reserve if the disk is nearly full.

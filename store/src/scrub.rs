@@ -42,7 +42,7 @@ impl<'a> RowCounter<'a> {
 
     /// One row more.
     pub(crate) fn count_row(&mut self) -> ControlFlow<()> {
-        self.rows = self.rows.saturating_add(1);
+        self.rows += 1;
         if self.rows.is_multiple_of(ROWS_BETWEEN_RESTS) { (self.pause)() } else { ControlFlow::Continue(()) }
     }
 }

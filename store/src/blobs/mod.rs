@@ -54,7 +54,7 @@ pub enum Condition {
 /// Which directory an attachment is in.
 fn shard_of(id: AttachmentId) -> usize {
     let [first, second, ..] = id.0;
-    usize::from(first).saturating_mul(16).saturating_add(usize::from(second >> 4))
+    usize::from(first) * 16 + usize::from(second >> 4)
 }
 
 fn directory(shard: usize) -> String {
@@ -68,7 +68,7 @@ pub(crate) fn path_of(id: AttachmentId) -> String {
 /// The attachment that a file name or the end of a key names.
 pub fn parse_name(name: &str) -> Option<AttachmentId> {
     let mut id = AttachmentId::default();
-    if name.len() != id.0.len().saturating_mul(2) {
+    if name.len() != id.0.len() * 2 {
         return None;
     }
     for (byte, digits) in id.0.iter_mut().zip(name.as_bytes().chunks(2)) {
@@ -118,7 +118,7 @@ impl<F: BlobFiles> Blobs<F> {
             made: (0..SHARDS).map(|_| AtomicBool::new(false)).collect(),
             prepared: Mutex::new(false),
             staged: AtomicU64::new(0),
-            damaged: AtomicU64::new(u64::try_from(damaged).unwrap_or(u64::MAX)),
+            damaged: AtomicU64::new(tally::units::to_u64(damaged)),
         };
         Ok(Self { shared: Arc::new(shared) })
     }
@@ -304,7 +304,7 @@ impl<F: BlobFiles> Blobs<F> {
         let names = self.shared.files.list(&directory).map_err(failed("reading", &directory))?;
         let (mut count, mut bytes) = (0_u64, 0_u64);
         for name in names.iter().filter(|name| parse_name(name).is_some()) {
-            count = count.saturating_add(1);
+            count += 1;
             bytes = bytes.saturating_add(self.size(&format!("{directory}/{name}"))?);
         }
         self.shared.tracker.record_count(shard, count, bytes);

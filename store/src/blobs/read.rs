@@ -35,7 +35,7 @@ impl<F: BlobFiles> BlobReader<F> {
         let mut checksums = Vec::new();
         let mut offset = 0;
         while offset < record.size {
-            let length = record.size.saturating_sub(offset).min(units::to_u64(PASS_BYTES));
+            let length = (record.size - offset).min(units::to_u64(PASS_BYTES));
             let length = usize::try_from(length).unwrap_or(PASS_BYTES);
             let bytes =
                 files.read_at(&path, offset, length).map_err(StoreError::file(format!("reading {path}")))?;
@@ -44,7 +44,7 @@ impl<F: BlobFiles> BlobReader<F> {
             }
             hasher.update(&bytes);
             checksums.extend(bytes.chunks(BLOCK_BYTES).map(crc32c::crc32c));
-            offset = offset.saturating_add(units::to_u64(bytes.len()));
+            offset += units::to_u64(bytes.len());
         }
         let found: [u8; 32] = hasher.finalize().into();
         if offset != record.size || found != record.id.0 {
@@ -66,22 +66,22 @@ impl<F: BlobFiles> BlobReader<F> {
         if offset >= end {
             return Ok(Bytes::new());
         }
-        let first_block = offset.div_euclid(block);
-        let first = first_block.saturating_mul(block);
-        let last = end.div_ceil(block).saturating_mul(block).min(size);
+        let first_block = offset / block;
+        let first = first_block * block;
+        let last = (end.div_ceil(block) * block).min(size);
         let number = |value: u64| {
             usize::try_from(value).map_err(|_| StoreError::BlobRefused("it is too large".to_owned()))
         };
         let bytes = self
             .files
-            .read_at(&self.path, first, number(last.saturating_sub(first))?)
+            .read_at(&self.path, first, number(last - first)?)
             .map_err(StoreError::file(format!("reading {}", self.path)))?;
         let known = self.checksums.iter().skip(number(first_block)?);
         let found = bytes.chunks(BLOCK_BYTES).map(crc32c::crc32c);
-        let whole = units::to_u64(bytes.len()) == last.saturating_sub(first);
+        let whole = units::to_u64(bytes.len()) == last - first;
         if !whole || found.zip(known).any(|(found, known)| found != *known) {
             return Err(StoreError::BlobDamaged(hex(&self.record.id.0)));
         }
-        Ok(bytes.slice(number(offset.saturating_sub(first))?..number(end.saturating_sub(first))?))
+        Ok(bytes.slice(number(offset - first)?..number(end - first)?))
     }
 }

@@ -30,7 +30,7 @@ fn slot(record: &BlobRecord) -> std::io::Result<Vec<u8>> {
 /// Both slots of a new file.
 pub(super) fn trailer(record: &BlobRecord) -> std::io::Result<Vec<u8>> {
     let mut bytes = slot(record)?;
-    bytes.resize(SLOT_BYTES.saturating_mul(2), 0);
+    bytes.resize(SLOT_BYTES * 2, 0);
     Ok(bytes)
 }
 
@@ -46,7 +46,7 @@ pub(super) fn read<F: BlobFiles>(
     id: AttachmentId,
 ) -> std::io::Result<Option<(BlobRecord, usize)>> {
     let Some(size) = files.size(path)?.checked_sub(TRAILER_BYTES) else { return Ok(None) };
-    let bytes = files.read_at(path, size, SLOT_BYTES.saturating_mul(2))?;
+    let bytes = files.read_at(path, size, SLOT_BYTES * 2)?;
     let slots = bytes.chunks(SLOT_BYTES).enumerate();
     let whole = slots.filter_map(|(place, slot)| parse(slot).map(|record| (record, place)));
     let newest = whole.max_by_key(|(record, _)| record.generation);
@@ -60,7 +60,7 @@ pub(super) fn write<F: BlobFiles>(
     record: &BlobRecord,
     present: usize,
 ) -> std::io::Result<()> {
-    let other = if present == 0 { u64::try_from(SLOT_BYTES).map_err(std::io::Error::other)? } else { 0 };
-    files.write_at(path, record.size.saturating_add(other), &slot(record)?)?;
+    let other = if present == 0 { tally::units::to_u64(SLOT_BYTES) } else { 0 };
+    files.write_at(path, record.size + other, &slot(record)?)?;
     files.sync_file(path)
 }

@@ -77,14 +77,14 @@ impl TotalsTracker {
             save(files, Totals { exact: false, ..state.current })?;
             state.saved_exact = false;
         }
-        state.in_progress = state.in_progress.saturating_add(1);
+        state.in_progress += 1;
         Ok(())
     }
 
     /// Call after a change, with its effect on that directory, or `None` if the effect is unknown.
     pub(super) fn end(&self, shard: usize, change: Option<Change>) {
         let mut state = self.state();
-        state.in_progress = state.in_progress.saturating_sub(1);
+        state.in_progress -= 1;
         let Some(change) = change else {
             state.current.exact = false;
             state.recount = Some((0, Totals::default()));
@@ -122,9 +122,9 @@ impl TotalsTracker {
         if *next != shard {
             return;
         }
-        counted.count = counted.count.saturating_add(count);
+        counted.count += count;
         counted.bytes = counted.bytes.saturating_add(bytes);
-        *next = next.saturating_add(1);
+        *next += 1;
         if *next >= SHARDS {
             let counted = *counted;
             state.current = Totals { exact: true, ..counted };

@@ -60,7 +60,7 @@ impl<F: BlobFiles> BlobWriter<F> {
 
     /// Appends bytes. Fails beyond the size limit, after which the writer is unusable.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), StoreError> {
-        self.size = self.size.saturating_add(units::to_u64(bytes.len()));
+        self.size += units::to_u64(bytes.len());
         if self.size > self.bytes_max {
             return Err(StoreError::BlobRefused(format!("it is larger than {} bytes", self.bytes_max)));
         }
@@ -73,8 +73,7 @@ impl<F: BlobFiles> BlobWriter<F> {
         self.touched = true;
         let files = &self.blobs.shared.files;
         files.write_at(&self.path, self.written, &self.buffer).map_err(failed("writing", &self.path))?;
-        let length = units::to_u64(self.buffer.len());
-        self.written = self.written.saturating_add(length);
+        self.written += units::to_u64(self.buffer.len());
         self.buffer.clear();
         Ok(())
     }

@@ -30,7 +30,7 @@ pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
 
 /// The length of an entry's value.
 pub(super) fn entry_bytes(entry: &LogEntry) -> usize {
-    HEADER_BYTES.saturating_add(entry.payload.size())
+    HEADER_BYTES + entry.payload.size()
 }
 
 /// Adds the value of an entry to a buffer.

@@ -2,6 +2,7 @@
 //!
 //! Invariant: body bytes are variable-length little-endian integers, lengths before lists, one byte for the
 //! variant of a choice; the checksum covers the format byte and the body.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 pub(super) use bincode::de::Decoder;

@@ -2,6 +2,7 @@
 //!
 //! Invariant: both checksums start from a salt of the node and the segment. So neither the old content of a recycled
 //! segment nor text inside an entry can pass for a group.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::ops::Range;
 

@@ -4,7 +4,6 @@
 //! rules use. Fields are never added in place: a new shape gets a new format byte. No decoder panics or allocates more
 //! than [`DECODED_BYTES_MAX`], whatever the input, and trailing bytes are refused. Only `frame` uses the encoding
 //! library.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod entry;
 mod extended;

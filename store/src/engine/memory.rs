@@ -34,7 +34,7 @@ impl Rows {
     }
 
     fn set(&mut self, key: Vec<u8>, value: Option<Bytes>) {
-        self.sequence = self.sequence.saturating_add(1);
+        self.sequence += 1;
         let deleted = value.is_none();
         let versions = self.versions.entry(key.clone()).or_default();
         let older = !versions.is_empty();
@@ -149,7 +149,7 @@ impl Database {
         if std::mem::take(&mut self.fail_next) {
             return Err(EngineError { operation, message: "injected".to_owned() });
         }
-        self.syncs = self.syncs.saturating_add(1);
+        self.syncs += 1;
         if self.faults.lies() {
             return Ok(());
         }
@@ -297,8 +297,7 @@ impl Engine for MemoryEngine {
     fn snapshot(&self) -> MemorySnapshot {
         let mut database = locked(&self.database);
         let sequence = database.rows.sequence;
-        let pins = database.rows.pins.entry(sequence).or_default();
-        *pins = pins.saturating_add(1);
+        *database.rows.pins.entry(sequence).or_default() += 1;
         MemorySnapshot { database: Arc::clone(&self.database), sequence }
     }
 
@@ -340,7 +339,7 @@ impl Drop for MemorySnapshot {
     fn drop(&mut self) {
         let mut database = locked(&self.database);
         let Some(pins) = database.rows.pins.get_mut(&self.sequence) else { return };
-        *pins = pins.saturating_sub(1);
+        *pins -= 1;
         if *pins == 0 {
             database.rows.pins.remove(&self.sequence);
         }

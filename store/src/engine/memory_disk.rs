@@ -222,7 +222,7 @@ impl Disk for MemoryDisk {
     fn size(&self, path: &str) -> io::Result<u64> {
         let contents = locked(&self.contents);
         let file = contents.files.get(path).ok_or_else(|| missing(path))?;
-        u64::try_from(file.content.len()).map_err(io::Error::other)
+        Ok(tally::units::to_u64(file.content.len()))
     }
 
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {

@@ -25,7 +25,7 @@ pub(super) struct InjectedFaults(Vec<(InjectedFault, u64)>);
 
 /// Increments the counter. Returns true on every `every`-th call.
 const fn due(count: &mut u64, every: u64) -> bool {
-    *count = count.saturating_add(1);
+    *count += 1;
     every != 0 && count.is_multiple_of(every)
 }
 
@@ -39,7 +39,7 @@ impl InjectedFaults {
     pub(super) fn lies(&mut self) -> bool {
         self.0.iter_mut().any(|(fault, count)| match fault {
             InjectedFault::LyingFlush(honest) => {
-                *count = count.saturating_add(1);
+                *count += 1;
                 *count > *honest
             }
             InjectedFault::Hides(..)

@@ -215,7 +215,7 @@ pub(crate) fn walk<R: Reader>(
         // The readable rows were visited before the error is returned.
         scanned?;
         match page.pop() {
-            Some((last, _)) if page.len().saturating_add(1) == PAGE_ROWS => lower = crate::keys::after(last),
+            Some((last, _)) if page.len() + 1 == PAGE_ROWS => lower = crate::keys::after(last),
             Some(_) | None => return Ok(()),
         }
     }

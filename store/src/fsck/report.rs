@@ -63,12 +63,12 @@ pub(super) struct Findings {
 impl Findings {
     /// Counts one checked item.
     pub(super) fn count(&mut self) {
-        self.count = self.count.saturating_add(1);
+        self.count += 1;
     }
 
     /// Records a fault.
     pub(super) fn wrong(&mut self, what: String) {
-        self.wrong = self.wrong.saturating_add(1);
+        self.wrong += 1;
         if self.named.len() < FINDINGS_MAX {
             self.named.push(what);
         }

@@ -44,7 +44,7 @@ fn push_mark(slot: &mut Vec<u8>, mark: &Mark) -> io::Result<()> {
 }
 
 fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
-    let bytes = disk.read_at(MARK_FILE, slot.saturating_mul(SLOT_BYTES), 4096)?;
+    let bytes = disk.read_at(MARK_FILE, slot * SLOT_BYTES, 4096)?;
     let frame = [SEGMENTS_MARK_OFFSET, 0].into_iter().find_map(|offset| frame_in(bytes.get(offset..)?));
     let frame = frame.unwrap_or_default();
     let mark = codec::decode_mark(frame);
@@ -87,12 +87,12 @@ impl MarkFile {
             bytes.resize(SEGMENTS_MARK_OFFSET, 0);
         }
         push_mark(&mut bytes, &Mark { generation: self.generation, ..mark })?;
-        disk.write_at(MARK_FILE, self.slot.saturating_mul(SLOT_BYTES), &bytes)?;
+        disk.write_at(MARK_FILE, self.slot * SLOT_BYTES, &bytes)?;
         let time = (self.now_us)();
         if now || self.flushed_us == 0 || time.saturating_sub(self.flushed_us) >= FLUSH_INTERVAL_US {
             disk.sync_file(MARK_FILE)?;
             self.flushed_us = time;
-            self.slot = 1_u64.saturating_sub(self.slot);
+            self.slot = 1 - self.slot;
         }
         Ok(())
     }

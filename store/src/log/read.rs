@@ -114,11 +114,11 @@ impl ReadBatch {
 
     /// Takes the next entry, unless it exceeds the limit.
     fn push(&mut self, entry: LogEntry) -> ControlFlow<()> {
-        self.bytes = self.bytes.saturating_add(entry.payload.size());
+        self.bytes += entry.payload.size();
         if self.bytes > self.bytes_max && !self.entries.is_empty() {
             return ControlFlow::Break(());
         }
-        self.next = self.next.saturating_add(1);
+        self.next += 1;
         self.entries.push(entry);
         ControlFlow::Continue(())
     }

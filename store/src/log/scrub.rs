@@ -20,7 +20,7 @@ impl<E: Engine> Log<E> {
                 Err(error) => return ScrubResult::Wrong(format!("the log cannot be read: {error}")),
             };
             for entry in page {
-                next = entry.id.index.saturating_add(1);
+                next = entry.id.index + 1;
                 if counter.count_row().is_break() {
                     return ScrubResult::Interrupted;
                 }

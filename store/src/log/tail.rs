@@ -18,7 +18,7 @@ pub(super) struct Tail {
 const ENTRY_BYTES: usize = 64;
 
 fn size(entry: &LogEntry) -> usize {
-    entry.payload.size().saturating_add(ENTRY_BYTES)
+    entry.payload.size() + ENTRY_BYTES
 }
 
 impl Tail {
@@ -36,7 +36,7 @@ impl Tail {
             self.entries.clear();
             self.bytes = 0;
         }
-        self.bytes = self.bytes.saturating_add(size(&entry));
+        self.bytes += size(&entry);
         self.entries.push_back(entry);
     }
 
@@ -49,7 +49,7 @@ impl Tail {
 
     fn drop_first(&mut self) {
         if let Some(entry) = self.entries.pop_front() {
-            self.bytes = self.bytes.saturating_sub(size(&entry));
+            self.bytes -= size(&entry);
         }
     }
 
@@ -57,7 +57,7 @@ impl Tail {
     pub(super) fn cut_from(&mut self, index: u64) {
         while self.entries.back().is_some_and(|entry| entry.id.index >= index) {
             if let Some(entry) = self.entries.pop_back() {
-                self.bytes = self.bytes.saturating_sub(size(&entry));
+                self.bytes -= size(&entry);
             }
         }
     }

@@ -139,7 +139,7 @@ impl Worker {
             fsync_counts,
             fsync_total_us: self.fsync_total_us.load(Ordering::Acquire),
             fsync_last_us: self.fsync_last_us.load(Ordering::Acquire),
-            oldest_unsynced_ms: age_us.checked_div(1_000).unwrap_or(0),
+            oldest_unsynced_ms: age_us / 1_000,
         }
     }
 

@@ -82,8 +82,8 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
 
 fn bucket_of_region(region: RegionCode) -> u64 {
     let regency = region.ancestry().find(|region| region.level() == Level::Regency);
-    regency.map_or(BUCKETS_BEFORE_REGENCIES.saturating_sub(1), |regency| {
-        BUCKETS_BEFORE_REGENCIES.saturating_add(regency.number() % REGENCY_BUCKETS)
+    regency.map_or(BUCKETS_BEFORE_REGENCIES - 1, |regency| {
+        BUCKETS_BEFORE_REGENCIES + regency.number() % REGENCY_BUCKETS
     })
 }
 
@@ -94,7 +94,7 @@ pub fn bucket_name(bucket: usize) -> String {
         1 => "change feed, attachments and audit log".to_owned(),
         2 => "remembered requests".to_owned(),
         3 => "nation and provinces".to_owned(),
-        _ => format!("regencies with number {} modulo {REGENCY_BUCKETS}", bucket.saturating_sub(4)),
+        _ => format!("regencies with number {} modulo {REGENCY_BUCKETS}", bucket - 4),
     }
 }
 
@@ -208,7 +208,7 @@ pub(crate) fn sums<R: Reader>(rows: &R) -> Result<Sums, StoreError> {
         if keys::is_content(key) && !is_start_in_later_epoch(key, value) {
             sums.content = sums.content.wrapping_add(added);
         }
-        sums.forms = sums.forms.saturating_add(u64::from(keys::is_tally(key)));
+        sums.forms += u64::from(keys::is_tally(key));
         ControlFlow::Continue(())
     })?;
     Ok(sums)

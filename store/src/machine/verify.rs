@@ -52,7 +52,7 @@ impl<E: Engine> Machine<E> {
     pub fn verify(&self, should_continue: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
         let mut bytes: usize = 0;
         self.engine().survey(&[], &[0xff; 64], &mut |key, value| {
-            bytes = bytes.saturating_add(key.len()).saturating_add(value.len());
+            bytes += key.len() + value.len();
             if bytes >= STRIDE_BYTES {
                 bytes = 0;
                 std::thread::park_timeout(STRIDE_PAUSE);

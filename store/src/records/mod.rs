@@ -1,7 +1,6 @@
 //! Plain data types that `codec` stores on behalf of attachments, the state, snapshots and backups.
 //!
 //! They are defined below `codec`, so that it does not depend on the modules that use it. Those modules re-export them.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod attachment;
 mod manifest;

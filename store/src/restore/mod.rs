@@ -194,7 +194,7 @@ fn copy<D: Disk>(from: &D, source: &str, to: &D, path: &str) -> Result<[u8; 32],
         }
         hasher.update(&chunk);
         to.write_at(path, offset, &chunk).map_err(writing())?;
-        offset = offset.saturating_add(units::to_u64(chunk.len()));
+        offset += units::to_u64(chunk.len());
     }
     to.sync_file(path).map_err(writing())?;
     Ok(hasher.finalize().into())

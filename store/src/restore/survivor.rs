@@ -304,7 +304,7 @@ fn walk<E: Engine>(
             Some(index) if index == next && index <= last => {
                 match codec::decode_entry(index, &Bytes::copy_from_slice(value)) {
                     Ok(entry) => {
-                        bytes = bytes.saturating_add(entry.payload.size());
+                        bytes += entry.payload.size();
                         round.push(entry);
                         next = next.saturating_add(1);
                     }

@@ -62,7 +62,7 @@ pub(crate) fn digest<D: Disk>(disk: &D, path: &str, name: &str) -> Result<Manife
         if chunk.is_empty() {
             break;
         }
-        offset = offset.saturating_add(units::to_u64(chunk.len()));
+        offset += units::to_u64(chunk.len());
         hasher.update(&chunk);
     }
     Ok(ManifestFile { name: name.to_owned(), size, sha256: hasher.finalize().into() })

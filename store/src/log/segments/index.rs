@@ -24,7 +24,7 @@ pub(in crate::log) struct Place {
 
 impl Place {
     pub(super) fn after(self, bytes: usize) -> Self {
-        Self { offset: self.offset.saturating_add(units::to_u64(bytes)), ..self }
+        Self { offset: self.offset + units::to_u64(bytes), ..self }
     }
 
     /// The start of the next segment if this one is full. The last group of a segment may make its file grow.
@@ -89,7 +89,7 @@ impl SegmentIndex {
     pub(in crate::log) fn cut_through(&mut self, index: u64) {
         let count = self.count_before(index.saturating_add(1));
         self.locations.drain(..count);
-        self.first = self.first.saturating_add(units::to_u64(count));
+        self.first += units::to_u64(count);
     }
 }
 
@@ -117,10 +117,7 @@ impl DiskRead {
         };
         let wanted = index.count_before(entries.start)..index.count_before(entries.end.max(entries.start));
         let locations: Vec<Location> = index.locations.range(wanted).take_while(near).copied().collect();
-        Self {
-            entries: entries.start..entries.start.saturating_add(units::to_u64(locations.len())),
-            locations,
-        }
+        Self { entries: entries.start..entries.start + units::to_u64(locations.len()), locations }
     }
 
     /// Visits the key and value of each entry. A value that is not whole on disk is passed as an empty one.
@@ -136,7 +133,7 @@ impl DiskRead {
         let within = |found: &Location| {
             let begin =
                 usize::try_from(found.place.offset.saturating_sub(first.place.offset)).unwrap_or(usize::MAX);
-            begin..begin.saturating_add(found.bytes)
+            begin..begin + found.bytes
         };
         let file = path(first.place.segment);
         let bytes = disk.read_at(&file, first.place.offset, within(last).end);

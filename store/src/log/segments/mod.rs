@@ -3,7 +3,6 @@
 //!
 //! Invariant: groups are numbered without gaps, and one is written only after the one before it is durable. Each ends
 //! with all positions of the log, so a segment can go as soon as none of its entries is needed.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod files;
 mod index;

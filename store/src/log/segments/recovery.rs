@@ -2,6 +2,7 @@
 //!
 //! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
 //! group that is followed by another is a loss, and so is a missing segment. `SYNCED` shows the loss of the last groups.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::io;
 

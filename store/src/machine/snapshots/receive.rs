@@ -118,7 +118,7 @@ impl<E: Engine> IncomingSnapshot<E> {
             .disk()
             .write_at(&path, offset, bytes)
             .map_err(StoreError::file(format!("writing {path}")))?;
-        let due = end == size || end.div_euclid(FLUSH_STEP_BYTES) > offset.div_euclid(FLUSH_STEP_BYTES);
+        let due = end == size || end / FLUSH_STEP_BYTES > offset / FLUSH_STEP_BYTES;
         if due { self.flush(&path) } else { Ok(()) }
     }
 
