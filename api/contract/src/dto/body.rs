@@ -87,41 +87,9 @@ pub fn parse(bytes: &[u8]) -> Result<Value, Problem> {
 /// Canonical JSON: keys in byte order, no white space. Equal bodies give equal text, except for fractions and numbers
 /// beyond 64 bits, which no endpoint accepts.
 pub fn canonical(value: &Value) -> String {
-    let mut text = String::new();
-    write_canonical(value, &mut text);
-    text
-}
-
-fn write_canonical(value: &Value, text: &mut String) {
-    match value {
-        Value::Object(map) => {
-            let mut keys: Vec<&String> = map.keys().collect();
-            keys.sort_unstable();
-            text.push('{');
-            for (position, key) in keys.into_iter().enumerate() {
-                if position > 0 {
-                    text.push(',');
-                }
-                text.push_str(&Value::String(key.clone()).to_string());
-                text.push(':');
-                write_canonical(map.get(key).unwrap_or(&Value::Null), text);
-            }
-            text.push('}');
-        }
-        Value::Array(values) => {
-            text.push('[');
-            for (position, value) in values.iter().enumerate() {
-                if position > 0 {
-                    text.push(',');
-                }
-                write_canonical(value, text);
-            }
-            text.push(']');
-        }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
-            text.push_str(&value.to_string());
-        }
-    }
+    let mut sorted = value.clone();
+    sorted.sort_all_objects();
+    sorted.to_string()
 }
 
 #[cfg(test)]
@@ -150,5 +118,12 @@ mod tests {
         let other = parse(br#"{"a":true,"b":[1,{"c":"xA","d":null}]}"#).expect("JSON");
         assert_eq!(canonical(&one), canonical(&other));
         assert_eq!(canonical(&one), r#"{"a":true,"b":[1,{"c":"xA","d":null}]}"#);
+    }
+
+    #[test]
+    fn canonical_json_sorts_keys_by_unescaped_bytes() {
+        let value = parse(br#"{"a":-1,"\u00e9":"\u0001","B":2,"9":3,"10":4,"\n":"\/"}"#).expect("JSON");
+        let expected = "{\"\\n\":\"/\",\"10\":4,\"9\":3,\"B\":2,\"a\":-1,\"\u{e9}\":\"\\u0001\"}";
+        assert_eq!(canonical(&value), expected);
     }
 }

@@ -274,6 +274,7 @@ impl<'a> PlainBody<'a> {
         Some((submission, canonical))
     }
 
+    /// Writes the other members around the text of the form, in key order.
     fn canonical(&self, form: &str) -> String {
         let mut text = String::with_capacity(form.len().saturating_add(256));
         text.push('{');
