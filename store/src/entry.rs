@@ -24,7 +24,6 @@ pub struct Vote {
     pub committed: bool,
 }
 
-/// The content of a log entry.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Payload {
     /// Nothing: the first entry of a leader.
@@ -45,12 +44,9 @@ impl Payload {
     }
 }
 
-/// One entry of the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct LogEntry {
-    /// Its position.
     pub id: LogId,
-    /// Its content.
     pub payload: Payload,
 }
 

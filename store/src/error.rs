@@ -19,18 +19,10 @@ pub enum NextStep {
 /// An error of the store. [`Self::next_step`] says how to handle it.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The data was written by a newer release.
     #[error(
         "the data in {dir} has format {found}, this release reads up to {known}; start the release that wrote it, or a newer one"
     )]
-    Newer {
-        /// The data directory.
-        dir: String,
-        /// Format of the data.
-        found: u32,
-        /// Newest format of this build.
-        known: u32,
-    },
+    Newer { dir: String, found: u32, known: u32 },
     /// The active feature level is too new for this build.
     #[error(
         "{what} needs feature level {found}, this release knows levels up to {known}; nothing was changed: start the release that the rest of the cluster runs, or a newer one"
@@ -38,35 +30,20 @@ pub enum StoreError {
     LevelNewer {
         /// The data, or an entry.
         what: String,
-        /// Its level.
         found: u32,
-        /// Newest level of this build.
         known: u32,
     },
     /// The active feature level is too old for this build.
     #[error(
         "{what} is of feature level {found}, this release knows levels from {known} on; nothing was changed: start the release that the rest of the cluster runs, raise the level there with `rakit level raise`, then come back"
     )]
-    LevelOlder {
-        /// The data.
-        what: String,
-        /// Its level.
-        found: u32,
-        /// Oldest level of this build.
-        known: u32,
-    },
-    /// The directory holds no data.
+    LevelOlder { what: String, found: u32, known: u32 },
     #[error(
         "there is no data in {dir}; create it with `rakit init` or `rakit join`, or correct the data directory in the settings"
     )]
-    Missing {
-        /// The data directory.
-        dir: String,
-    },
-    /// The directory for new data is not empty.
+    Missing { dir: String },
     #[error("{dir} is not empty: it holds {names}; move that away, or choose an empty directory")]
     NotEmpty {
-        /// The data directory.
         dir: String,
         /// Its first entries.
         names: String,
@@ -75,143 +52,82 @@ pub enum StoreError {
     #[error(
         "the data in {dir} was never completely created and holds nothing: remove the directory and create it again"
     )]
-    Incomplete {
-        /// The data directory.
-        dir: String,
-    },
-    /// One of the two databases is missing.
+    Incomplete { dir: String },
     #[error(
         "the {which} database in {dir} is missing; this node's data cannot be trusted: remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
     HalfMissing {
-        /// The data directory.
         dir: String,
         /// `log` or `state`.
         which: &'static str,
     },
-    /// A required file is missing.
     #[error(
         "{dir}/{file} is missing; this node's data cannot be trusted: remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
-    FileMissing {
-        /// The data directory.
-        dir: String,
-        /// Its name.
-        file: &'static str,
-    },
+    FileMissing { dir: String, file: &'static str },
     /// The state ends before the first entry of the log.
     #[error(
         "the state in {dir} ends at entry {applied}, but the log begins after entry {purged}: the disk lost flushed data; remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
     StateBehind {
-        /// The data directory.
         dir: String,
         /// Last entry in the state.
         applied: u64,
-        /// Last purged entry.
         purged: u64,
     },
-    /// One of the two databases does not open.
     #[error(
         "the {which} database in {dir} cannot be opened ({source}); if the disk is healthy, remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
     Unopenable {
-        /// The data directory.
         dir: String,
         /// `log` or `state`.
         which: &'static str,
-        /// The database's error.
         source: EngineError,
     },
-    /// The databases do not belong together.
     #[error(
         "the log and state databases in {dir} do not belong together; put the directory back as it was, or remove the node from the cluster and let it join again under a new number"
     )]
-    IdentitiesDiffer {
-        /// The data directory.
-        dir: String,
-    },
-    /// The data is another cluster's.
+    IdentitiesDiffer { dir: String },
     #[error(
         "the data in {dir} belongs to cluster {found}, not to {expected}; correct the data directory or the certificate in the settings"
     )]
-    OtherCluster {
-        /// The data directory.
-        dir: String,
-        /// Cluster of the data.
-        found: String,
-        /// Cluster of the certificate.
-        expected: String,
-    },
-    /// The data is another node's.
+    OtherCluster { dir: String, found: String, expected: String },
     #[error(
         "the data in {dir} belongs to node {found}, not to node {expected}; correct the data directory or the certificate in the settings"
     )]
-    OtherNode {
-        /// The data directory.
-        dir: String,
-        /// Node of the data.
-        found: u64,
-        /// Node of the certificate.
-        expected: u64,
-    },
-    /// Another process has the data open.
+    OtherNode { dir: String, found: u64, expected: u64 },
     #[error("another process has the data in {dir} open; stop it first")]
-    Locked {
-        /// The data directory.
-        dir: String,
-    },
+    Locked { dir: String },
     /// The disk lost writes that this node had acknowledged.
     #[error(
         "the log in {dir} ends before what this node has acknowledged ({detail}): the disk lost flushed data; never start this node again with it: remove node {node} from the cluster, delete the directory, and let it join again under a new number"
     )]
     AcknowledgedLost {
-        /// The data directory.
         dir: String,
-        /// The node.
         node: u64,
         /// What is missing.
         detail: String,
     },
-    /// A committed entry cannot be read by this build.
     #[error(
         "committed entry {index} cannot be read by this release ({source}); start the release that the rest of the cluster runs"
     )]
-    Undecodable {
-        /// Its index.
-        index: u64,
-        /// The decoding error.
-        source: CodecError,
-    },
-    /// Data on disk is corrupt.
+    Undecodable { index: u64, source: CodecError },
     #[error(
         "{what} is damaged: {source}; remove the node from the cluster, delete its data, and let it join again under a new number"
     )]
     Damaged {
         /// Which row, entry or file.
         what: String,
-        /// The decoding error.
         source: CodecError,
     },
     /// The log has a hole or an entry out of order.
     #[error(
         "the log is broken at index {index}: {detail}; remove the node from the cluster, delete its data, and let it join again under a new number"
     )]
-    LogBroken {
-        /// The log index.
-        index: u64,
-        /// The fault.
-        detail: &'static str,
-    },
+    LogBroken { index: u64, detail: &'static str },
     /// No decision could be made: a bug or rows that contradict each other.
     #[error("entry {index} cannot be applied: {source}")]
-    Rules {
-        /// The entry.
-        index: u64,
-        /// The cause.
-        source: tally::DecideError,
-    },
-    /// The database failed.
+    Rules { index: u64, source: tally::DecideError },
     #[error(transparent)]
     Engine(#[from] EngineError),
     /// A file could not be read or written.
@@ -219,7 +135,6 @@ pub enum StoreError {
     File {
         /// The operation and the file.
         what: String,
-        /// Why it failed.
         source: std::io::Error,
     },
     /// The disk failed to flush a received snapshot. It may later report success for data that it has lost.
@@ -227,16 +142,12 @@ pub enum StoreError {
     FlushFailed {
         /// The file or database.
         path: String,
-        /// The disk's error.
         cause: String,
     },
-    /// An attachment on this disk is corrupt.
     #[error("attachment {0} is damaged on this node; it will be fetched again from another node")]
     BlobDamaged(String),
-    /// An attachment was refused.
     #[error("the attachment is refused: {0}")]
     BlobRefused(String),
-    /// The requested snapshot has been removed.
     #[error("snapshot {0} has been removed; ask for the current one")]
     SnapshotGone(String),
     /// A backup cannot be taken, or fails verification.
@@ -248,7 +159,6 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// How the caller handles this error.
     pub const fn next_step(&self) -> NextStep {
         match self {
             Self::Newer { .. }

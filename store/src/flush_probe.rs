@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use crate::clock::Stopwatch;
 
-/// Name of the file.
 const FILE: &str = "flush-probe";
 const BLOCK: [u8; 4096] = [0x5a; 4096];
 const ROUNDS: usize = 20;

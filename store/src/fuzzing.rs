@@ -79,7 +79,6 @@ fn manifest(body: &[u8]) {
     let Some(manifest) = manifest else { return };
     let inside = |name: &str| !name.is_empty() && !name.contains('/') && name != "." && name != "..";
     assert!(inside(&manifest.id) && manifest.files.iter().all(|file| inside(&file.name)), "{manifest:?}");
-    drop(manifest.encode());
 }
 
 fn backup(body: &[u8]) {

@@ -38,12 +38,10 @@ pub(crate) const ROWS_END: [u8; 1] = [0x80];
 /// The families in which a first form looks for rows that are not there, in order.
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
-/// First key of the contests.
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
 /// After the last key of the contests.
 pub(crate) const CONTESTS_END: [u8; 1] = [CONTEST + 1];
 
-/// First key of the sessions.
 pub(crate) const SESSIONS_FIRST: [u8; 1] = [SESSION];
 /// After the last key of the sessions.
 pub(crate) const SESSIONS_END: [u8; 1] = [SESSION + 1];
@@ -125,7 +123,6 @@ const _: () = {
     assert!(EPOCH < COMPLAINT && COMPLAINT < COMPLAINTS && COMPLAINTS < ROWS_END[0]);
 };
 
-/// A key builder.
 struct Key(Vec<u8>);
 
 impl Key {
@@ -158,7 +155,6 @@ impl Key {
     }
 }
 
-/// The key of a log entry.
 pub(crate) fn entry(index: u64) -> Vec<u8> {
     Key::of(ENTRY).number(index).0
 }
@@ -166,7 +162,6 @@ pub(crate) fn entry(index: u64) -> Vec<u8> {
 /// The key after that of the last possible log entry.
 pub(crate) const ENTRIES_END: [u8; 1] = [ENTRY + 1];
 
-/// The index in the key of a log entry.
 pub(crate) fn entry_index(key: &[u8]) -> Option<u64> {
     let (family, index) = key.split_first()?;
     (*family == ENTRY).then_some(u64::from_be_bytes(index.try_into().ok()?))
@@ -184,7 +179,6 @@ pub(crate) fn hash_point_index(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(&HASH_POINT)?.try_into().ok()?))
 }
 
-/// The key of a row.
 pub(crate) fn row(key: &RowKey) -> Vec<u8> {
     let key = match key {
         RowKey::Ledger => Key::of(LEDGER),

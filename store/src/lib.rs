@@ -20,7 +20,7 @@ pub mod fuzzing;
 mod identity;
 mod keys;
 mod lifecycle;
-mod lock;
+
 pub mod log;
 pub mod machine;
 mod options;

@@ -76,13 +76,14 @@ fn open_locked<D: Disk>(
         }
     }
     // Run all checks first: nothing may be removed from a directory that is refused.
-    let (levels, memory) = (options.levels, options.memory);
+
     let named = |error| {
         if let StoreError::Engine(source) = error { unopenable(disk, "state", &state, source) } else { error }
     };
-    machine::check_level_of(&state_engine, (disk.root(), &state), levels).map_err(named)?;
-    let log = log::open((log_engine, replayed), disk, identity, options, Arc::clone(&held))?;
-    let machine = machine::open((state_engine, state.clone()), disk, identity, (levels, memory), held);
+    machine::check_level_of(&state_engine, disk.root(), &state, options.levels).map_err(named)?;
+    let state_options = options.clone();
+    let log = log::open(log_engine, &replayed, disk, identity, options, Arc::clone(&held))?;
+    let machine = machine::open(state_engine, state.clone(), disk, identity, &state_options, held);
     let machine = machine.map_err(named)?;
     for name in contents(disk)? {
         if name.starts_with(STATE_PREFIX) && name != state {

@@ -51,7 +51,6 @@ impl Default for StateMemory {
     }
 }
 
-/// Options for creating or opening a store.
 #[derive(Clone)]
 pub struct Options {
     /// Bytes of recent entries kept in memory.
@@ -60,11 +59,9 @@ pub struct Options {
     pub segment_bytes: Option<u32>,
     /// How much of the state is kept in memory.
     pub memory: StateMemory,
-    /// The thread that flushes the log.
     pub flusher: Flusher,
     /// Called when the disk fails.
     pub fatal: Fatal,
-    /// The log's clock.
     pub pace: LogClock,
     /// The supported feature levels: those of this build, except when simulating other releases.
     pub levels: tally::Levels,

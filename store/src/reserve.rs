@@ -7,9 +7,7 @@ use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
 use crate::machine::Machine;
 
-/// Name of the reserve file.
 pub(crate) const FILE: &str = "RESERVE";
-/// Maximum size of the reserve.
 const BYTES_MAX: u64 = 64 << 20;
 /// Size of the reserve on a small file system, in percent.
 const PERCENT: u64 = 2;

@@ -13,10 +13,8 @@ const BACKGROUND_NICENESS: i32 = 15;
 /// Called after each [`ROWS_BETWEEN_RESTS`] rows. It may sleep to throttle the pass, or end it.
 pub type Rest<'a> = &'a mut dyn FnMut() -> ControlFlow<()>;
 
-/// The result of a scrub pass.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ScrubResult {
-    /// No damage was found.
     Sound {
         /// Index of the last entry checked.
         index: u64,
@@ -40,7 +38,6 @@ impl<'a> RowCounter<'a> {
         Self { rows: 0, pause }
     }
 
-    /// One row more.
     pub(crate) fn count_row(&mut self) -> ControlFlow<()> {
         self.rows += 1;
         if self.rows.is_multiple_of(ROWS_BETWEEN_RESTS) { (self.pause)() } else { ControlFlow::Continue(()) }

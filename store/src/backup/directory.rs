@@ -35,7 +35,6 @@ pub(super) fn refused<T>(why: impl Into<String>) -> Result<T, StoreError> {
     Err(StoreError::BackupRefused(why.into()))
 }
 
-/// The path of an object.
 pub(crate) fn object_path(sha256: &[u8; 32]) -> String {
     let name = hex(sha256);
     let begin = name.get(..2).unwrap_or_default();
@@ -84,7 +83,6 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(directory)
     }
 
-    /// The disk it is on.
     pub(crate) fn disk(&self) -> &D {
         &self.disk
     }

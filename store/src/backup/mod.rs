@@ -32,15 +32,11 @@ pub const BACKUP_FORMAT: u32 = 1;
 const FORMAT: &str = "FORMAT";
 /// The text before the format number.
 const FORMAT_PREFIX: &str = "rakit backup format ";
-/// Directory of objects.
 const OBJECTS: &str = "objects";
-/// Directory of manifests.
 const BACKUPS: &str = "backups";
 /// Directory of incomplete objects.
 const PARTIAL: &str = "partial";
 /// Name of the manifest of the backup in progress.
 const MANIFEST: &str = "MANIFEST";
-/// Suffix of manifests.
 const MANIFEST_SUFFIX: &str = ".manifest";
-/// Suffix of their checksum files.
 const HASH_SUFFIX: &str = ".sha256";

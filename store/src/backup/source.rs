@@ -41,7 +41,6 @@ impl<E: Engine> Machine<E> {
 }
 
 impl<E: Engine> BackupSource<E> {
-    /// Its manifest.
     pub fn manifest(&self) -> &BackupManifest {
         &self.manifest
     }

@@ -11,7 +11,6 @@ use crate::machine::{Sums, describe, read_ledger, sums};
 use crate::snapshot::digest;
 use crate::{codec, keys};
 
-/// One fault of a backup.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Fault {
     /// The file, relative to the directory of backups.
@@ -23,11 +22,9 @@ pub struct Fault {
 /// A backup whose every byte and row was checked.
 #[derive(Clone, Debug)]
 pub struct VerifiedBackup {
-    /// Its manifest.
     pub manifest: BackupManifest,
     /// Hashes and counts from its rows.
     pub sums: Sums,
-    /// Its ledger.
     pub ledger: Ledger,
 }
 

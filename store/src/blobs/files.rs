@@ -10,27 +10,16 @@ use crate::engine::Disk;
 
 /// File operations for attachments. Each method behaves like the [`Disk`] method of the same name.
 pub trait BlobFiles: Clone + Send + Sync + 'static {
-    /// Names in a directory, sorted.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
-    /// Whether a file is there.
     fn exists(&self, path: &str) -> io::Result<bool>;
-    /// A whole small file.
     fn read(&self, path: &str) -> io::Result<Option<Bytes>>;
-    /// Size of a file in bytes.
     fn size(&self, path: &str) -> io::Result<u64>;
-    /// Up to `length` bytes of a file from an offset.
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
-    /// Makes a directory, durably.
     fn make_directory(&self, path: &str) -> io::Result<()>;
-    /// Replaces a whole file, durably.
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()>;
-    /// Writes a part of a file.
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()>;
-    /// Syncs a file to disk.
     fn sync_file(&self, path: &str) -> io::Result<()>;
-    /// Renames a file, durably.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
-    /// Removes a file or directory, durably.
     fn remove_tree(&self, path: &str) -> io::Result<()>;
 }
 

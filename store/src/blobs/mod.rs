@@ -10,10 +10,11 @@ mod record;
 mod totals;
 mod write;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tally::ids::{AttachmentId, LogTime, hex};
 
 pub use crate::records::{
@@ -25,7 +26,6 @@ pub use record::TRAILER_BYTES;
 pub use write::BlobWriter;
 
 use crate::error::StoreError;
-use crate::lock::locked;
 use totals::{Change, TotalsTracker};
 
 /// Where attachments live below the data directory.
@@ -40,14 +40,11 @@ const TOTALS_FILE: &str = "blobs/TOTALS";
 const SHARDS: usize = 4_096;
 const SHARD_DIGITS: usize = 3;
 
-/// The result of checking an attachment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Condition {
-    /// The file does not exist.
     Absent,
     /// The bytes match the name.
     Whole,
-    /// The file is damaged.
     Damaged,
 }
 
@@ -318,7 +315,7 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// Makes the directories that every writer needs, once.
     fn prepare(&self) -> Result<(), StoreError> {
-        let mut prepared = locked(&self.shared.prepared);
+        let mut prepared = self.shared.prepared.lock();
         if !*prepared {
             for directory in [ROOT, STAGING] {
                 self.shared.files.make_directory(directory).map_err(failed("making", directory))?;
@@ -341,8 +338,8 @@ impl<F: BlobFiles> Blobs<F> {
         Ok(())
     }
 
-    fn shard(&self, shard: usize) -> Option<std::sync::MutexGuard<'_, ()>> {
-        self.shared.shards.get(shard).map(locked)
+    fn shard(&self, shard: usize) -> Option<parking_lot::MutexGuard<'_, ()>> {
+        self.shared.shards.get(shard).map(Mutex::lock)
     }
 
     /// Bytes of an attachment by the length of its file.

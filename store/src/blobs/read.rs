@@ -53,7 +53,6 @@ impl<F: BlobFiles> BlobReader<F> {
         Ok(Self { files, path, record, checksums })
     }
 
-    /// Its record.
     pub const fn record(&self) -> &BlobRecord {
         &self.record
     }

@@ -3,13 +3,12 @@
 //! Invariant: the file is marked exact only while nothing has changed since it was written. Otherwise a start uses the
 //! last numbers and recounts in the background, directory by directory.
 
-use std::sync::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use super::files::BlobFiles;
 use super::{SHARDS, TOTALS_FILE};
 use crate::codec;
 use crate::error::StoreError;
-use crate::lock::locked;
 use crate::records::Totals;
 
 impl Totals {
@@ -62,17 +61,13 @@ impl TotalsTracker {
         Ok(Self(Mutex::new(State { current, saved_exact: exact && !none, in_progress: 0, recount })))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        locked(&self.0)
-    }
-
     pub(super) fn current(&self) -> Totals {
-        self.state().current
+        self.0.lock().current
     }
 
     /// Call before a change. Marks the file as inexact, and creates it if needed, so that a crash is noticed.
     pub(super) fn begin<F: BlobFiles>(&self, files: &F) -> Result<(), StoreError> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             save(files, Totals { exact: false, ..state.current })?;
             state.saved_exact = false;
@@ -83,7 +78,7 @@ impl TotalsTracker {
 
     /// Call after a change, with its effect on that directory, or `None` if the effect is unknown.
     pub(super) fn end(&self, shard: usize, change: Option<Change>) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.in_progress -= 1;
         let Some(change) = change else {
             state.current.exact = false;
@@ -100,7 +95,7 @@ impl TotalsTracker {
 
     /// Saves the numbers. Marks them exact if they are and no change is in progress.
     pub(super) fn save<F: BlobFiles>(&self, files: &F) -> Result<(), StoreError> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             return Ok(());
         }
@@ -112,12 +107,12 @@ impl TotalsTracker {
 
     /// The directory that is to be counted next, if any.
     pub(super) fn next_to_count(&self) -> Option<usize> {
-        self.state().recount.as_ref().map(|(next, _)| *next)
+        self.0.lock().recount.as_ref().map(|(next, _)| *next)
     }
 
     /// Records the count of a directory that did not change while it was counted.
     pub(super) fn record_count(&self, shard: usize, count: u64, bytes: u64) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let Some((next, counted)) = &mut state.recount else { return };
         if *next != shard {
             return;

@@ -16,7 +16,6 @@ use super::{Blobs, Condition, STAGING, check_metadata, failed, path_of, quaranti
 use crate::error::StoreError;
 use crate::records::{AttachmentMetadata, BlobRecord};
 
-/// Size of the write buffer.
 const BUFFER_BYTES: usize = 256 * 1024;
 
 /// Writes one attachment. Every call may block on the disk.

@@ -23,7 +23,6 @@ pub enum CodecError {
     /// Written by a newer release, or not by Rakit.
     #[error("format {0} is unknown")]
     UnknownFormat(u8),
-    /// The checksum does not match.
     #[error("its checksum does not match")]
     Checksum,
     /// Shorter than any frame.
@@ -97,7 +96,6 @@ fn checksum(format: u8, body: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&[format]), body)
 }
 
-/// Writes a frame.
 pub(super) fn seal<S: Encode>(format: Format, body: &S) -> Vec<u8> {
     let mut frame = Vec::with_capacity(256);
     frame.extend_from_slice(&[format.byte(), 0, 0, 0, 0]);

@@ -18,9 +18,7 @@ use crate::records::{
 pub(crate) struct AppliedRecord {
     /// Last entry applied.
     pub(crate) id: Option<LogId>,
-    /// Entry of the membership.
     pub(crate) membership_id: Option<LogId>,
-    /// The membership.
     pub(crate) membership: Option<Bytes>,
     /// Running hash of the rows.
     pub(crate) hash: u128,
@@ -51,22 +49,18 @@ pub(crate) struct LogPositions {
 }
 
 record! {
-    /// See [`LogId`].
     LogIdV1 for LogId { term: u64, index: u64 }
 }
 
 record! {
-    /// See [`Vote`].
     VoteV1 for Vote { term: u64, node: u64, committed: bool }
 }
 
 record! {
-    /// See [`Identity`].
     IdentityV1 for Identity { cluster: [u8; 16], epoch: u64, node: u64, incarnation: [u8; 16], edge: bool }
 }
 
 record! {
-    /// See [`AppliedRecord`].
     AppliedV1 for AppliedRecord {
         id: Option<LogIdV1>,
         membership_id: Option<LogIdV1>,
@@ -76,17 +70,14 @@ record! {
 }
 
 record! {
-    /// See [`StateSums`].
     SumsV1 for StateSums { hash: u128, buckets: [u64; BUCKETS] }
 }
 
 record! {
-    /// See [`Mark`].
     MarkV1 for Mark { generation: u64, sequence: u64, vote: Option<VoteV1>, last: Option<LogIdV1> }
 }
 
 record! {
-    /// See [`LogPositions`].
     LogPositionsV1 for LogPositions {
         vote: Option<VoteV1>,
         committed: Option<LogIdV1>,
@@ -97,7 +88,6 @@ record! {
 }
 
 record! {
-    /// See [`SnapshotMeta`].
     SnapshotMetaV1 for SnapshotMeta {
         cluster: [u8; 16],
         epoch: u64,
@@ -110,32 +100,26 @@ record! {
 }
 
 record! {
-    /// See [`ManifestFile`].
     ManifestFileV1 for ManifestFile { name: String, size: u64, sha256: [u8; 32] }
 }
 
 record! {
-    /// See [`Manifest`].
     ManifestV1 for Manifest { id: String, meta: SnapshotMetaV1, files: Vec<ManifestFileV1> }
 }
 
 record! {
-    /// See [`Scan`].
     ScanV1 for Scan { at: u64, engine: String, verdict: u8 }
 }
 
 record! {
-    /// See [`AttachmentMetadata`].
     AboutV1 for AttachmentMetadata { media_type: u8, scan: Option<ScanV1> }
 }
 
 record! {
-    /// See [`BlobRecord`].
     BlobRecordV1 for BlobRecord { generation: u64, id: [u8; 32], size: u64, stored_at: u64, about: AboutV1 }
 }
 
 record! {
-    /// See [`Totals`].
     TotalsV1 for Totals { count: u64, bytes: u64, exact: bool }
 }
 
@@ -160,19 +144,16 @@ impl Stored<ScanResult> for u8 {
 }
 
 choice! {
-    /// See [`ObjectKind`].
     ObjectKindV1 for ObjectKind {
         1 => State,
     }
 }
 
 record! {
-    /// See [`BackupObject`].
     BackupObjectV1 for BackupObject { kind: ObjectKindV1, name: String, size: u64, sha256: [u8; 32] }
 }
 
 record! {
-    /// See [`BackupManifest`].
     BackupV1 for BackupManifest {
         id: String,
         name: String,
@@ -197,12 +178,10 @@ impl Stored<Bytes> for Vec<u8> {
 /// Defines the encoder and decoder of each format.
 macro_rules! frames {
     ($($encode:ident, $decode:ident: $value:ty as $stored:ty, $format:ident;)*) => {$(
-        /// Writes the frame.
         pub(crate) fn $encode(value: &$value) -> Vec<u8> {
             seal(Format::$format, &<$stored as Stored<$value>>::of(value))
         }
 
-        /// Reads the frame.
         pub(crate) fn $decode(frame: &[u8]) -> Result<$value, CodecError> {
             Stored::<$value>::restore(unseal::<$stored>(Format::$format, frame)?)
         }

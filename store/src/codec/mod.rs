@@ -43,7 +43,6 @@ pub fn encode_proposal(proposal: &Proposal) -> Bytes {
     seal(Format::ProposalV1, &v1::ProposalV1::of(proposal)).into()
 }
 
-/// Reads a proposal's frame.
 pub fn decode_proposal(bytes: &[u8]) -> Result<Proposal, CodecError> {
     unseal::<v1::ProposalV1>(Format::ProposalV1, bytes)?.restore()
 }
@@ -54,7 +53,6 @@ pub fn encode_answers(answers: &[Answer]) -> Bytes {
     seal(Format::AnswersV1, &stored).into()
 }
 
-/// Reads the frame of answers.
 pub fn decode_answers(bytes: &[u8]) -> Result<Vec<Answer>, CodecError> {
     unseal::<v1::AnswersV1>(Format::AnswersV1, bytes)?.answers.into_iter().map(Stored::restore).collect()
 }

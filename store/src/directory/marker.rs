@@ -8,12 +8,10 @@ use crate::error::StoreError;
 /// Format of the data that this build writes, and the newest it reads.
 pub const DATA_FORMAT: u32 = 1;
 
-/// Name of the file.
 pub(super) const FILE: &str = "FORMAT";
 /// The text before the format number.
 const PREFIX: &str = "rakit data format ";
 
-/// The content of the file.
 pub(super) fn text() -> Vec<u8> {
     line::write(&format!("{PREFIX}{DATA_FORMAT}"))
 }

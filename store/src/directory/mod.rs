@@ -17,11 +17,8 @@ pub(crate) use line::{read as line_text, write as line_of};
 pub use marker::DATA_FORMAT;
 pub(crate) use marker::check as check_format;
 
-/// The log database.
 pub(crate) const LOG: &str = "log";
-/// The directory of the log's segments.
 pub(crate) const SEGMENTS: &str = "segments";
-/// The directory of snapshots.
 pub(crate) const SNAPSHOTS: &str = "snapshots";
 /// The file that names the state database.
 const CURRENT: &str = "CURRENT";

@@ -10,7 +10,6 @@ use bytes::Bytes;
 
 use crate::engine::{Engine, EngineError, Purpose};
 
-/// How a database is opened.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OpenMode {
     /// It must not exist yet.
@@ -26,13 +25,11 @@ pub enum OpenMode {
 pub struct Space {
     /// Bytes that this process may still write.
     pub free_bytes: u64,
-    /// Total size in bytes.
     pub total_bytes: u64,
 }
 
 /// An open file that is written in place, many times a second.
 pub trait DataFile: Send {
-    /// Writes at an offset.
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
     /// Makes the content durable.
     fn sync(&self) -> io::Result<()>;
@@ -53,7 +50,6 @@ impl<D: Disk> DataFile for NamedFile<D> {
 
 /// A root directory with files and databases in it.
 pub trait Disk: Clone + Send + Sync + 'static {
-    /// Its databases.
     type Engine: Engine<Disk = Self>;
     /// Held while this process owns the root.
     type Lock: Send + Sync + 'static;
@@ -116,7 +112,6 @@ pub trait Disk: Clone + Send + Sync + 'static {
         None
     }
 
-    /// Opens a database.
     fn open(&self, path: &str, purpose: Purpose, mode: OpenMode) -> Result<Self::Engine, EngineError>;
     /// Copies a running state database into a new directory. The copy is durable on return and opens like any other.
     fn checkpoint(&self, engine: &Self::Engine, path: &str) -> Result<(), EngineError>;

@@ -14,7 +14,6 @@ use rustix::fs::{Advice, FallocateFlags, FlockOperation, fadvise, fallocate, flo
 
 use crate::engine::disk::{DataFile, Space};
 
-/// Name of the lock file.
 const LOCK_FILE: &str = "LOCK";
 /// Suffix of database files that never change once written, so that a hard link can replace a copy.
 const SHARED_SUFFIX: &str = "sst";

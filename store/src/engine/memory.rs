@@ -6,9 +6,10 @@
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, ControlFlow};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
+use parking_lot::{Condvar, Mutex};
 
 use crate::engine::memory_disk::MemoryDisk;
 use crate::engine::memory_faults::{InjectedFault, InjectedFaults};
@@ -183,46 +184,40 @@ pub struct MemoryEngine {
     database: Arc<Mutex<Database>>,
 }
 
-/// A database is consistent between calls, so a panic elsewhere does not make it unusable.
-pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl MemoryEngine {
     /// Loses all unsynced writes. Earlier snapshots must be dropped.
     pub fn crash(&self) {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         database.pending.clear();
         database.rows = Rows::of(&database.durable.rows, database.durable.sequence);
     }
 
     /// A copy with the durable rows and the first `batches` unsynced batches.
     pub(super) fn copy(&self, batches: usize) -> Self {
-        Self { database: Arc::new(Mutex::new(locked(&self.database).after_crash(batches))) }
+        Self { database: Arc::new(Mutex::new(self.database.lock().after_crash(batches))) }
     }
 
     /// Writes that are not durable yet.
     pub(super) fn pending(&self) -> usize {
-        locked(&self.database).pending.len()
+        self.database.lock().pending.len()
     }
 
     pub(super) fn inject(&self, fault: InjectedFault) {
-        locked(&self.database).faults.add(fault);
+        self.database.lock().faults.add(fault);
     }
 
     pub(super) fn faults(&self) -> InjectedFaults {
-        locked(&self.database).faults.clone()
+        self.database.lock().faults.clone()
     }
 
     /// Makes the next `sync` or `flush` fail.
     pub fn fail_next_sync(&self) {
-        locked(&self.database).fail_next = true;
+        self.database.lock().fail_next = true;
     }
 
     /// Makes flushes hang, or releases them.
     pub fn set_hangs(&self, hangs: bool) {
-        if let Some(waiting) =
-            std::mem::replace(&mut locked(&self.database).hanging, hangs.then(Arc::default))
+        if let Some(waiting) = std::mem::replace(&mut self.database.lock().hanging, hangs.then(Arc::default))
         {
             waiting.notify_all();
         }
@@ -230,7 +225,7 @@ impl MemoryEngine {
 
     /// The number of syncs and flushes so far.
     pub fn syncs(&self) -> u64 {
-        locked(&self.database).syncs
+        self.database.lock().syncs
     }
 
     pub(super) fn with_rows(rows: BTreeMap<Vec<u8>, Bytes>) -> Self {
@@ -242,7 +237,7 @@ impl MemoryEngine {
 
 impl Reader for MemoryEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         if database.faults.hides(key) {
             return Ok(None);
         }
@@ -256,7 +251,7 @@ impl Reader for MemoryEngine {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
-        locked(&self.database).rows.scan(u64::MAX, (lower, upper), direction, visit);
+        self.database.lock().rows.scan(u64::MAX, (lower, upper), direction, visit);
         Ok(())
     }
 }
@@ -266,7 +261,7 @@ impl Engine for MemoryEngine {
     type Snapshot = MemorySnapshot;
 
     fn write(&self, batch: &Batch) -> Result<(), EngineError> {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         let batch = database.faults.cut(batch);
         database.rows.apply(&batch);
         database.pending.push(batch);
@@ -274,13 +269,13 @@ impl Engine for MemoryEngine {
     }
 
     fn sync(&self) -> Result<(), EngineError> {
-        locked(&self.database).make_durable("sync")
+        self.database.lock().make_durable("sync")
     }
 
     fn flush(&self) -> Result<(), EngineError> {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         while let Some(hanging) = database.hanging.clone() {
-            database = hanging.wait(database).unwrap_or_else(PoisonError::into_inner);
+            hanging.wait(&mut database);
         }
         database.make_durable("flush")
     }
@@ -295,14 +290,14 @@ impl Engine for MemoryEngine {
     }
 
     fn snapshot(&self) -> MemorySnapshot {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         let sequence = database.rows.sequence;
         *database.rows.pins.entry(sequence).or_default() += 1;
         MemorySnapshot { database: Arc::clone(&self.database), sequence }
     }
 
     fn sequence(&self) -> u64 {
-        locked(&self.database).rows.sequence
+        self.database.lock().rows.sequence
     }
 
     fn life(&self) -> Weak<dyn Any + Send + Sync> {
@@ -310,7 +305,6 @@ impl Engine for MemoryEngine {
     }
 }
 
-/// A snapshot of a [`MemoryEngine`].
 #[derive(Debug)]
 pub struct MemorySnapshot {
     database: Arc<Mutex<Database>>,
@@ -319,7 +313,7 @@ pub struct MemorySnapshot {
 
 impl Reader for MemorySnapshot {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
-        let database = locked(&self.database);
+        let database = self.database.lock();
         Ok(database.rows.versions.get(key).and_then(|versions| Rows::at(versions, self.sequence).cloned()))
     }
 
@@ -330,14 +324,14 @@ impl Reader for MemorySnapshot {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
-        locked(&self.database).rows.scan(self.sequence, (lower, upper), direction, visit);
+        self.database.lock().rows.scan(self.sequence, (lower, upper), direction, visit);
         Ok(())
     }
 }
 
 impl Drop for MemorySnapshot {
     fn drop(&mut self) {
-        let mut database = locked(&self.database);
+        let mut database = self.database.lock();
         let Some(pins) = database.rows.pins.get_mut(&self.sequence) else { return };
         *pins -= 1;
         if *pins == 0 {

@@ -5,13 +5,14 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::engine::disk::Space;
-use crate::engine::memory::{MemoryEngine, locked};
+use crate::engine::memory::MemoryEngine;
 use crate::engine::memory_faults::InjectedFault;
 use crate::engine::memory_file::File;
 use crate::engine::{Direction, Disk, EngineError, OpenMode, Purpose, Reader};
@@ -82,17 +83,16 @@ impl Default for MemoryDisk {
 impl MemoryDisk {
     /// Sets the space that the disk reports. Writes still succeed.
     pub fn set_space(&self, space: Space) {
-        *locked(&self.space) = space;
+        *self.space.lock() = space;
     }
 
-    /// An empty disk.
     pub fn new() -> Self {
         Self::default()
     }
 
     /// A power loss: files and databases go back to what was durable. Stores on it must be dropped before.
     pub fn crash(&self) {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         contents.files.retain(|_, file| file.durable.is_some());
         for file in contents.files.values_mut() {
             *file = File::flushed(file.durable.take().unwrap_or_default());
@@ -116,7 +116,7 @@ impl MemoryDisk {
     /// database) or bytes (for a file), and returns how many reached the disk. Writes survive in order.
     #[must_use]
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
-        let contents = locked(&self.contents);
+        let contents = self.contents.lock();
         let (faults, lying) = (contents.faults.clone(), contents.lying.clone());
         let mut copy = Contents { faults, lying, ..Contents::default() };
         for (path, file) in &contents.files {
@@ -133,13 +133,13 @@ impl MemoryDisk {
             let kept = if pending == 0 { 0 } else { survivors(path, pending) };
             copy.databases.insert(path.clone(), engine.copy(kept));
         }
-        let space = Arc::new(Mutex::new(*locked(&self.space)));
+        let space = Arc::new(Mutex::new(*self.space.lock()));
         Self { contents: Arc::new(Mutex::new(copy)), space, owned: Arc::default() }
     }
 
     /// Injects a fault into all current and future databases whose name starts with `begin`.
     pub fn plant(&self, begin: &str, fault: &InjectedFault) {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         contents.faults.push((begin.to_owned(), fault.clone()));
         let matching = contents.databases.iter().filter(|(path, _)| path.starts_with(begin));
         matching.for_each(|(_, engine)| engine.inject(fault.clone()));
@@ -147,17 +147,17 @@ impl MemoryDisk {
 
     /// Injects a fault into a file: every sync after the first reports success and does nothing.
     pub fn plant_lying_file(&self, path: &str) {
-        locked(&self.contents).lying.push(path.to_owned());
+        self.contents.lock().lying.push(path.to_owned());
     }
 
     /// Makes the next sync of a file fail whose name starts with `begin`.
     pub fn fail_next_file_sync(&self, begin: &str) {
-        locked(&self.contents).failing = Some(begin.to_owned());
+        self.contents.lock().failing = Some(begin.to_owned());
     }
 
     /// A database on this disk, for tests that let it fail.
     pub fn database(&self, path: &str) -> Option<MemoryEngine> {
-        locked(&self.contents).databases.get(path).cloned()
+        self.contents.lock().databases.get(path).cloned()
     }
 
     fn parse_rows(bytes: &[u8]) -> Option<BTreeMap<Vec<u8>, Bytes>> {
@@ -188,16 +188,16 @@ impl Disk for MemoryDisk {
 
     fn lock(&self) -> io::Result<Option<MemoryLock>> {
         let free = !self.owned.swap(true, Ordering::AcqRel);
-        locked(&self.contents).failed_flush.take_if(|_| free);
+        self.contents.lock().failed_flush.take_if(|_| free);
         Ok(free.then(|| MemoryLock { owned: Arc::clone(&self.owned) }))
     }
 
     fn failed_flush(&self) -> Option<String> {
-        locked(&self.contents).failed_flush.clone()
+        self.contents.lock().failed_flush.clone()
     }
 
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        let contents = locked(&self.contents);
+        let contents = self.contents.lock();
         let paths = contents.files.keys().chain(contents.databases.keys());
         let child = |path: &String| {
             let rest = if directory.is_empty() { Some(path.as_str()) } else { inside(path, directory) }?;
@@ -210,23 +210,23 @@ impl Disk for MemoryDisk {
     }
 
     fn exists(&self, path: &str) -> io::Result<bool> {
-        let contents = locked(&self.contents);
+        let contents = self.contents.lock();
         let mut paths = contents.files.keys().chain(contents.databases.keys());
         Ok(paths.any(|found| found == path || inside(found, path).is_some()))
     }
 
     fn read(&self, path: &str) -> io::Result<Option<Bytes>> {
-        Ok(locked(&self.contents).files.get(path).map(|file| Bytes::copy_from_slice(&file.content)))
+        Ok(self.contents.lock().files.get(path).map(|file| Bytes::copy_from_slice(&file.content)))
     }
 
     fn size(&self, path: &str) -> io::Result<u64> {
-        let contents = locked(&self.contents);
+        let contents = self.contents.lock();
         let file = contents.files.get(path).ok_or_else(|| missing(path))?;
         Ok(tally::units::to_u64(file.content.len()))
     }
 
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
-        let contents = locked(&self.contents);
+        let contents = self.contents.lock();
         let file = contents.files.get(path).ok_or_else(|| missing(path))?;
         let first = usize::try_from(offset).map_err(io::Error::other)?.min(file.content.len());
         let end = first.saturating_add(length).min(file.content.len());
@@ -238,18 +238,18 @@ impl Disk for MemoryDisk {
     }
 
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
-        locked(&self.contents).files.insert(path.to_owned(), File::flushed(bytes.to_vec()));
+        self.contents.lock().files.insert(path.to_owned(), File::flushed(bytes.to_vec()));
         Ok(())
     }
 
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let first = usize::try_from(offset).map_err(io::Error::other)?;
-        locked(&self.contents).files.entry(path.to_owned()).or_default().write(first, bytes);
+        self.contents.lock().files.entry(path.to_owned()).or_default().write(first, bytes);
         Ok(())
     }
 
     fn sync_file(&self, path: &str) -> io::Result<()> {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         if contents.failing.take_if(|begin| path.starts_with(begin.as_str())).is_some() {
             contents.failed_flush = Some(format!("flushing {path} failed: injected"));
             contents.files.entry(path.to_owned()).and_modify(|file| file.dirty.clear());
@@ -264,7 +264,7 @@ impl Disk for MemoryDisk {
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         let moved = |path: &str| {
             if path == from { Some(to.to_owned()) } else { Some(format!("{to}/{}", inside(path, from)?)) }
         };
@@ -286,7 +286,7 @@ impl Disk for MemoryDisk {
     }
 
     fn duplicate(&self, from: &str, to: &str) -> io::Result<()> {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         let copies: Vec<(String, File)> = contents
             .files
             .iter()
@@ -299,7 +299,7 @@ impl Disk for MemoryDisk {
     }
 
     fn space(&self) -> io::Result<Space> {
-        Ok(*locked(&self.space))
+        Ok(*self.space.lock())
     }
 
     fn reserve(&self, path: &str, _bytes: u64) -> io::Result<()> {
@@ -315,14 +315,14 @@ impl Disk for MemoryDisk {
     }
 
     fn remove_tree(&self, path: &str) -> io::Result<()> {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         contents.files.retain(|found, _| found != path && inside(found, path).is_none());
         contents.databases.retain(|found, _| found != path && inside(found, path).is_none());
         Ok(())
     }
 
     fn open(&self, path: &str, _purpose: Purpose, mode: OpenMode) -> Result<MemoryEngine, EngineError> {
-        let mut contents = locked(&self.contents);
+        let mut contents = self.contents.lock();
         let found = contents.databases.get(path).cloned();
         if mode == OpenMode::Create {
             if found.is_some() {

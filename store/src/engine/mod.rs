@@ -31,9 +31,7 @@ pub use disk::{Disk, OpenMode};
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("the database failed: {operation}: {message}")]
 pub struct EngineError {
-    /// The failed operation.
     pub operation: &'static str,
-    /// The database's error message.
     pub message: String,
 }
 
@@ -46,7 +44,6 @@ pub enum Purpose {
     State,
 }
 
-/// Direction of a scan.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Direction {
     /// From the lower bound up.
@@ -55,12 +52,9 @@ pub enum Direction {
     Reverse,
 }
 
-/// One change of a batch.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Change {
-    /// Write the value under the key.
     Put(Vec<u8>, Vec<u8>),
-    /// Remove the key.
     Delete(Vec<u8>),
     /// Remove all keys from the first (included) to the second (excluded).
     DeleteRange(Vec<u8>, Vec<u8>),
@@ -73,17 +67,14 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// An empty batch.
     pub const fn new() -> Self {
         Self { changes: Vec::new() }
     }
 
-    /// Adds a put.
     pub fn put(&mut self, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
         self.changes.push(Change::Put(key.into(), value.into()));
     }
 
-    /// Adds a delete.
     pub fn delete(&mut self, key: impl Into<Vec<u8>>) {
         self.changes.push(Change::Delete(key.into()));
     }
@@ -103,7 +94,6 @@ impl Batch {
         self.changes.retain(keep);
     }
 
-    /// Whether there are none.
     pub const fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }
@@ -131,7 +121,6 @@ pub(crate) fn without_break(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> 
 
 /// Read access to a snapshot or to the newest state.
 pub trait Reader: Send + Sync {
-    /// The value under a key.
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError>;
 
     /// Visits the rows from `lower` (included) to `upper` (excluded), in ascending or descending key order. Both bounds
@@ -159,7 +148,6 @@ pub trait Reader: Send + Sync {
 
 /// An ordered map of bytes on some disk. Clones are the same database; it closes with its last clone.
 pub trait Engine: Reader + Clone + Send + Sync + 'static {
-    /// The disk it lives on.
     type Disk: Disk<Engine = Self>;
     /// A reader that never changes, whatever is written after it was taken.
     type Snapshot: Reader + Send + Sync + 'static;

@@ -80,7 +80,6 @@ pub(super) fn table_file() -> EnvOptions {
     options
 }
 
-/// Options of the log database.
 pub(super) fn log(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));
@@ -106,7 +105,6 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     options
 }
 
-/// Options of the state database.
 pub(super) fn state(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));

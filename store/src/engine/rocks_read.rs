@@ -10,7 +10,6 @@ use rocksdb::{DB, DBAccess, DBRawIteratorWithThreadMode, ErrorKind, ReadOptions,
 
 use crate::engine::{Direction, EngineError, KeyRange, Reader, Visit, VisitAll, without_break};
 
-/// Converts a library error.
 pub(super) fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> EngineError {
     move |error| EngineError { operation, message: error.into_string() }
 }

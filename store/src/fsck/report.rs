@@ -3,10 +3,8 @@
 /// Maximum of listed findings per check. The rest are only counted.
 pub const FINDINGS_MAX: usize = 20;
 
-/// One check.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Check {
-    /// Name of the check.
     pub name: &'static str,
     /// Number of rows, entries or files checked.
     pub count: u64,
@@ -29,7 +27,6 @@ pub struct Report {
     pub last: Option<u64>,
     /// State hash recomputed from the rows.
     pub hash: Option<u128>,
-    /// The checks.
     pub checks: Vec<Check>,
 }
 
@@ -61,12 +58,10 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// Counts one checked item.
     pub(super) fn count(&mut self) {
         self.count += 1;
     }
 
-    /// Records a fault.
     pub(super) fn wrong(&mut self, what: String) {
         self.wrong += 1;
         if self.named.len() < FINDINGS_MAX {

@@ -104,7 +104,6 @@ impl FindingsByKind {
     }
 }
 
-/// Checks the state.
 pub(super) fn check<E: Engine>(engine: &E, log: Option<Ends>, report: &mut Report) {
     let mut contests = BTreeMap::new();
     // The full scan below reports unreadable rows.

@@ -9,14 +9,12 @@ pub const FSYNC_BOUNDS_US: [u64; 14] = [
     250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000,
     10_000_000,
 ];
-/// The number of buckets.
 pub(super) const FSYNC_BUCKETS: usize = FSYNC_BOUNDS_US.len() + 1;
 
 #[derive(Debug, Default)]
 pub(super) struct Durations([AtomicU64; FSYNC_BUCKETS]);
 
 impl Durations {
-    /// Records one flush.
     pub(super) fn record(&self, us: u64) {
         let bucket = FSYNC_BOUNDS_US.partition_point(|bound| *bound < us);
         if let Some(count) = self.0.get(bucket) {

@@ -10,7 +10,6 @@ use crate::codec::group::SEQUENCE_BEFORE_FIRST;
 use crate::codec::{self, Mark};
 use crate::engine::Disk;
 
-/// Name of the file.
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot: own sectors, so that a torn write of one does not touch the other.
 const SLOT_BYTES: u64 = 4096;
@@ -73,7 +72,6 @@ impl MarkFile {
         Ok((Self { generation, slot, flushed_us: 0, now_us: monotonic_us }, newest))
     }
 
-    /// Replaces the clock.
     pub(crate) fn with_clock(self, now_us: fn() -> u64) -> Self {
         Self { now_us, ..self }
     }

@@ -17,7 +17,7 @@ mod tail;
 mod upkeep;
 mod worker;
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crate::codec::{self, CodecError};
 use crate::engine::{Batch, Disk, Engine};
@@ -25,13 +25,13 @@ use crate::entry::{FlushCallback, LogEntry, LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
-use crate::lock::locked;
 
 pub use crate::options::{Fatal, Flusher};
 pub use durations::FSYNC_BOUNDS_US;
 use durations::FSYNC_BUCKETS;
 pub(crate) use mark::MarkFile;
 pub(crate) use open::{create, create_at, inspect, open};
+use parking_lot::Mutex;
 use segments::{Appender, SegmentWriter, Spares};
 pub(crate) use stored::StoredLog;
 use tail::Tail;
@@ -41,10 +41,8 @@ use worker::Worker;
 /// From this feature level on, the log is written to segments. Earlier releases cannot read them.
 pub const SEGMENTS_LEVEL: u32 = 6;
 
-/// Ends of the log.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
-    /// Last entry purged.
     pub purged: Option<LogId>,
     /// Last entry; the purged one when the log is empty.
     pub last: Option<LogId>,
@@ -53,7 +51,6 @@ pub struct LogState {
 /// Numbers for metrics and the watchdog.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogStatistics {
-    /// Flushes so far.
     pub fsyncs: u64,
     /// Flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one above the last.
     pub fsync_counts: [u64; FSYNC_BUCKETS],
@@ -108,29 +105,28 @@ impl<E: Engine> Clone for Log<E> {
 }
 
 impl<E: Engine> Log<E> {
-    /// The identity of its data directory.
     pub fn identity(&self) -> Identity {
         self.shared.identity
     }
 
     /// The last purged and the last stored log id.
     pub fn state(&self) -> LogState {
-        locked(&self.shared.ends).state
+        self.shared.ends.lock().state
     }
 
     /// The vote that was saved last.
     pub fn vote(&self) -> Result<Option<Vote>, StoreError> {
-        Ok(locked(&self.shared.ends).vote)
+        Ok(self.shared.ends.lock().vote)
     }
 
     /// The last saved commit position.
     pub fn committed(&self) -> Result<Option<LogId>, StoreError> {
-        Ok(locked(&self.shared.ends).committed)
+        Ok(self.shared.ends.lock().committed)
     }
 
     /// Whether [`Self::use_segments`] would change anything.
     pub fn can_begin_segments(&self) -> bool {
-        self.shared.segment_bytes.is_some() && locked(&self.shared.ends).segments.is_none()
+        self.shared.segment_bytes.is_some() && self.shared.ends.lock().segments.is_none()
     }
 
     /// Sends all further writes to segments, for good. Call it once the state is durable at [`SEGMENTS_LEVEL`], so that
@@ -185,7 +181,7 @@ impl<E: Engine> Log<E> {
 
     /// Remembers the commit position. The next flush saves it, so it cannot survive a crash without its entries.
     pub fn save_committed(&self, committed: Option<LogId>) -> Result<(), StoreError> {
-        let mut ends = locked(&self.shared.ends);
+        let mut ends = self.shared.ends.lock();
         ends.committed = committed;
         ends.committed_saved = false;
         Ok(())
@@ -260,7 +256,7 @@ impl<E: Engine> Log<E> {
         change: impl FnOnce(&mut Ends) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         {
-            let mut ends = locked(&self.shared.ends);
+            let mut ends = self.shared.ends.lock();
             change(&mut ends)?;
             // Under the lock: callbacks queue up in the order of the writes.
             self.shared.worker.enqueue(flushed);
@@ -284,7 +280,6 @@ impl<E: Engine> Log<E> {
     }
 }
 
-/// Builds the error for corrupt bytes.
 fn damaged(what: &str) -> impl FnOnce(CodecError) -> StoreError {
     let what = what.to_owned();
     move |source| StoreError::Damaged { what, source }

@@ -1,9 +1,10 @@
 //! Opens the log and checks it against the `SYNCED` mark.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::mark::{MARK_FILE, MarkFile};
 use super::segments::{Appender, DIRECTORY, Spares};
@@ -36,7 +37,8 @@ pub(crate) fn create_at<E: Engine>(
     engine: &E,
     disk: &E::Disk,
     identity: &Identity,
-    (vote, position): (Vote, LogId),
+    vote: Vote,
+    position: LogId,
 ) -> Result<(), StoreError> {
     create(engine, disk, identity)?;
     let mut batch = Batch::new();
@@ -47,7 +49,6 @@ pub(crate) fn create_at<E: Engine>(
     Ok(engine.sync()?)
 }
 
-/// The result of inspecting a log database.
 pub(crate) struct LogInspection {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<LogId>,
@@ -76,7 +77,8 @@ pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection
 
 /// Opens the log on a database whose identity was checked; `replayed` names its write-ahead logs for messages.
 pub(crate) fn open<E: Engine>(
-    (engine, replayed): (E, String),
+    engine: E,
+    replayed: &str,
     disk: &E::Disk,
     identity: Identity,
     options: Options,

@@ -6,13 +6,12 @@ use super::Log;
 use super::segments::Appender;
 use crate::directory::{self, LOG};
 use crate::engine::{Disk as _, Engine};
-use crate::lock::locked;
 
 impl<E: Engine> Log<E> {
     /// The first file that the next start needs and the disk lacks. Call it from a thread that may block.
     pub fn missing_file(&self) -> io::Result<Option<String>> {
         let disk = &self.shared.disk;
-        let segments = || locked(&self.shared.ends).segments.as_ref().map(Appender::needed_files);
+        let segments = || self.shared.ends.lock().segments.as_ref().map(Appender::needed_files);
         for name in directory::FIXED_FILES {
             if !disk.exists(name)? {
                 return Ok(Some(name.to_owned()));

@@ -11,7 +11,6 @@ use super::{Log, damaged};
 use crate::engine::Engine;
 use crate::entry::LogEntry;
 use crate::error::StoreError;
-use crate::lock::locked;
 use crate::{codec, keys};
 
 /// Where entries that are both in memory and on disk are read.
@@ -37,7 +36,7 @@ impl<E: Engine> Log<E> {
         let mut found = ReadBatch::new(range.start, bytes_max);
         while let Some(disk_read) = self.next_disk_read(source, range.end, &mut found) {
             let read = disk_read
-                .visit((&self.shared.engine, &self.shared.disk), &mut |key, value| found.add(key, value));
+                .visit(&self.shared.engine, &self.shared.disk, &mut |key, value| found.add(key, value));
             let read = found.error.take().map_or(read, Err);
             let whole = found.next == disk_read.entries.end && !disk_read.entries.is_empty();
             // Entries can be purged and deleted during the read. Each retry begins above the last one, so this ends.
@@ -45,7 +44,7 @@ impl<E: Engine> Log<E> {
                 continue;
             }
             // A truncation can free the segment that is being read.
-            if read.is_err() && locked(&self.shared.ends).truncations != found.truncations {
+            if read.is_err() && self.shared.ends.lock().truncations != found.truncations {
                 found = ReadBatch::new(range.start, bytes_max);
                 continue;
             }
@@ -61,7 +60,7 @@ impl<E: Engine> Log<E> {
 
     /// The next entries to read from disk. `None` if memory has supplied the rest.
     fn next_disk_read(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<DiskRead> {
-        let ends = locked(&self.shared.ends);
+        let ends = self.shared.ends.lock();
         let kept = ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1));
         if found.next < kept {
             *found = ReadBatch::new(kept, found.bytes_max);
@@ -87,7 +86,6 @@ impl<E: Engine> Log<E> {
     }
 }
 
-/// Entries read so far.
 struct ReadBatch {
     entries: Vec<LogEntry>,
     bytes: usize,

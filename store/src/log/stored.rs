@@ -29,7 +29,8 @@ impl<E: Engine> StoredLog<E> {
     /// A position from the last group, or else from the database.
     fn position<T>(
         &self,
-        (key, name): (&[u8], &str),
+        key: &[u8],
+        name: &str,
         decode: fn(&[u8]) -> Result<T, CodecError>,
         of_group: fn(&LogPositions) -> Option<T>,
     ) -> Result<Option<T>, StoreError> {
@@ -41,17 +42,17 @@ impl<E: Engine> StoredLog<E> {
     }
 
     pub(crate) fn vote(&self) -> Result<Option<Vote>, StoreError> {
-        self.position((&keys::VOTE, "vote"), codec::decode_vote, |positions| positions.vote)
+        self.position(&keys::VOTE, "vote", codec::decode_vote, |positions| positions.vote)
     }
 
     pub(crate) fn committed(&self) -> Result<Option<LogId>, StoreError> {
-        self.position((&keys::COMMITTED, "committed mark"), codec::decode_log_id, |positions| {
+        self.position(&keys::COMMITTED, "committed mark", codec::decode_log_id, |positions| {
             positions.committed
         })
     }
 
     pub(crate) fn purged(&self) -> Result<Option<LogId>, StoreError> {
-        self.position((&keys::PURGED, "purged mark"), codec::decode_log_id, |positions| positions.purged)
+        self.position(&keys::PURGED, "purged mark", codec::decode_log_id, |positions| positions.purged)
     }
 
     /// The key after the last entry that counts in the database. Later ones were replaced or truncated in the segments.
@@ -72,7 +73,7 @@ impl<E: Engine> StoredLog<E> {
         let mut next = index.first().map_or(u64::MAX, |held| held.max(first));
         while flow.is_continue() && next < index.end() {
             let disk_read = DiskRead::of(Some(index), next..index.end());
-            disk_read.visit((&self.database, &self.disk), &mut |key, value| {
+            disk_read.visit(&self.database, &self.disk, &mut |key, value| {
                 flow = visit(key, value);
                 flow
             })?;

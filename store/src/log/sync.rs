@@ -14,7 +14,6 @@ use crate::codec::{self, LogPositions, Mark};
 use crate::engine::{Batch, Engine, EngineError};
 use crate::error::StoreError;
 use crate::keys;
-use crate::lock::locked;
 
 /// Shortest time between two rounds of upkeep. `SYNCED` may lag behind the log by as much.
 const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
@@ -64,7 +63,7 @@ fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
 }
 
 fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
-    let mut ends = locked(&shared.ends);
+    let mut ends = shared.ends.lock();
     let Ends { state, vote, committed, .. } = *ends;
     let Some(segments) = &mut ends.segments else {
         save_committed(&shared.engine, &mut ends).map_err(|error| error.to_string())?;
@@ -81,14 +80,14 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
         first_segment: 0,
     });
     drop(ends);
-    let mut writer = locked(&shared.writer);
+    let mut writer = shared.writer.lock();
     if !writer.has_begun() {
         // The first group builds on writes to the database that may not be durable yet.
         shared.engine.sync().map_err(|error| error.to_string())?;
     }
     let written = writer.write(&shared.disk, &shared.spares, &group);
     let opened_segment = written.map_err(|error| format!("writing a log segment: {error}"))?;
-    if let Some(segments) = &mut locked(&shared.ends).segments {
+    if let Some(segments) = &mut shared.ends.lock().segments {
         segments.note_flushed();
     }
     Ok(FlushOutcome::Group { group, opened_segment })

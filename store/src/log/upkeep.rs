@@ -11,7 +11,6 @@ use super::segments::has_free_space;
 use super::worker::UpkeepTasks;
 use crate::engine::{Batch, Direction, Engine, EngineError};
 use crate::keys;
-use crate::lock::locked;
 
 /// What earlier tasks have done.
 pub(super) struct Upkeep {
@@ -81,7 +80,7 @@ fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
 /// Does the pending tasks. When the log is `closing`, it only records the mark, durably.
 pub(super) fn run_once<E: Engine>(shared: &Shared<E>, closing: bool) {
     let Some(tasks) = shared.worker.take_tasks().filter(|_| !shared.worker.failed()) else { return };
-    if let Err(message) = locked(&shared.upkeep).run(shared, &tasks, closing) {
+    if let Err(message) = shared.upkeep.lock().run(shared, &tasks, closing) {
         shared.worker.fail(&message);
     }
 }

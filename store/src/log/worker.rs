@@ -3,15 +3,15 @@
 //! Invariant: a thread is woken only while it waits, because each wake-up is a system call.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::{Condvar, Mutex};
 
 use super::durations::Durations;
 use super::{Fatal, LogStatistics};
 use crate::clock::LogClock;
 use crate::codec::Mark;
 use crate::entry::FlushCallback;
-use crate::lock::locked;
 
 /// Work that no answer waits for.
 #[derive(Default)]
@@ -71,7 +71,7 @@ impl Worker {
 
     /// Queues a callback for the next flush. Call [`Self::wake`] next.
     pub(super) fn enqueue(&self, flushed: FlushCallback) {
-        let mut queues = locked(&self.queues);
+        let mut queues = self.queues.lock();
         if queues.callbacks.is_empty() {
             // Set under the lock: if a flush took the callback first, nothing would clear the timestamp.
             self.oldest_waiting_us.store(self.now_us(), Ordering::Release);
@@ -81,7 +81,7 @@ impl Worker {
 
     /// Starts the next flush. Call it without holding a lock that the flush needs.
     pub(super) fn wake(&self) {
-        if std::mem::take(&mut locked(&self.queues).sync_waits) {
+        if std::mem::take(&mut self.queues.lock().sync_waits) {
             self.wake_sync.notify_one();
         }
         (self.clock.on_work)();
@@ -89,7 +89,7 @@ impl Worker {
 
     pub(super) fn add_tasks(&self, add: impl FnOnce(&mut UpkeepTasks)) {
         let waits = {
-            let mut queues = locked(&self.queues);
+            let mut queues = self.queues.lock();
             add(queues.tasks.get_or_insert_default());
             std::mem::take(&mut queues.upkeep_waits)
         };
@@ -99,7 +99,7 @@ impl Worker {
     }
 
     pub(super) fn take_tasks(&self) -> Option<UpkeepTasks> {
-        locked(&self.queues).tasks.take()
+        self.queues.lock().tasks.take()
     }
 
     fn now_us(&self) -> u64 {
@@ -145,35 +145,34 @@ impl Worker {
 
     /// Waits for callbacks; `false` once there are none and the log is closing.
     pub(super) fn wait_for_callbacks(&self) -> bool {
-        let mut queues = locked(&self.queues);
+        let mut queues = self.queues.lock();
         while queues.callbacks.is_empty() && !queues.stopped {
             queues.sync_waits = true;
-            queues = self.wake_sync.wait(queues).unwrap_or_else(PoisonError::into_inner);
+            self.wake_sync.wait(&mut queues);
         }
         !queues.callbacks.is_empty()
     }
 
-    /// Rests for a pause, then waits for tasks; `false` once the log is closing.
+    /// Sleeps for `pause`, then waits for tasks; `false` once the log is closing.
     pub(super) fn wait_for_tasks(&self, pause: Duration) -> bool {
-        let rested =
-            self.wake_upkeep.wait_timeout_while(locked(&self.queues), pause, |queues| !queues.stopped);
-        let mut queues = rested.unwrap_or_else(PoisonError::into_inner).0;
+        let mut queues = self.queues.lock();
+        self.wake_upkeep.wait_while_for(&mut queues, |queues| !queues.stopped, pause);
         while queues.tasks.is_none() && !queues.stopped {
             queues.upkeep_waits = true;
-            queues = self.wake_upkeep.wait(queues).unwrap_or_else(PoisonError::into_inner);
+            self.wake_upkeep.wait(&mut queues);
         }
         !queues.stopped
     }
 
     pub(super) fn take_callbacks(&self) -> Vec<FlushCallback> {
-        let mut queues = locked(&self.queues);
+        let mut queues = self.queues.lock();
         self.oldest_flushing_us.store(self.oldest_waiting_us.swap(0, Ordering::AcqRel), Ordering::Release);
         std::mem::take(&mut queues.callbacks)
     }
 
     /// Ends both threads.
     pub(super) fn stop(&self) {
-        locked(&self.queues).stopped = true;
+        self.queues.lock().stopped = true;
         self.wake_sync.notify_all();
         self.wake_upkeep.notify_all();
     }

@@ -26,7 +26,6 @@ use crate::engine::{Engine, EngineError};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::keys;
-use crate::lock::locked;
 
 fn decide_all<E: Engine>(
     round: &mut Round<'_, E>,
@@ -95,7 +94,7 @@ impl<E: Engine> Machine<E> {
     /// in the view on return. Any error stops the machine permanently, and the caller must stop the node.
     pub fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
         self.flush_if_full()?;
-        let mut core = locked(&self.shared.core);
+        let mut core = self.shared.core.lock();
         if let Some(cause) = &core.failure {
             let message = format!("an earlier round or flush failed: {cause}");
             return Err(EngineError { operation: "apply", message }.into());
@@ -164,7 +163,7 @@ impl<E: Engine> Machine<E> {
 
     /// Updates the dirty regions, the new attachments and the caches, then publishes the view.
     fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
-        let (mut dirty, mut attachments) = (locked(&self.shared.dirty), locked(&self.shared.attachments));
+        let (mut dirty, mut attachments) = (self.shared.dirty.lock(), self.shared.attachments.lock());
         if rehearsal_changed {
             *dirty = DirtyRegions::ALL;
         }

@@ -5,9 +5,10 @@
 //! Invariant: a reader gets a row only if its cell is unchanged since both the reader's index and the row's. No method
 //! waits: a cell in use counts as a miss.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use tally::row::{Row, RowKey};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -62,7 +63,7 @@ impl RowCache {
     /// The row as the database has it at a log index.
     pub(super) fn get(&self, key: &RowKey, index: u64) -> Option<Slot> {
         let cell = self.cell(key)?;
-        let content = cell.content.try_lock().ok()?;
+        let content = cell.content.try_lock()?;
         let (_, slot, read_in) = content.as_ref().filter(|(cached, ..)| cached == key)?;
         (cell.changed_index.load(Ordering::Acquire) <= index.min(*read_in)).then(|| slot.clone())
     }
@@ -70,7 +71,7 @@ impl RowCache {
     /// Offers a row that was read from the database at a log index.
     pub(super) fn offer(&self, key: &RowKey, slot: &Slot, index: u64) {
         let current = |cell: &&Cell| cell.changed_index.load(Ordering::Acquire) <= index;
-        if let Some(Ok(mut content)) = self.cell(key).filter(current).map(|cell| cell.content.try_lock()) {
+        if let Some(mut content) = self.cell(key).filter(current).and_then(|cell| cell.content.try_lock()) {
             *content = Some((key.clone(), slot.clone(), index));
         }
     }
@@ -111,7 +112,7 @@ mod tests {
     fn change_invalidates_locked_cache_cell() {
         let (cache, key) = (RowCache::new(1), RowKey::Ledger);
         cache.offer(&key, &slot(10), 1);
-        let reader = cache.cells[0].content.lock().unwrap();
+        let reader = cache.cells[0].content.lock();
         cache.change(&key, &slot(11), 2);
         drop(reader);
         assert!(cache.get(&key, 2).is_none());

@@ -14,7 +14,6 @@ use crate::engine::{Direction, Disk as _, Engine, EngineError};
 use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::keys;
-use crate::lock::locked;
 
 impl<E: Engine> StateSnapshot<E> {
     /// The same state, with its position and sums in the closed buffer.
@@ -54,12 +53,12 @@ impl<E: Engine> Machine<E> {
 
     /// Waits for a running flush, and then flushes if that is still due.
     fn flush_if(&self, is_due: impl Fn() -> bool) -> Result<(), StoreError> {
-        let mut failure = locked(&self.shared.flushing);
+        let mut failure = self.shared.flushing.lock();
         if failure.is_none()
             && is_due()
             && let Err(error) = self.store_buffer()
         {
-            locked(&self.shared.core).failure.get_or_insert_with(|| error.to_string());
+            self.shared.core.lock().failure.get_or_insert_with(|| error.to_string());
             *failure = Some(error);
         }
         failure.clone().map_or(Ok(()), |error| Err(error.into()))
@@ -68,7 +67,7 @@ impl<E: Engine> Machine<E> {
     fn store_buffer(&self) -> Result<(), EngineError> {
         let shared = &*self.shared;
         let (engine, closed, entries, bytes) = {
-            let core = locked(&shared.core);
+            let core = shared.core.lock();
             let closed = Arc::new(shared.state.load().closed(core.failure.is_some())?);
             shared.state.store(Arc::clone(&closed));
             (core.engine.clone(), closed, self.entries_since_flush(), self.bytes_since_flush())
@@ -76,7 +75,7 @@ impl<E: Engine> Machine<E> {
         engine.ingest(&mut closed.buffer.rows((&[], &keys::ROWS_END), Direction::Forward))?;
         let stored =
             FlushedState { snapshot: engine.snapshot(), id: closed.applied.id, sums: closed.sums.clone() };
-        let _core = locked(&shared.core);
+        let _core = shared.core.lock();
         let mut next = StateSnapshot::clone(&shared.state.load());
         // A snapshot may have replaced the database meanwhile.
         if Arc::ptr_eq(&next.stored, &closed.stored) {
@@ -92,7 +91,7 @@ impl<E: Engine> Machine<E> {
     /// Removes replaced states after their last reader has closed them.
     fn remove_retired(&self) {
         // Removal is slow, so do it without holding the lock.
-        let mut retired = std::mem::take(&mut *locked(&self.shared.retired));
+        let mut retired = std::mem::take(&mut *self.shared.retired.lock());
         retired.retain(|(directory, life)| {
             if life.strong_count() > 0 {
                 return true;
@@ -103,7 +102,7 @@ impl<E: Engine> Machine<E> {
             }
             removed.is_err()
         });
-        locked(&self.shared.retired).extend(retired);
+        self.shared.retired.lock().extend(retired);
     }
 
     /// The last entry that is durable in the state. A restart resumes there or later.

@@ -15,7 +15,6 @@ use crate::error::StoreError;
 use crate::records::{BUCKETS, INDEX_LEAP, StateSums};
 use crate::{codec, keys};
 
-/// Number of hash points kept.
 pub(super) const POINTS_MAX: usize = 64;
 /// Buckets of rows that belong to no regency: small tables, change feed, requests, nation and provinces.
 const BUCKETS_BEFORE_REGENCIES: u64 = 4;
@@ -29,7 +28,6 @@ const _: () = assert!(BUCKETS_BEFORE_REGENCIES + REGENCY_BUCKETS == 64 && BUCKET
 pub struct HashPoint {
     /// Index of the last entry applied.
     pub index: u64,
-    /// The hash.
     pub hash: u128,
 }
 
@@ -38,7 +36,6 @@ pub struct HashPoint {
 pub struct SumsPoint {
     /// Index of the last entry applied.
     pub index: u64,
-    /// The sums.
     pub sums: StateSums,
 }
 

@@ -26,10 +26,11 @@ mod view;
 
 use std::any::Any;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tally::Levels;
 
 pub use crate::records::{BUCKETS, StateSums};
@@ -51,7 +52,6 @@ use crate::engine::{Disk, Engine, EngineError};
 use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::identity::Identity;
-use crate::lock::locked;
 use crate::options::StateMemory;
 use crate::snapshot::SnapshotDirectory;
 use dirty::DirtyRegions;
@@ -122,7 +122,6 @@ impl<E: Engine> Clone for Machine<E> {
 }
 
 impl<E: Engine> Machine<E> {
-    /// The identity of its data directory.
     pub fn identity(&self) -> Identity {
         self.shared.identity
     }
@@ -132,7 +131,6 @@ impl<E: Engine> Machine<E> {
         self.shared.levels
     }
 
-    /// The applied position and membership.
     pub fn applied(&self) -> AppliedPosition {
         self.shared.state.load().applied.clone()
     }
@@ -161,18 +159,18 @@ impl<E: Engine> Machine<E> {
 
     /// Takes the regions invalidated since the last call.
     pub fn take_dirty(&self) -> Dirty {
-        let log = std::mem::replace(&mut *locked(&self.shared.dirty), DirtyRegions::EMPTY);
+        let log = std::mem::replace(&mut *self.shared.dirty.lock(), DirtyRegions::EMPTY);
         log.finish()
     }
 
     /// Makes the next [`Self::take_dirty`] return everything.
     pub fn mark_dirty(&self) {
-        *locked(&self.shared.dirty) = DirtyRegions::ALL;
+        *self.shared.dirty.lock() = DirtyRegions::ALL;
     }
 
     /// Takes the attachments that forms referenced since the last call.
     pub fn take_named(&self) -> NewAttachments {
-        std::mem::take(&mut *locked(&self.shared.attachments))
+        std::mem::take(&mut *self.shared.attachments.lock())
     }
 
     /// The attachment store. It is in the same directory but not part of the state.
@@ -182,7 +180,7 @@ impl<E: Engine> Machine<E> {
 
     /// The database. It has the state of the last flush.
     pub(crate) fn engine(&self) -> E {
-        locked(&self.shared.core).engine.clone()
+        self.shared.core.lock().engine.clone()
     }
 
     pub(crate) fn snapshots(&self) -> &SnapshotDirectory<E> {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
+use parking_lot::Mutex;
 use tally::Levels;
 use tally::election::Catalog;
 use tally::ids::ContestId;
@@ -26,8 +27,7 @@ use crate::engine::{Batch, Direction, Disk, Engine, Reader};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
-use crate::lock::locked;
-use crate::options::StateMemory;
+use crate::options::{Options, StateMemory};
 use crate::records::StateSums;
 use crate::snapshot::SnapshotDirectory;
 
@@ -89,7 +89,7 @@ pub(crate) fn read_points<R: Reader>(reader: &R) -> Result<Vec<SumsPoint>, Store
 
 fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
     let mut contests = BTreeMap::new();
-    between(reader, (&RowKey::Contest(ContestId::FIRST), &RowKey::Contest(ContestId::LAST)), |key, row| {
+    between(reader, &RowKey::Contest(ContestId::FIRST), &RowKey::Contest(ContestId::LAST), |key, row| {
         if let (RowKey::Contest(id), Row::Contest(contest)) = (key, row) {
             contests.insert(id, contest);
         }
@@ -101,7 +101,7 @@ fn read_contests<R: Reader>(reader: &R) -> Result<Contests, StoreError> {
 pub(super) fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result<Catalog, StoreError> {
     Catalog::load(contests.values().cloned().collect(), |first, last| {
         let mut rows = Vec::new();
-        between(reader, (&first, &last), |key, row| {
+        between(reader, &first, &last, |key, row| {
             rows.push((key, row));
             ControlFlow::Continue(())
         })?;
@@ -124,11 +124,13 @@ pub(super) fn read_level<R: Reader>(reader: &R) -> Result<u32, StoreError> {
 
 fn core<E: Engine>(
     engine: E,
-    (root, directory): (&Path, String),
-    (levels, memory): (Levels, StateMemory),
+    root: &Path,
+    directory: String,
+    levels: Levels,
+    memory: StateMemory,
     identity: &Identity,
 ) -> Result<(Core<E>, Arc<StateSnapshot<E>>), StoreError> {
-    check_level_of(&engine, (root, &directory), levels)?;
+    check_level_of(&engine, root, &directory, levels)?;
     let applied = read_applied(&engine)?;
     let sums = read_sums(&engine, &applied)?;
     let points = Arc::new(read_points(&engine)?);
@@ -145,7 +147,8 @@ fn core<E: Engine>(
 /// Refuses a database of a level that this build does not know.
 pub(crate) fn check_level_of<R: Reader>(
     database: &R,
-    (root, directory): (&Path, &str),
+    root: &Path,
+    directory: &str,
     levels: Levels,
 ) -> Result<(), StoreError> {
     let found = read_level(database)?;
@@ -170,13 +173,15 @@ pub(crate) fn check_level(
 
 /// Opens the state on a database whose identity was checked; refuses one of a feature level that is not known.
 pub(crate) fn open<E: Engine>(
-    (engine, directory): (E, String),
+    engine: E,
+    directory: String,
     disk: &E::Disk,
     identity: Identity,
-    (levels, memory): (Levels, StateMemory),
+    options: &Options,
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Machine<E>, StoreError> {
-    let (core, state) = core(engine, (disk.root(), directory), (levels, memory), &identity)?;
+    let Options { levels, memory, .. } = *options;
+    let (core, state) = core(engine, disk.root(), directory, levels, memory, &identity)?;
     let snapshots = SnapshotDirectory::open(disk)?;
     let blobs = Blobs::open(disk.clone())?;
     let shared = Shared {
@@ -203,24 +208,20 @@ pub(crate) fn open<E: Engine>(
 impl<E: Engine> Machine<E> {
     /// Directory of the state database now.
     pub(crate) fn directory(&self) -> String {
-        locked(&self.shared.core).directory.clone()
+        self.shared.core.lock().directory.clone()
     }
 
     /// Switches to another state database, which must be durable already. The old one closes with its last view.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
-        let (fresh, state) = core(
-            engine,
-            (self.disk().root(), directory),
-            (self.levels(), self.shared.memory),
-            &self.identity(),
-        )?;
-        let mut core = locked(&self.shared.core);
-        locked(&self.shared.retired).push((core.directory.clone(), core.engine.life()));
+        let (fresh, state) =
+            core(engine, self.disk().root(), directory, self.levels(), self.shared.memory, &self.identity())?;
+        let mut core = self.shared.core.lock();
+        self.shared.retired.lock().push((core.directory.clone(), core.engine.life()));
         *core = Core { failure: core.failure.take(), ..fresh };
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
-        *locked(&self.shared.dirty) = DirtyRegions::ALL;
-        *locked(&self.shared.attachments) = NewAttachments::Any;
+        *self.shared.dirty.lock() = DirtyRegions::ALL;
+        *self.shared.attachments.lock() = NewAttachments::Any;
         self.shared.state.store(state);
         Ok(self.applied())
     }

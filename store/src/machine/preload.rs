@@ -9,7 +9,6 @@ use tally::row::{Row, RowKey};
 use super::Machine;
 use crate::engine::{Engine, Reader as _};
 use crate::error::StoreError;
-use crate::lock::locked;
 use crate::{codec, keys};
 
 impl<E: Engine> Machine<E> {
@@ -18,7 +17,7 @@ impl<E: Engine> Machine<E> {
     pub fn preload(&self) -> Result<(), StoreError> {
         let state = self.shared.state.load_full();
         let (lookup, mut left) = (&state.lookup, self.shared.memory.preload_rows);
-        let mut next = locked(&lookup.unread);
+        let mut next = lookup.unread.lock();
         for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
             let Some(first) = next.clone() else { return Ok(()) };
             let mut paused = None;

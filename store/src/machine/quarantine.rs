@@ -30,7 +30,6 @@ impl<E: Engine> Machine<E> {
         self.shared.quarantine.load_full()
     }
 
-    /// Whether the state is quarantined.
     pub fn is_quarantined(&self) -> bool {
         self.shared.quarantine.load().is_some()
     }

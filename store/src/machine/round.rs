@@ -178,7 +178,7 @@ impl<E: Engine> State for Round<'_, E> {
     fn feed(&mut self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError> {
         let range = RowKey::Change(first.index, first.item)..=RowKey::Change(u64::MAX, u16::MAX);
         let mut found = BTreeMap::new();
-        let scanned = between(&self.base.rows, (range.start(), range.end()), |key, row| {
+        let scanned = between(&self.base.rows, range.start(), range.end(), |key, row| {
             if self.rows.get(&key).is_none_or(|(_, status)| *status == Status::Read) {
                 found.extend(Change::in_feed(&key, &row));
             }

@@ -3,8 +3,9 @@
 //! Invariant: the database that a caller passes has the content of the log index that it passes.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tally::row::{Row, RowKey};
 
 use super::cache::{RowCache, Slot};
@@ -102,7 +103,8 @@ fn parse(key: &[u8], value: &[u8]) -> Result<(RowKey, Row), StoreError> {
 /// Visits the rows from `first` to `last`, both included, in key order. Stops at the first unreadable row.
 pub(super) fn between<R: Reader>(
     reader: &R,
-    (first, last): (&RowKey, &RowKey),
+    first: &RowKey,
+    last: &RowKey,
     mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
 ) -> Result<(), StoreError> {
     let ((lower, upper), mut result) = (key_range(first, last), Ok(()));

@@ -3,9 +3,8 @@
 //! Invariant: a reader gets a station only if its village is unchanged since the reader's log index. No reader waits: a
 //! table in use counts as a miss.
 
-use std::sync::{PoisonError, RwLock};
-
 use indexmap::IndexMap;
+use parking_lot::RwLock;
 use rustc_hash::FxBuildHasher;
 use tally::region::{RegionCode, StationCode};
 use tally::station::{Station, StationKind};
@@ -44,7 +43,7 @@ pub(super) struct StationTable(RwLock<IndexMap<RegionCode, Village, FxBuildHashe
 impl StationTable {
     /// The station as the database has it at a log index. `None` is a cache miss.
     pub(super) fn get(&self, code: StationCode, at: u64) -> Option<Station> {
-        let villages = self.0.try_read().ok()?;
+        let villages = self.0.try_read()?;
         let stations = &villages.get(&code.village()).filter(|village| village.changed <= at)?.stations;
         let place = stations.binary_search_by_key(&code.station_number(), |kept| kept.number).ok()?;
         let &PlainStation { kind, has_register, registered, index, .. } = stations.get(place)?;
@@ -60,7 +59,7 @@ impl StationTable {
 
     /// Offers a station that was read from the database at a log index.
     pub(super) fn offer(&self, station: &Station, at: u64) {
-        let mut villages = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut villages = self.0.write();
         let village = villages.entry(station.code.village()).or_default();
         if village.changed <= at {
             village.set(station.code, Some(station));
@@ -69,7 +68,7 @@ impl StationTable {
 
     /// Records a change. Call it before anything reads that log index.
     pub(super) fn change(&self, code: StationCode, station: Option<&Station>, at: u64) {
-        let mut villages = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut villages = self.0.write();
         let village = villages.entry(code.village()).or_default();
         village.changed = at;
         village.set(code, station);

@@ -10,8 +10,6 @@ use super::Machine;
 use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
 
-/// Niceness of the thread.
-const NICENESS: i32 = 15;
 /// Bytes between pauses. Limits reading to 100 MiB/s, so that writes keep their disk bandwidth after a restart.
 const STRIDE_BYTES: usize = 1024 * 1024;
 const STRIDE_PAUSE: Duration = Duration::from_millis(10);
@@ -35,7 +33,7 @@ impl<E: Engine> Machine<E> {
     ) -> Result<(), StoreError> {
         let machine = self.clone();
         let spawned = std::thread::Builder::new().name("rakit-verify".to_owned()).spawn(move || {
-            if rustix::process::setpriority_process(None, NICENESS).is_err() {
+            if !crate::scrub::in_background() {
                 tracing::warn!("cannot lower the priority of the verification thread");
             }
             match machine.verify(&should_continue) {

@@ -69,12 +69,10 @@ impl<E: Engine> View<E> {
         Self { state }
     }
 
-    /// Log index of the view.
     pub fn index(&self) -> u64 {
         self.state.index()
     }
 
-    /// The applied position and membership of this view.
     pub fn applied(&self) -> &AppliedPosition {
         &self.state.applied
     }
@@ -97,7 +95,7 @@ impl<E: Engine> StateQueries for View<E> {
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
-        between(&self.state.rows(), (first, last), visit)
+        between(&self.state.rows(), first, last, visit)
     }
 
     fn rows_in(

@@ -5,26 +5,16 @@ use tally::ids::{AttachmentId, LogTime};
 /// Longest name of an engine, so that a record fits into its slot.
 pub const ENGINE_BYTES_MAX: usize = 100;
 
-/// The media type of an attachment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum MediaType {
-    /// `image/jpeg`.
     Jpeg,
-    /// `image/png`.
     Png,
-    /// `image/webp`.
     Webp,
-    /// `application/pdf`.
     Pdf,
 }
 
 impl MediaType {
-    const ALL: [(Self, u8, &'static str); 4] = [
-        (Self::Jpeg, 1, "image/jpeg"),
-        (Self::Png, 2, "image/png"),
-        (Self::Webp, 3, "image/webp"),
-        (Self::Pdf, 4, "application/pdf"),
-    ];
+    const ALL: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
 
     /// Its number on disk and on the wire. Frozen.
     pub const fn number(self) -> u8 {
@@ -36,9 +26,8 @@ impl MediaType {
         }
     }
 
-    /// The type of that number.
     pub fn from_number(number: u8) -> Option<Self> {
-        Self::ALL.into_iter().find(|(_, known, _)| *known == number).map(|(kind, ..)| kind)
+        Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// Its MIME name.
@@ -51,18 +40,14 @@ impl MediaType {
         }
     }
 
-    /// The type of that name.
     pub fn parse(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|(.., known)| *known == name).map(|(kind, ..)| kind)
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 }
 
-/// The result of a virus scan.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ScanResult {
-    /// Nothing was found.
     Clean,
-    /// Something was found.
     Infected,
 }
 
@@ -75,7 +60,6 @@ impl ScanResult {
         }
     }
 
-    /// The verdict of that number.
     pub const fn from_number(number: u8) -> Option<Self> {
         match number {
             1 => Some(Self::Clean),
@@ -85,21 +69,16 @@ impl ScanResult {
     }
 }
 
-/// One virus scan.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scan {
-    /// Time of the scan.
     pub at: LogTime,
     /// Engine and signatures; at most [`ENGINE_BYTES_MAX`] bytes.
     pub engine: String,
-    /// Its result.
     pub verdict: ScanResult,
 }
 
-/// The metadata of an attachment.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentMetadata {
-    /// Its media type.
     pub media_type: MediaType,
     /// The last scan; `None` before the first.
     pub scan: Option<Scan>,
@@ -116,16 +95,13 @@ pub struct BlobRecord {
     pub size: u64,
     /// Log time at which it was stored here, or last renewed.
     pub stored_at: LogTime,
-    /// Its metadata.
     pub about: AttachmentMetadata,
 }
 
 /// Totals over all attachments of this node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Totals {
-    /// Number of attachments.
     pub count: u64,
-    /// Their bytes.
     pub bytes: u64,
     /// Whether the numbers are exact. If not, a recount is running.
     pub exact: bool,

@@ -8,13 +8,10 @@ use crate::entry::LogId;
 /// Identity, position and hash of the state in a snapshot.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct SnapshotMeta {
-    /// Cluster it belongs to.
     pub cluster: [u8; 16],
-    /// Epoch of the cluster's history.
     pub epoch: u64,
     /// Last entry in it.
     pub applied: Option<LogId>,
-    /// Entry of the membership.
     pub membership_id: Option<LogId>,
     /// The membership, as the cluster layer encoded it.
     pub membership: Option<Bytes>,
@@ -24,14 +21,11 @@ pub struct SnapshotMeta {
     pub level: u32,
 }
 
-/// One file of a snapshot.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ManifestFile {
-    /// Its name.
     pub name: String,
     /// Its size in bytes.
     pub size: u64,
-    /// SHA-256 of its bytes.
     pub sha256: [u8; 32],
 }
 
@@ -57,13 +51,11 @@ pub enum ObjectKind {
 /// One object: bytes known by their SHA-256.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BackupObject {
-    /// Its kind.
     pub kind: ObjectKind,
     /// Its original file name.
     pub name: String,
     /// Its size in bytes.
     pub size: u64,
-    /// SHA-256 of its bytes.
     pub sha256: [u8; 32],
 }
 
@@ -82,6 +74,5 @@ pub struct BackupManifest {
     pub revisions: u64,
     /// Identity and position of the state.
     pub meta: SnapshotMeta,
-    /// Its objects.
     pub objects: Vec<BackupObject>,
 }

@@ -30,9 +30,7 @@ pub use crate::records::INDEX_LEAP;
 pub use attachments::lost_attachments;
 pub use survivor::{Survivor, SurvivorReport};
 
-/// Added to the term.
 pub const TERM_LEAP: u64 = 1_000;
-/// Added to the next node number.
 pub const NODE_LEAP: u64 = 1_000;
 
 /// The parameters of a new epoch.
@@ -42,7 +40,6 @@ pub struct EpochPlan {
     pub identity: Identity,
     /// Name of the cluster.
     pub name: String,
-    /// Next node number.
     pub next_node: NodeId,
     /// The members, as the cluster layer encoded them.
     pub membership: Bytes,
@@ -119,7 +116,7 @@ fn establish<D: Disk>(
     set_applied(&engine, plan, position, state_hash)?;
     let vote = Vote { term: position.term, node: plan.identity.node, committed: false };
     let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::Create)?;
-    log::create_at(&log_engine, disk, &plan.identity, (vote, position))?;
+    log::create_at(&log_engine, disk, &plan.identity, vote, position)?;
     directory::complete(disk, &state, &plan.identity)?;
     Ok(NewEpoch { position, sums })
 }

@@ -20,7 +20,7 @@ use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::StoredLog;
 use crate::machine::{self, Sums, read_applied, read_ledger, sums};
-use crate::options::StateMemory;
+use crate::options::Options;
 use crate::snapshot::is_info_log_or_lock;
 use crate::{codec, directory, keys, log};
 
@@ -32,7 +32,6 @@ const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The contents of a survivor's data directory.
 #[derive(Clone, Debug)]
 pub struct SurvivorReport {
-    /// Its identity.
     pub identity: Identity,
     /// Name of the cluster.
     pub name: String,
@@ -40,7 +39,6 @@ pub struct SurvivorReport {
     pub log_time: LogTime,
     /// Next node number after the last entry.
     pub next_node: NodeId,
-    /// The vote.
     pub vote: Option<Vote>,
     /// Last entry of the log.
     pub last: LogId,
@@ -112,7 +110,6 @@ impl<D: Disk> Survivor<D> {
         self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, self.report.last.index, visit))
     }
 
-    /// The result of the examination.
     pub fn report(&self) -> &SurvivorReport {
         &self.report
     }
@@ -153,10 +150,11 @@ impl<D: Disk> Survivor<D> {
         }
         let engine = disk.open(state, Purpose::State, OpenMode::Open)?;
         let machine = machine::open(
-            (engine, state.to_owned()),
+            engine,
+            state.to_owned(),
             disk,
             self.report.identity,
-            (tally::Levels::KNOWN, StateMemory::default()),
+            &Options::default(),
             Arc::clone(lock),
         )?;
         self.replay(|round| machine.apply(round).map(drop))?;

@@ -2,16 +2,16 @@
 //!
 //! Invariant: the two newest are kept, and any older one with a live handle.
 
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::manifest::digest;
 use super::{CHUNK_BYTES_MAX, MANIFEST, Manifest, STATE, UNFINISHED, path};
 use crate::directory::SNAPSHOTS;
 use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
-use crate::lock::locked;
 
 /// Snapshots kept.
 const KEPT: usize = 2;
@@ -34,7 +34,6 @@ impl<E: Engine> Clone for SnapshotHandle<E> {
 }
 
 impl<E: Engine> SnapshotHandle<E> {
-    /// Its manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.kept.manifest
     }
@@ -103,7 +102,7 @@ impl<E: Engine> SnapshotDirectory<E> {
     /// Claims the staging directory for one received snapshot until the result is dropped. `None` if it is claimed
     /// already.
     pub(crate) fn claim_staging(&self) -> Option<Arc<()>> {
-        let mut staged = locked(&self.staged);
+        let mut staged = self.staged.lock();
         if staged.strong_count() > 0 {
             return None;
         }
@@ -112,14 +111,13 @@ impl<E: Engine> SnapshotDirectory<E> {
         Some(claim)
     }
 
-    /// The newest.
     pub(crate) fn newest(&self) -> Option<SnapshotHandle<E>> {
-        locked(&self.kept).last().map(|kept| SnapshotHandle { kept: Arc::clone(kept) })
+        self.kept.lock().last().map(|kept| SnapshotHandle { kept: Arc::clone(kept) })
     }
 
     /// Whether one of that name is there.
     pub(crate) fn holds(&self, id: &str) -> bool {
-        locked(&self.kept).iter().any(|kept| kept.manifest.id == id)
+        self.kept.lock().iter().any(|kept| kept.manifest.id == id)
     }
 
     /// Removes copies of received snapshots that were never installed. The caller must hold the staging claim and the
@@ -147,7 +145,7 @@ impl<E: Engine> SnapshotDirectory<E> {
     pub(crate) fn publish(&self, manifest: Manifest) -> Result<SnapshotHandle<E>, StoreError> {
         let added = Arc::new(StoredSnapshot { disk: self.disk.clone(), manifest });
         {
-            let mut kept = locked(&self.kept);
+            let mut kept = self.kept.lock();
             kept.retain(|snapshot| snapshot.manifest.id != added.manifest.id);
             kept.push(Arc::clone(&added));
             kept.sort_by_key(|snapshot| snapshot.manifest.meta.applied);
@@ -158,8 +156,8 @@ impl<E: Engine> SnapshotDirectory<E> {
 
     /// Reads all snapshots and removes those that do not match their manifests. Returns the damaged files.
     pub(crate) fn verify(&self, should_continue: &dyn Fn() -> bool) -> Result<Vec<String>, StoreError> {
-        let _building = locked(&self.building);
-        let kept: Vec<_> = locked(&self.kept).clone();
+        let _building = self.building.lock();
+        let kept: Vec<_> = self.kept.lock().clone();
         let mut damaged = Vec::new();
         for snapshot in kept {
             let manifest = &snapshot.manifest;
@@ -181,13 +179,13 @@ impl<E: Engine> SnapshotDirectory<E> {
 
     /// Removes a snapshot. Remaining readers get an error.
     fn discard(&self, id: &str) -> Result<(), StoreError> {
-        locked(&self.kept).retain(|snapshot| snapshot.manifest.id != id);
+        self.kept.lock().retain(|snapshot| snapshot.manifest.id != id);
         let path = path(&[SNAPSHOTS, id]);
         self.disk.remove_tree(&path).map_err(StoreError::file(format!("removing {path}")))
     }
 
     fn trim(&self) -> Result<(), StoreError> {
-        let mut kept = locked(&self.kept);
+        let mut kept = self.kept.lock();
         let surplus = kept.len().saturating_sub(KEPT);
         let (unused, used): (Vec<_>, Vec<_>) =
             kept.drain(..surplus).partition(|snapshot| Arc::strong_count(snapshot) == 1);

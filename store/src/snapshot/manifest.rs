@@ -10,7 +10,6 @@ use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::records::{Manifest, ManifestFile};
 
-/// Most files of a snapshot.
 pub(super) const FILES_MAX: usize = 10_000;
 /// Longest name of a file or a snapshot.
 const NAME_BYTES_MAX: usize = 128;

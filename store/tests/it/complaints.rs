@@ -1,7 +1,5 @@
 //! Complaints on disk: their released bytes, and the query for a region.
 
-use std::fmt::Write as _;
-
 use store::codec::{
     decode_answers, decode_proposal, decode_row, encode_answers, encode_proposal, encode_row,
 };
@@ -21,6 +19,7 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
+use crate::codec::golden;
 use crate::fixture::{apply, founding, memory, ppwp, proposal, reports, rocks, station};
 
 fn complain(number: u64) -> Command {
@@ -104,22 +103,6 @@ fn answers() -> Vec<Answer> {
     outcomes.map(|outcome| Answer { outcome, replay: false }).collect()
 }
 
-/// Compares with the golden file. If it is missing, writes it and fails, so that it gets reviewed.
-fn golden(frames: &[Vec<u8>]) {
-    let mut text = String::new();
-    for frame in frames {
-        writeln!(text, "{}", tally::ids::hex(frame)).unwrap();
-    }
-    let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-    let path = format!("{package}/tests/golden/complaints-v1.hex");
-    if let Ok(expected) = std::fs::read_to_string(&path) {
-        assert!(expected == text, "the format changed; give it a new format byte");
-        return;
-    }
-    std::io::Write::write_all(&mut std::fs::File::create(&path).unwrap(), text.as_bytes()).unwrap();
-    panic!("{path} was not there and is written now: look at it, and keep it");
-}
-
 #[test]
 fn complaints_match_golden_bytes() {
     let proposals =
@@ -128,7 +111,7 @@ fn complaints_match_golden_bytes() {
         proposals.iter().map(|proposal| encode_proposal(proposal).to_vec()).collect();
     frames.push(encode_answers(&answers()).to_vec());
     frames.extend(rows().iter().map(|(_, row)| encode_row(row)));
-    golden(&frames);
+    golden("complaints-v1", &frames);
     for (frame, proposal) in frames.iter().zip(&proposals) {
         assert_eq!(&decode_proposal(frame).unwrap(), proposal);
     }

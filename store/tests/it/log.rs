@@ -1,9 +1,10 @@
 //! The log against a plain list, on both engines and in both formats, through restarts and power losses.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use proptest::prelude::*;
 use store::engine::{Disk, Engine};
 use store::{
@@ -193,7 +194,7 @@ fn callbacks_wait_for_a_flush_and_keep_their_order() {
     for number in 0..4_u64 {
         let called = Arc::clone(&called);
         let flushed: store::FlushCallback =
-            Box::new(move |result| called.lock().unwrap().push((number, result.is_ok())));
+            Box::new(move |result| called.lock().push((number, result.is_ok())));
         if number == 2 {
             log.save_vote(Vote { term: 9, node: 1, committed: true }, flushed).unwrap();
         } else {
@@ -201,10 +202,10 @@ fn callbacks_wait_for_a_flush_and_keep_their_order() {
         }
     }
     assert_eq!(log.read(0, 9, usize::MAX).unwrap().len(), 3, "readable before they are durable");
-    assert!(called.lock().unwrap().is_empty());
+    assert!(called.lock().is_empty());
     let before = log.statistics().fsyncs;
     log.drive();
-    assert_eq!(*called.lock().unwrap(), [(0, true), (1, true), (2, true), (3, true)]);
+    assert_eq!(*called.lock(), [(0, true), (1, true), (2, true), (3, true)]);
     assert_eq!(log.statistics().fsyncs, before + 1, "one flush for all");
     assert_eq!(log.oldest_unsynced_ms(), 0);
 }

@@ -7,9 +7,10 @@ use std::any::Any;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use store::engine::disk::Space;
 use store::engine::{
     Batch, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
@@ -57,7 +58,7 @@ impl Steps {
 
     /// Runs `hook` once, when the next scan of a database or read inside a file begins.
     pub(crate) fn before_scan(&self, hook: impl FnOnce() + Send + 'static) {
-        *self.before_scan.lock().unwrap() = Some(Box::new(hook));
+        *self.before_scan.lock() = Some(Box::new(hook));
     }
 
     /// Lookups of a key in the newest state of a database, so far.
@@ -71,7 +72,7 @@ impl Steps {
     }
 
     fn run_hook(&self) {
-        let hook = self.before_scan.lock().unwrap().take();
+        let hook = self.before_scan.lock().take();
         if let Some(hook) = hook {
             hook();
         }

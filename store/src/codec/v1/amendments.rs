@@ -11,7 +11,6 @@ use super::{RegionCodeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 choice! {
-    /// See [`Amendment`].
     AmendmentV1 for Amendment {
         1 => CorrectContest(contest: ContestV1),
         2 => RetireContest { contest: String, successor: Option<ContestV1> },
@@ -28,7 +27,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Withdrawal`].
     WithdrawalV1 for Withdrawal {
         1 => NotHeld,
         2 => MergedInto(station: u64),
@@ -37,7 +35,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Obstacle`].
     ObstacleV1 for Obstacle {
         1 => Withdrawn(withdrawal: WithdrawalV1),
         2 => Retired,
@@ -56,7 +53,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Subject`].
     SubjectV1 for Subject {
         1 => Contest(contest: String),
         2 => Region(region: RegionCodeV1),
@@ -65,31 +61,26 @@ choice! {
 }
 
 record! {
-    /// See [`ValueChange`].
     ValueChangeV1 for ValueChange { field: String, before: Option<String>, after: Option<String> }
 }
 
 record! {
-    /// See [`AmendmentRecord`].
     AmendmentRecordV1 for AmendmentRecord { at: u64, reason: Option<String>, changes: Vec<ValueChangeV1> }
 }
 
 record! {
-    /// See [`ContestStatus`].
     ContestStatusV1 for ContestStatus { index: u64, retired: bool, successor: Option<String> } without disqualified
 }
 
 record! {
-    /// See [`Disqualification`]; from level 9 on.
+    /// From level 9 on.
     DisqualificationV1 for Disqualification { option: String, reason: String }
 }
 
 record! {
-    /// See [`Rehearsal`].
     RehearsalV1 for Rehearsal { index: u64, cleared_index: Option<u64> }
 }
 
 record! {
-    /// See [`MasterData`].
     MasterDataV1 for MasterData { index: u64, rehearsal: Option<RehearsalV1>, first_valid_request: u64 } without rehearsal_ended_at
 }

@@ -8,7 +8,6 @@ use super::{ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 choice! {
-    /// See [`Actor`].
     ActorV1 for Actor {
         1 => System,
         2 => Operator,
@@ -18,7 +17,6 @@ choice! {
 }
 
 record! {
-    /// See [`AccountChange`].
     AccountChangeV1 for AccountChange {
         username: String,
         role: u8,
@@ -30,12 +28,10 @@ record! {
 }
 
 record! {
-    /// See [`Observation`].
     ObservationV1 for Observation { sighting: u8, username: String, address: [u8; 16], count: u32 }
 }
 
 choice! {
-    /// See [`AuditEvent`].
     AuditEventV1 for AuditEvent {
         1 => Founded,
         2 => LevelRaised(level: u32),
@@ -69,6 +65,5 @@ choice! {
 }
 
 record! {
-    /// See [`AuditRecord`].
     AuditRecordV1 for AuditRecord { at: u64, actor: ActorV1, event: AuditEventV1 }
 }

@@ -15,7 +15,6 @@ use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 choice! {
-    /// See [`Principal`].
     PrincipalV1 for Principal {
         1 => System,
         2 => Operator,
@@ -27,22 +26,18 @@ choice! {
 }
 
 record! {
-    /// See [`Header`].
     HeaderV1 for Header { principal: PrincipalV1, node: u64, proposed_at: u64 }
 }
 
 record! {
-    /// See [`RequestIdentity`].
     RequestIdentityV1 for RequestIdentity { key: [u8; 16], fingerprint: [u8; 16] }
 }
 
 record! {
-    /// See [`RegionDefinition`].
     RegionDefinitionV1 for RegionDefinition { code: RegionCodeV1, name: String }
 }
 
 record! {
-    /// See [`StationDefinition`].
     StationDefinitionV1 for StationDefinition {
         code: u64,
         kind: u8,
@@ -52,7 +47,6 @@ record! {
 }
 
 choice! {
-    /// See [`NewCredential`].
     NewCredentialV1 for NewCredential {
         1 => Kept,
         2 => Password(hash: String),
@@ -61,7 +55,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Proof`].
     ProofV1 for Proof {
         1 => Password(hash: String),
         2 => Code { digest: [u8; 32], attempt: [u8; 16] },
@@ -69,7 +62,6 @@ choice! {
 }
 
 record! {
-    /// See [`AccountDefinition`].
     AccountDefinitionV1 for AccountDefinition {
         username: String,
         role: u8,
@@ -80,7 +72,7 @@ record! {
 }
 
 choice! {
-    /// See [`FormStep`]. Its numbers are numbers of [`CommandV1`].
+    /// Its numbers are numbers of [`CommandV1`].
     FormStepV1 for FormStep {
         11 => Report { submission: SubmissionV1 },
         12 => Correct { revision: u32, submission: SubmissionV1 },
@@ -97,7 +89,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Command`].
     CommandV1 for Command {
         1 => Mark,
         2 => Found { cluster: [u8; 16], name: String, epoch: u64, next_node: u64 },
@@ -141,11 +132,9 @@ choice! {
 }
 
 record! {
-    /// See [`Item`].
     ItemV1 for Item { request: Option<RequestIdentityV1>, command: CommandV1 }
 }
 
 record! {
-    /// See [`Proposal`].
     ProposalV1 for Proposal { header: HeaderV1, items: Vec<ItemV1> }
 }

@@ -6,12 +6,10 @@ use super::record;
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 record! {
-    /// See [`NewComplaint`].
     NewComplaintV1 for NewComplaint { kind: u8, field: Option<u16>, read: Option<u32>, text: String }
 }
 
 record! {
-    /// See [`ComplaintAnswer`].
     ComplaintAnswerV1 for ComplaintAnswer {
         verdict: u8,
         text: String,
@@ -23,7 +21,6 @@ record! {
 }
 
 record! {
-    /// See [`Complaint`].
     ComplaintV1 for Complaint {
         revision: u32,
         kind: u8,
@@ -37,12 +34,10 @@ record! {
 }
 
 record! {
-    /// See [`Complaints`].
     ComplaintsV1 for Complaints { all: u32, open: u32 }
 }
 
 record! {
-    /// See [`ComplaintReceipt`].
     ComplaintReceiptV1 for ComplaintReceipt {
         contest: String,
         station: u64,

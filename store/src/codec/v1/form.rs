@@ -8,22 +8,18 @@ use super::record;
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 record! {
-    /// See [`People`].
     PeopleV1 for People { male: u32, female: u32, total: u32 }
 }
 
 record! {
-    /// See [`Turnout`].
     TurnoutV1 for Turnout { dpt: PeopleV1, dptb: PeopleV1, dpk: PeopleV1, total: PeopleV1 }
 }
 
 record! {
-    /// See [`Ballots`].
     BallotsV1 for Ballots { received: u32, used: u32, returned: u32, unused: u32 }
 }
 
 record! {
-    /// See [`Form`].
     FormV1 for Form {
         registered: Option<PeopleV1>,
         turnout: Option<TurnoutV1>,
@@ -37,12 +33,10 @@ record! {
 }
 
 record! {
-    /// See [`Flag`].
     FlagV1 for Flag { rule: u8, severity: u8, fields: Vec<u16> }
 }
 
 record! {
-    /// See [`Submission`].
     SubmissionV1 for Submission {
         form: FormV1,
         confirm: u64,
@@ -55,7 +49,6 @@ record! {
 }
 
 record! {
-    /// See [`Receipt`].
     ReceiptV1 for Receipt {
         contest: String,
         station: u64,

@@ -9,22 +9,18 @@ use super::{choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 record! {
-    /// See [`FeedPosition`].
     FeedPositionV1 for FeedPosition { index: u64, item: u16 }
 }
 
 record! {
-    /// See [`LogName`].
     LogNameV1 for LogName { id: [u8; 16], rehearsal: Option<u64> }
 }
 
 record! {
-    /// See [`PreviousLog`].
     PreviousLogV1 for PreviousLog { name: LogNameV1, size: u64, root: [u8; 32] }
 }
 
 record! {
-    /// See [`LogState`].
     LogStateV1 for LogState {
         name: LogNameV1,
         cluster: [u8; 16],
@@ -38,42 +34,34 @@ record! {
 }
 
 record! {
-    /// See [`LogNode`].
     LogNodeV1 for LogNode { hash: [u8; 32], last: FeedPositionV1 }
 }
 
 record! {
-    /// See [`Signer`].
     SignerV1 for Signer { node: u64, key: Option<[u8; 32]> }
 }
 
 record! {
-    /// See [`NodeSignature`].
     NodeSignatureV1 for NodeSignature { node: u64, line: String }
 }
 
 record! {
-    /// See [`SignedText`].
     SignedTextV1 for SignedText { index: u64, text: String, keys: String, signatures: Vec<NodeSignatureV1> }
 }
 
 record! {
-    /// See [`Checkpoints`].
     CheckpointsV1 for Checkpoints { signed: Option<SignedTextV1>, draft: Option<SignedTextV1> }
 }
 
 record! {
-    /// See [`Cosigned`].
     CosignedV1 for Cosigned { index: u64, at: u64, size: u64, note: String }
 }
 
 record! {
-    /// See [`Witness`].
     WitnessV1 for Witness { name: String, key: String, cosigned: Option<CosignedV1> }
 }
 
 record! {
-    /// See [`Signatures`].
     SignaturesV1 for Signatures {
         generation: u64,
         signers: Vec<SignerV1>,
@@ -84,7 +72,6 @@ record! {
 }
 
 choice! {
-    /// See [`CheckpointKind`].
     CheckpointKindV1 for CheckpointKind {
         1 => Tree,
         2 => Totals,
@@ -92,7 +79,6 @@ choice! {
 }
 
 choice! {
-    /// See [`LogCommand`].
     LogCommandV1 for LogCommand {
         1 => Extend,
         2 => SetSigners(nodes: Vec<u64>),

@@ -298,7 +298,6 @@ impl Stored<RegionCode> for RegionCodeV1 {
 }
 
 choice! {
-    /// See [`Scope`].
     ScopeV1 for Scope {
         1 => Region(region: RegionCodeV1),
         2 => Station(station: u64),

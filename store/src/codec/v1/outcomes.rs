@@ -9,7 +9,6 @@ use super::{choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 choice! {
-    /// See [`FormProblem`].
     FormProblemV1 for FormProblem {
         1 => CountTooLarge { field: u16, count_max: u32 },
         2 => PartMissing(field: u16),
@@ -20,7 +19,6 @@ choice! {
 }
 
 choice! {
-    /// See [`DefinitionProblem`].
     DefinitionProblemV1 for DefinitionProblem {
         1 => ParentUnknown { position: u32 },
         2 => Malformed { position: u32 },
@@ -32,7 +30,6 @@ choice! {
 }
 
 choice! {
-    /// See [`ComplaintProblem`].
     ComplaintProblemV1 for ComplaintProblem {
         1 => Text,
         2 => Field,
@@ -41,7 +38,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Refusal`].
     RefusalV1 for Refusal {
         1 => Unauthenticated,
         2 => Forbidden,
@@ -68,7 +64,6 @@ choice! {
 }
 
 choice! {
-    /// See [`Outcome`].
     OutcomeV1 for Outcome {
         1 => Tallied { receipt: ReceiptV1, state: u8, flags: Vec<FlagV1>, first: bool, differences: Vec<u16> },
         2 => Defined { created: u32, changed: u32, unchanged: u32 },
@@ -82,7 +77,6 @@ choice! {
 }
 
 record! {
-    /// See [`Answer`].
     AnswerV1 for Answer { outcome: OutcomeV1, replay: bool }
 }
 

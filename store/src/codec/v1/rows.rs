@@ -19,7 +19,6 @@ use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
 record! {
-    /// See [`Ledger`].
     LedgerV1 for Ledger {
         cluster: [u8; 16],
         name: String,
@@ -36,7 +35,6 @@ record! {
 }
 
 record! {
-    /// See [`Region`].
     RegionV1 for Region {
         code: RegionCodeV1,
         name: String,
@@ -48,7 +46,6 @@ record! {
 }
 
 record! {
-    /// See [`Station`].
     StationV1 for Station {
         code: u64,
         kind: u8,
@@ -59,7 +56,6 @@ record! {
 }
 
 record! {
-    /// See [`ContestOption`].
     ContestOptionV1 for ContestOption {
         id: String,
         name: String,
@@ -70,7 +66,6 @@ record! {
 }
 
 record! {
-    /// See [`Exemption`].
     ExemptionV1 for Exemption { rule: u8, region: RegionCodeV1 }
 }
 
@@ -85,7 +80,6 @@ impl Stored<Options> for Vec<ContestOptionV1> {
 }
 
 record! {
-    /// See [`Contest`].
     ContestV1 for Contest {
         id: String,
         name: String,
@@ -102,22 +96,18 @@ record! {
 }
 
 record! {
-    /// See [`CodeUse`].
     CodeUseV1 for CodeUse { attempt: [u8; 16], session: [u8; 16], at: u64 }
 }
 
 record! {
-    /// See [`ActivationCode`].
     ActivationCodeV1 for ActivationCode { digest: [u8; 32], used: Option<CodeUseV1> }
 }
 
 record! {
-    /// See [`SecondFactor`].
     SecondFactorV1 for SecondFactor { secret: Vec<u8>, last_step: u64 }
 }
 
 record! {
-    /// See [`Account`].
     AccountV1 for Account {
         id: u64,
         username: String,
@@ -132,12 +122,10 @@ record! {
 }
 
 record! {
-    /// See [`tally::account::SmsKey`].
     SmsKeyV1 for tally::account::SmsKey { bytes: [u8; 32], sessions_after: u64 }
 }
 
 record! {
-    /// See [`Session`].
     SessionV1 for Session {
         id: [u8; 16],
         account: u64,
@@ -150,12 +138,10 @@ record! {
 }
 
 record! {
-    /// See [`Reading`].
     ReadingV1 for Reading { account: u64, form: FormV1, digest: [u8; 32] }
 }
 
 choice! {
-    /// See [`Readings`].
     ReadingsV1 for Readings {
         1 => One,
         2 => Agreed,
@@ -164,7 +150,6 @@ choice! {
 }
 
 record! {
-    /// See [`Tally`].
     TallyV1 for Tally {
         state: u8,
         held_by_hand: bool,
@@ -184,7 +169,6 @@ record! {
 }
 
 record! {
-    /// See [`Event`].
     EventV1 for Event {
         kind: u8,
         revision: u32,
@@ -212,7 +196,6 @@ record! {
 }
 
 record! {
-    /// See [`Totals`].
     TotalsV1 for Totals {
         votes: Vec<u64>,
         valid: u64,
@@ -224,7 +207,6 @@ record! {
 }
 
 record! {
-    /// See [`Aggregate`].
     AggregateV1 for Aggregate {
         totals: TotalsV1,
         reported: u64,
@@ -239,12 +221,10 @@ record! {
 }
 
 record! {
-    /// See [`Change`].
     ChangeV1 for Change { contest: String, station: u64, event: u32 }
 }
 
 choice! {
-    /// See [`RememberedAnswer`].
     RememberedAnswerV1 for RememberedAnswer {
         1 => Event(change: ChangeV1),
         2 => Outcome(outcome: OutcomeV1),
@@ -252,52 +232,45 @@ choice! {
 }
 
 record! {
-    /// See [`RequestRecord`].
     RequestRecordV1 for RequestRecord { fingerprint: [u8; 16], sequence: u64, answer: RememberedAnswerV1 }
 }
 
 record! {
-    /// See [`QueuedRequest`].
     QueuedRequestV1 for QueuedRequest { account: u64, key: [u8; 16], at: u64 }
 }
 
 record! {
-    /// See [`NeighbourForm`].
     NeighbourFormV1 for NeighbourForm { station: u16, likeness: Option<u64>, votes: Vec<u32> }
 }
 
 record! {
-    /// See [`Neighbourhood`].
     NeighbourhoodV1 for Neighbourhood { forms: Vec<NeighbourFormV1> }
 }
 
 record! {
-    /// See [`NodeRelease`]; from level 2 on.
+    /// From level 2 on.
     NodeReleaseV1 for NodeRelease { release: String, since: u64 }
 }
 
 record! {
-    /// See [`Contestant`].
     ContestantV1 for Contestant { name: String, votes: u32, number_now: Option<u32> }
 }
 
 record! {
-    /// See [`EarlierResult`]; from level 5 on.
+    /// From level 5 on.
     EarlierResultV1 for EarlierResult { region: RegionCodeV1, name: String, contestants: Vec<ContestantV1> }
 }
 
 record! {
-    /// See [`ConstituencySeats`].
     ConstituencySeatsV1 for ConstituencySeats { contest: String, seats: u32 }
 }
 
 record! {
-    /// See [`SeatPlan`]; from level 3 on.
+    /// From level 3 on.
     SeatPlanV1 for SeatPlan { election: String, threshold_basis_points: u32, constituencies: Vec<ConstituencySeatsV1> }
 }
 
 record! {
-    /// See [`EpochRecord`].
     EpochV1 for EpochRecord {
         cause: u8,
         at: u64,
@@ -313,7 +286,6 @@ record! {
 }
 
 choice! {
-    /// See [`Storage`].
     StorageV1 for Storage {
         1 => Nodes,
         2 => MovingToBucket,
@@ -323,6 +295,6 @@ choice! {
 }
 
 record! {
-    /// See [`StorageChoice`]; from level 9 on.
+    /// From level 9 on.
     StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 }
 }

@@ -6,12 +6,12 @@
 //! Invariant: a spare holds no group of any future segment. Segments are removed oldest first.
 
 use std::io;
-use std::sync::Mutex;
+
+use parking_lot::Mutex;
 
 use super::{DIRECTORY, SealedGroup, path};
 use crate::engine::Disk;
 use crate::engine::disk::DataFile;
-use crate::lock::locked;
 
 const SPARE_PREFIX: &str = "spare-";
 /// Maximum of spares. Purged segments beyond it are deleted.
@@ -46,10 +46,10 @@ impl Spares {
     pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
         let spares_max = if has_free_space(disk) { SPARES_MAX } else { 1 };
         for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
-            if locked(&self.0).len() < spares_max {
+            if self.0.lock().len() < spares_max {
                 let spare = format!("{DIRECTORY}/{SPARE_PREFIX}{segment:010}");
                 disk.rename(&path(segment), &spare)?;
-                locked(&self.0).push(spare);
+                self.0.lock().push(spare);
             } else {
                 disk.remove_tree(&path(segment))?;
             }
@@ -59,12 +59,12 @@ impl Spares {
 
     /// Fills a new spare with zeros if there is none. Without one the next segment grows, which is only slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
-        if !locked(&self.0).is_empty() || !has_free_space(disk) {
+        if !self.0.lock().is_empty() || !has_free_space(disk) {
             return;
         }
         let spare = format!("{DIRECTORY}/{SPARE_PREFIX}new");
         match fill(disk, &spare, segment_bytes) {
-            Ok(()) => locked(&self.0).push(spare),
+            Ok(()) => self.0.lock().push(spare),
             Err(error) => {
                 tracing::warn!(%error, "cannot prefill a log segment; flushes may be slower");
                 drop(disk.remove_tree(&spare));
@@ -75,7 +75,7 @@ impl Spares {
     /// Durably gives a spare the name of a segment, or creates an empty file.
     fn take<D: Disk>(&self, disk: &D, segment: &str) -> io::Result<()> {
         // Held during the rename, so that `refill` cannot reuse the name before it is free.
-        let mut spares = locked(&self.0);
+        let mut spares = self.0.lock();
         match spares.pop() {
             Some(spare) if disk.exists(&spare)? => disk.rename(&spare, segment),
             Some(_) | None => disk.write_whole(segment, &[]),

@@ -123,7 +123,8 @@ impl DiskRead {
     /// Visits the key and value of each entry. A value that is not whole on disk is passed as an empty one.
     pub(in crate::log) fn visit<E: Engine>(
         &self,
-        (database, disk): (&E, &E::Disk),
+        database: &E,
+        disk: &E::Disk,
         visit: Visit<'_>,
     ) -> Result<(), StoreError> {
         let (Some(first), Some(last)) = (self.locations.first(), self.locations.last()) else {

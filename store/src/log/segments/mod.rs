@@ -17,7 +17,6 @@ use crate::codec::group::{OpenGroup, SEQUENCE_BEFORE_FIRST, Salt};
 pub(super) use crate::directory::SEGMENTS as DIRECTORY;
 use crate::entry::LogEntry;
 
-/// The path of a segment.
 fn path(segment: u64) -> String {
     format!("{DIRECTORY}/log-{segment:010}")
 }

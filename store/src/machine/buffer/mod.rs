@@ -105,7 +105,8 @@ pub(super) struct BufferedReader<'a, R> {
 
 /// Merges rows of the buffer into a scan of the database.
 fn merge<'a>(
-    (newer, direction): (impl Iterator<Item = SortedRow<'a>>, Direction),
+    newer: impl Iterator<Item = SortedRow<'a>>,
+    direction: Direction,
     visit: Visit<'_>,
     scan: impl FnOnce(Visit<'_>) -> Result<(), EngineError>,
 ) -> Result<(), EngineError> {
@@ -143,7 +144,7 @@ impl<R: Reader> Reader for BufferedReader<'_, R> {
         direction: Direction,
         visit: Visit<'_>,
     ) -> Result<(), EngineError> {
-        merge((self.buffer.rows((lower, upper), direction), direction), visit, |visit| {
+        merge(self.buffer.rows((lower, upper), direction), direction, visit, |visit| {
             self.stored.scan(lower, upper, direction, visit)
         })
     }
@@ -151,7 +152,7 @@ impl<R: Reader> Reader for BufferedReader<'_, R> {
     fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
         let newer =
             ranges.iter().flat_map(|(lower, upper)| self.buffer.rows((lower, upper), Direction::Forward));
-        merge((newer, Direction::Forward), &mut without_break(visit), |visit| {
+        merge(newer, Direction::Forward, &mut without_break(visit), |visit| {
             self.stored.scan_ranges(ranges, &mut |key, value| {
                 let _never_ends = visit(key, value);
             })
@@ -159,7 +160,7 @@ impl<R: Reader> Reader for BufferedReader<'_, R> {
     }
 
     fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
-        merge((self.buffer.rows((lower, upper), Direction::Forward), Direction::Forward), visit, |visit| {
+        merge(self.buffer.rows((lower, upper), Direction::Forward), Direction::Forward, visit, |visit| {
             self.stored.survey(lower, upper, visit)
         })
     }

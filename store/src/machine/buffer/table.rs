@@ -70,7 +70,6 @@ impl Place {
     }
 }
 
-/// One version of a row.
 struct Version<'a> {
     previous: Place,
     key: &'a [u8],

@@ -5,7 +5,6 @@ use crate::directory::SNAPSHOTS;
 use crate::engine::{Disk, Engine, OpenMode, Purpose};
 use crate::entry::LogId;
 use crate::error::StoreError;
-use crate::lock::locked;
 use crate::machine::Machine;
 use crate::snapshot::{Manifest, STATE, SnapshotHandle, UNFINISHED, digest, is_info_log_or_lock, path};
 
@@ -30,7 +29,7 @@ impl<E: Engine> Machine<E> {
         good_enough: impl FnOnce(Option<LogId>) -> bool,
     ) -> Result<SnapshotHandle<E>, StoreError> {
         let snapshots = self.snapshots();
-        let _building = locked(&snapshots.building);
+        let _building = snapshots.building.lock();
         let newest = snapshots.newest();
         if let Some(newest) = newest.filter(|newest| good_enough(newest.manifest().meta.applied)) {
             return Ok(newest);

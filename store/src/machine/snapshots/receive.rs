@@ -13,7 +13,6 @@ use super::{STAGING, describe};
 use crate::directory::SNAPSHOTS;
 use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
 use crate::error::StoreError;
-use crate::lock::locked;
 use crate::machine::{Machine, check_level, read_applied, read_sums, recompute};
 use crate::snapshot::{
     CHUNK_BYTES_MAX, MANIFEST, Manifest, STATE, UNFINISHED, digest, is_info_log_or_lock, path,
@@ -84,7 +83,6 @@ impl<E: Engine> Machine<E> {
 }
 
 impl<E: Engine> IncomingSnapshot<E> {
-    /// Its manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
@@ -145,7 +143,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         let Some(claim) = self.machine.snapshots().claim_staging() else { return busy() };
         {
             let snapshots = self.machine.snapshots();
-            let _building = locked(&snapshots.building);
+            let _building = snapshots.building.lock();
             snapshots.sweep()?;
             self.verify_files()?;
             self.verify_rows()?;
@@ -228,7 +226,6 @@ impl<E: Engine> IncomingSnapshot<E> {
 }
 
 impl<E: Engine> VerifiedSnapshot<E> {
-    /// Its manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
