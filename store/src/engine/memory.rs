@@ -3,30 +3,28 @@
 //! Invariant: a snapshot sees each key as it was when the snapshot was taken. Later writes remove versions that no
 //! snapshot can see, so memory is bounded by the live and pinned data.
 
-use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, ControlFlow};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex};
 
-use crate::engine::memory_disk::MemoryDisk;
 use crate::engine::memory_faults::{InjectedFault, InjectedFaults};
-use crate::engine::{Batch, Change, Direction, Engine, EngineError, Reader, SortedRow, Visit};
+use crate::engine::{Batch, Change, Direction, EngineError, Reader, Visit};
 
 /// One version of a value: the sequence that wrote it, and the value, or `None` once deleted.
 type Version = (u64, Option<Bytes>);
 
 /// Rows as they are, with older versions that snapshots still see.
 #[derive(Debug, Default)]
-struct Rows {
+pub(super) struct Rows {
     versions: BTreeMap<Vec<u8>, Vec<Version>>,
-    sequence: u64,
+    pub(super) sequence: u64,
     /// Keys with obsolete versions, by the sequence from which those can be removed.
     stale: VecDeque<(u64, Vec<u8>)>,
     /// Sequences that snapshots pin, with their reference counts.
-    pins: BTreeMap<u64, usize>,
+    pub(super) pins: BTreeMap<u64, usize>,
 }
 
 impl Rows {
@@ -45,7 +43,7 @@ impl Rows {
         }
     }
 
-    fn apply(&mut self, batch: &Batch) {
+    pub(super) fn apply(&mut self, batch: &Batch) {
         for change in batch.changes() {
             match change {
                 Change::Put(key, value) => self.set(key.clone(), Some(value.clone().into())),
@@ -132,21 +130,21 @@ impl Durable {
 }
 
 #[derive(Debug, Default)]
-struct Database {
-    rows: Rows,
+pub(super) struct Database {
+    pub(super) rows: Rows,
     durable: Durable,
     /// Written, but not durable yet.
-    pending: Vec<Batch>,
+    pub(super) pending: Vec<Batch>,
     /// Set by tests: the next `sync` or `flush` fails.
     fail_next: bool,
     /// Set by tests: `flush` waits until this is taken and notified.
-    hanging: Option<Arc<Condvar>>,
+    pub(super) hanging: Option<Arc<Condvar>>,
     syncs: u64,
-    faults: InjectedFaults,
+    pub(super) faults: InjectedFaults,
 }
 
 impl Database {
-    fn make_durable(&mut self, operation: &'static str) -> Result<(), EngineError> {
+    pub(super) fn make_durable(&mut self, operation: &'static str) -> Result<(), EngineError> {
         if std::mem::take(&mut self.fail_next) {
             return Err(EngineError { operation, message: "injected".to_owned() });
         }
@@ -178,10 +176,10 @@ impl Database {
     }
 }
 
-/// An in-memory [`Engine`] for tests and simulation. Clones share the database.
+/// An in-memory [`Engine`](crate::Engine) for tests and simulation. Clones share the database.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryEngine {
-    database: Arc<Mutex<Database>>,
+    pub(super) database: Arc<Mutex<Database>>,
 }
 
 impl MemoryEngine {
@@ -256,59 +254,10 @@ impl Reader for MemoryEngine {
     }
 }
 
-impl Engine for MemoryEngine {
-    type Disk = MemoryDisk;
-    type Snapshot = MemorySnapshot;
-
-    fn write(&self, batch: &Batch) -> Result<(), EngineError> {
-        let mut database = self.database.lock();
-        let batch = database.faults.cut(batch);
-        database.rows.apply(&batch);
-        database.pending.push(batch);
-        Ok(())
-    }
-
-    fn sync(&self) -> Result<(), EngineError> {
-        self.database.lock().make_durable("sync")
-    }
-
-    fn flush(&self) -> Result<(), EngineError> {
-        let mut database = self.database.lock();
-        while let Some(hanging) = database.hanging.clone() {
-            hanging.wait(&mut database);
-        }
-        database.make_durable("flush")
-    }
-
-    fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
-        let change = |(key, value): SortedRow<'_>| match value {
-            Some(value) => Change::Put(key.to_vec(), value.to_vec()),
-            None => Change::Delete(key.to_vec()),
-        };
-        self.write(&Batch { changes: rows.map(change).collect() })?;
-        self.flush()
-    }
-
-    fn snapshot(&self) -> MemorySnapshot {
-        let mut database = self.database.lock();
-        let sequence = database.rows.sequence;
-        *database.rows.pins.entry(sequence).or_default() += 1;
-        MemorySnapshot { database: Arc::clone(&self.database), sequence }
-    }
-
-    fn sequence(&self) -> u64 {
-        self.database.lock().rows.sequence
-    }
-
-    fn life(&self) -> Weak<dyn Any + Send + Sync> {
-        Arc::<Mutex<Database>>::downgrade(&self.database)
-    }
-}
-
 #[derive(Debug)]
 pub struct MemorySnapshot {
-    database: Arc<Mutex<Database>>,
-    sequence: u64,
+    pub(super) database: Arc<Mutex<Database>>,
+    pub(super) sequence: u64,
 }
 
 impl Reader for MemorySnapshot {

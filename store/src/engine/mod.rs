@@ -10,6 +10,7 @@ pub mod disk;
 pub mod files;
 pub mod memory;
 pub mod memory_disk;
+mod memory_engine;
 pub mod memory_faults;
 mod memory_file;
 #[cfg(feature = "rocks")]

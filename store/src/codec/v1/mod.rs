@@ -19,11 +19,11 @@ pub(super) use audit::AuditRecordV1;
 pub(super) use commands::ProposalV1;
 pub(super) use complaints::{ComplaintV1, ComplaintsV1};
 pub(super) use log::{LogNodeV1, LogStateV1, SignaturesV1};
-pub(super) use outcomes::AnswersV1;
+pub(super) use outcomes::{AnswersV1, RequestRecordV1};
 pub(super) use rows::{
     AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, LedgerV1,
-    NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, RequestRecordV1, SeatPlanV1, SessionV1,
-    SmsKeyV1, StationV1, StorageChoiceV1, TallyV1,
+    NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, SeatPlanV1, SessionV1, SmsKeyV1, StationV1,
+    StorageChoiceV1, TallyV1,
 };
 
 use tally::account::{Role, Scope};

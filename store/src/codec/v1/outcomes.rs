@@ -1,10 +1,12 @@
 //! Answers: kept under request keys, and sent from the leader to the node that was asked.
 
 use tally::outcome::{Answer, ComplaintProblem, DefinitionProblem, FormProblem, Outcome, Refusal};
+use tally::row::{RememberedAnswer, RequestRecord};
 
 use super::amendments::ObstacleV1;
 use super::complaints::ComplaintReceiptV1;
 use super::form::{FlagV1, ReceiptV1};
+use super::rows::ChangeV1;
 use super::{choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
@@ -78,6 +80,17 @@ choice! {
 
 record! {
     AnswerV1 for Answer { outcome: OutcomeV1, replay: bool }
+}
+
+choice! {
+    RememberedAnswerV1 for RememberedAnswer {
+        1 => Event(change: ChangeV1),
+        2 => Outcome(outcome: OutcomeV1),
+    }
+}
+
+record! {
+    RequestRecordV1 for RequestRecord { fingerprint: [u8; 16], sequence: u64, answer: RememberedAnswerV1 }
 }
 
 /// Answers in the order of the items.

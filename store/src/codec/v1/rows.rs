@@ -8,13 +8,12 @@ use tally::epoch::EpochRecord;
 use tally::neighbourhood::{NeighbourForm, Neighbourhood};
 use tally::options::Options;
 use tally::region::Region;
-use tally::row::{Change, Ledger, NodeRelease, QueuedRequest, RememberedAnswer, RequestRecord};
+use tally::row::{Change, Ledger, NodeRelease, QueuedRequest};
 use tally::seats::{ConstituencySeats, SeatPlan};
 use tally::station::{Event, Reading, Readings, Station, Tally};
 use tally::storage::{Storage, StorageChoice};
 
 use super::form::{FlagV1, FormV1};
-use super::outcomes::OutcomeV1;
 use super::{RegionCodeV1, ScopeV1, choice, record};
 use crate::codec::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
@@ -222,17 +221,6 @@ record! {
 
 record! {
     ChangeV1 for Change { contest: String, station: u64, event: u32 }
-}
-
-choice! {
-    RememberedAnswerV1 for RememberedAnswer {
-        1 => Event(change: ChangeV1),
-        2 => Outcome(outcome: OutcomeV1),
-    }
-}
-
-record! {
-    RequestRecordV1 for RequestRecord { fingerprint: [u8; 16], sequence: u64, answer: RememberedAnswerV1 }
 }
 
 record! {

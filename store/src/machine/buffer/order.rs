@@ -5,13 +5,8 @@
 
 use std::sync::Arc;
 
-use arc_swap::ArcSwap;
-
-use super::table::{Place, Table};
+use super::table::{Place, Prefix, Run, Runs, Table};
 use crate::engine::Direction;
-
-/// The first 40 bytes of a key. Only names of users are longer, so sorting seldom reads a chunk.
-type Prefix = [u64; 5];
 
 fn prefix(key: &[u8]) -> Prefix {
     let mut words = [[0; 8]; 5];
@@ -19,22 +14,10 @@ fn prefix(key: &[u8]) -> Prefix {
     words.map(u64::from_be_bytes)
 }
 
-type Run = Vec<(Prefix, Place)>;
-
-#[derive(Default)]
-struct Runs {
-    chunks: usize,
-    /// Each is less than half as long as the one before it.
-    runs: Vec<Arc<Run>>,
-}
-
-#[derive(Default)]
-pub(super) struct Order(ArcSwap<Runs>);
-
 impl Table {
     /// Runs that have the keys of at least the first `chunks` chunks.
     fn runs(&self, chunks: usize) -> Arc<Runs> {
-        let known = self.order.0.load_full();
+        let known = self.order.load_full();
         if known.chunks >= chunks {
             return known;
         }
@@ -53,7 +36,7 @@ impl Table {
         run.shrink_to_fit();
         runs.extend((!run.is_empty()).then(|| Arc::new(run)));
         let sorted = Arc::new(Runs { chunks, runs });
-        self.order.0.rcu(|now| Arc::clone(if now.chunks < chunks { &sorted } else { now }));
+        self.order.rcu(|now| Arc::clone(if now.chunks < chunks { &sorted } else { now }));
         sorted
     }
 

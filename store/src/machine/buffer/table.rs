@@ -3,12 +3,11 @@
 //! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It names how many
 //! chunks it sees, and skips the versions in later ones.
 
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
+use arc_swap::ArcSwap;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
-
-use super::order::Order;
 
 /// Before each key: the place of its previous version, its length, and the length of its value.
 const HEADER_BYTES: usize = 16;
@@ -99,12 +98,25 @@ impl<'a> Version<'a> {
     }
 }
 
+/// The first 40 bytes of a key. Only names of users are longer, so sorting seldom reads a chunk.
+pub(super) type Prefix = [u64; 5];
+
+pub(super) type Run = Vec<(Prefix, Place)>;
+
+/// The keys of the first `chunks` chunks, as `order` has sorted them.
+#[derive(Default)]
+pub(super) struct Runs {
+    pub(super) chunks: usize,
+    /// Each is less than half as long as the one before it.
+    pub(super) runs: Vec<Arc<Run>>,
+}
+
 pub(super) struct Table {
     /// Open addressing. A slot holds the place of a key's newest version.
     slots: Box<[AtomicU64]>,
     chunks: Box<[OnceLock<Box<[u8]>>]>,
     seed: u64,
-    pub(super) order: Order,
+    pub(super) order: ArcSwap<Runs>,
 }
 
 impl Table {
@@ -115,7 +127,7 @@ impl Table {
             slots: std::iter::repeat_with(AtomicU64::default).take(slots).collect(),
             chunks: std::iter::repeat_with(OnceLock::new).take((slots / 8).clamp(1, CHUNKS_MAX)).collect(),
             seed,
-            order: Order::default(),
+            order: ArcSwap::default(),
         }
     }
 
