@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
 /// Attributes of every cookie.
-const BOUND: &str = "Path=/; Secure; HttpOnly; SameSite=Strict";
+const COOKIE_ATTRIBUTES: &str = "Path=/; Secure; HttpOnly; SameSite=Strict";
 
 /// The value of the cookie with exactly this name.
 pub fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
@@ -50,7 +50,7 @@ pub fn foreign(headers: &HeaderMap, uri: &Uri) -> bool {
 /// Sets a secure, same-site cookie. An empty value deletes it.
 pub fn set_cookie(response: &mut Response, name: &str, value: &str) {
     let ends = if value.is_empty() { "; Max-Age=0" } else { "" };
-    let line = HeaderValue::from_str(&format!("{name}={value}; {BOUND}{ends}"));
+    let line = HeaderValue::from_str(&format!("{name}={value}; {COOKIE_ATTRIBUTES}{ends}"));
     if let Ok(line) = line {
         response.headers_mut().append(SET_COOKIE, line);
     }
@@ -69,17 +69,17 @@ mod tests {
 
     #[test]
     fn cross_site_request_is_detected_from_browser_headers() {
-        let told = |pairs: &[(&'static str, &'static str)], uri: &'static str| {
+        let is_foreign = |pairs: &[(&'static str, &'static str)], uri: &'static str| {
             foreign(&headers(pairs), &Uri::from_static(uri))
         };
-        assert!(told(&[("sec-fetch-site", "cross-site")], "/"));
-        assert!(told(&[("sec-fetch-site", "same-site")], "/"));
-        assert!(!told(&[("sec-fetch-site", "same-origin"), ("origin", "https://x")], "/"));
-        assert!(!told(&[("origin", "https://a:1"), ("host", "a:1")], "/"));
-        assert!(!told(&[("origin", "https://a:1")], "https://a:1/"));
-        assert!(told(&[("origin", "https://b"), ("host", "a")], "/"));
-        assert!(told(&[("origin", "null"), ("host", "a")], "/"));
-        assert!(!told(&[("host", "a")], "/"));
+        assert!(is_foreign(&[("sec-fetch-site", "cross-site")], "/"));
+        assert!(is_foreign(&[("sec-fetch-site", "same-site")], "/"));
+        assert!(!is_foreign(&[("sec-fetch-site", "same-origin"), ("origin", "https://x")], "/"));
+        assert!(!is_foreign(&[("origin", "https://a:1"), ("host", "a:1")], "/"));
+        assert!(!is_foreign(&[("origin", "https://a:1")], "https://a:1/"));
+        assert!(is_foreign(&[("origin", "https://b"), ("host", "a")], "/"));
+        assert!(is_foreign(&[("origin", "null"), ("host", "a")], "/"));
+        assert!(!is_foreign(&[("host", "a")], "/"));
     }
 
     #[test]

@@ -48,16 +48,16 @@ pub(super) enum Block {
     /// URLs of a form's photos.
     Pictures(Vec<String>),
     /// A QR code: its side in modules, and the dark modules as an SVG path.
-    Square { side: usize, path: String, label: String },
+    QrCode { side: usize, path: String, label: String },
 }
 
 /// A URL and its label.
 #[derive(Clone, Debug)]
 pub(super) struct Link {
     pub(super) address: String,
-    pub(super) words: String,
+    pub(super) label: String,
     /// Whether it opens in a new tab, to preserve the input on this page.
-    pub(super) aside: bool,
+    pub(super) opens_new_tab: bool,
 }
 
 /// A table, for display or export.
@@ -85,11 +85,11 @@ pub(super) struct Row {
 pub(super) enum FormMethod {
     /// By POST, with the session's CSRF token.
     #[default]
-    Posts,
+    Post,
     /// By POST, with a file upload.
-    PostsFile,
+    Multipart,
     /// By GET, for read-only forms.
-    Looks,
+    Get,
 }
 
 /// An HTML form.
@@ -97,11 +97,11 @@ pub(super) enum FormMethod {
 pub(super) struct Form {
     /// The URL that it is submitted to.
     pub(super) action: String,
-    pub(super) sending: FormMethod,
+    pub(super) method: FormMethod,
     /// Whether its fields are laid out in one row.
     pub(super) inline: bool,
     /// Whether its action is hard to undo.
-    pub(super) grave: bool,
+    pub(super) is_dangerous: bool,
     pub(super) groups: Vec<Group>,
     /// Selectable rows.
     pub(super) table: Option<Table>,
@@ -129,7 +129,7 @@ pub(super) struct Field {
     pub(super) kind: Kind,
     pub(super) required: bool,
     /// The value of the HTML `autocomplete` attribute.
-    pub(super) fills: &'static str,
+    pub(super) autocomplete: &'static str,
 }
 
 /// The input type of a field.
@@ -161,7 +161,7 @@ impl Section {
 
 impl Block {
     /// Encodes text as a QR code. `None` if it is too long.
-    pub(super) fn square(text: &str, label: &str) -> Option<Self> {
+    pub(super) fn qr_code(text: &str, label: &str) -> Option<Self> {
         let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
         let side = code.width();
         let colors = code.to_colors();
@@ -169,13 +169,13 @@ impl Block {
             let modules = row.iter().enumerate().filter(|(_, color)| **color == Color::Dark);
             modules.map(move |(column, _)| format!("M{column} {line}h1v1h-1z"))
         });
-        Some(Self::Square { side, path: dark.collect(), label: label.to_owned() })
+        Some(Self::QrCode { side, path: dark.collect(), label: label.to_owned() })
     }
 }
 
 impl Link {
-    pub(super) fn new(address: impl Into<String>, words: impl Into<String>) -> Self {
-        Self { address: address.into(), words: words.into(), aside: false }
+    pub(super) fn new(address: impl Into<String>, label: impl Into<String>) -> Self {
+        Self { address: address.into(), label: label.into(), opens_new_tab: false }
     }
 }
 
@@ -189,7 +189,7 @@ impl Field {
             error: String::new(),
             kind,
             required: true,
-            fills: "off",
+            autocomplete: "off",
         }
     }
 
@@ -199,11 +199,11 @@ impl Field {
 
     pub(super) fn choice(name: &str, label: &str, options: &[(&str, &str)], chosen: &str) -> Self {
         let options =
-            options.iter().map(|(value, words)| ((*value).to_owned(), (*words).to_owned())).collect();
+            options.iter().map(|(value, label)| ((*value).to_owned(), (*label).to_owned())).collect();
         Self { value: chosen.to_owned(), ..Self::new(name, label, Kind::Choice(options)) }
     }
 
-    pub(super) fn holding(mut self, value: impl Into<String>) -> Self {
+    pub(super) fn with_value(mut self, value: impl Into<String>) -> Self {
         self.value = value.into();
         self
     }
@@ -218,20 +218,20 @@ impl Field {
         self
     }
 
-    pub(super) const fn filled_by(mut self, fills: &'static str) -> Self {
-        self.fills = fills;
+    pub(super) const fn with_autocomplete(mut self, autocomplete: &'static str) -> Self {
+        self.autocomplete = autocomplete;
         self
     }
 }
 
 impl Form {
     /// A POST form with a new idempotency key, so that a double submit takes effect once.
-    pub(super) fn posting(action: impl Into<String>, button: &str, fields: Vec<Field>) -> Self {
-        Self::under(uuid::Uuid::new_v4(), action, button, fields)
+    pub(super) fn post(action: impl Into<String>, button: &str, fields: Vec<Field>) -> Self {
+        Self::with_key(uuid::Uuid::new_v4(), action, button, fields)
     }
 
     /// A POST form with an existing idempotency key, to retry a request whose outcome is unknown.
-    pub(super) fn under(
+    pub(super) fn with_key(
         key: uuid::Uuid,
         action: impl Into<String>,
         button: &str,
@@ -250,7 +250,7 @@ impl Form {
     pub(super) fn query(action: impl Into<String>, fields: Vec<Field>) -> Self {
         Self {
             action: action.into(),
-            sending: FormMethod::Looks,
+            method: FormMethod::Get,
             inline: true,
             button: "Tampilkan".to_owned(),
             groups: vec![Group { heading: String::new(), fields }],

@@ -5,12 +5,12 @@ use api_contract::dto::accounts::{AccountEntry, CodeIssued};
 use api_contract::words::role_words;
 use axum::response::Response;
 
-use super::address::escaped;
 use super::blocks::{Block, Link, Section};
 use super::frame::{self, Failure, Frame};
 use super::places::scope_name;
 use super::session::Visitor;
 use super::sms_codes;
+use super::urls::escaped;
 
 /// Makes a call that issues an activation code, and shows the card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
@@ -33,7 +33,7 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
         sections.push(card(visitor, &account, &code, &numbers).await);
     }
     let heading = format!("Kode aktivasi untuk {}", account.username);
-    Ok(frame::page_with_script(Frame::inside(&heading, visitor), &heading, sections))
+    Ok(frame::page_with_script(Frame::signed_in(&heading, visitor), &heading, sections))
 }
 
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
@@ -50,7 +50,7 @@ async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers
     ];
     let mut blocks =
         vec![Block::Pairs(pairs.map(|(label, value)| (label.to_owned(), value.to_owned())).into())];
-    blocks.extend(Block::square(&link, "Kode QR untuk masuk"));
+    blocks.extend(Block::qr_code(&link, "Kode QR untuk masuk"));
     blocks.extend([Block::Text("Kode aktivasi, sekali pakai:".to_owned()), Block::Secret(code.to_owned())]);
     if let Some(code) = sms_codes::of(account, code).filter(|_| !sms_numbers.is_empty()) {
         let text =

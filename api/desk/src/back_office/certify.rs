@@ -7,13 +7,13 @@ use api_contract::dto::forms::{FormEntry, Forms};
 use api_site::web::level_words;
 use axum::response::{IntoResponse as _, Redirect, Response};
 
-use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::frame::{self, Failure, Frame};
 use super::places::Place;
 use super::session::{FormPost, Visitor};
 use super::steps;
+use super::urls::{self, escaped, parameter};
 
 /// Forms per page, and so per bulk certification.
 const PAGE: usize = 100;
@@ -32,7 +32,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let [region, search] = place.fields();
     let fields = vec![contests.field(), region, search, Field::choice("keadaan", "Status", &STATES, state)];
     let mut sections = vec![Section::new("Saring", vec![Block::Form(Form::query("/meja/sahkan", fields))])];
-    let mut frame = Frame::inside(title, &visitor);
+    let mut frame = Frame::signed_in(title, &visitor);
     if !contest.is_empty() {
         let next = parameter("next", visitor.query_value("lanjut"));
         let path = format!(
@@ -40,17 +40,17 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
             escaped(&place.code)
         );
         let answer = visitor.client.read::<Forms>(path).await?;
-        frame = frame.of(answer.node, answer.index);
+        frame = frame.read_at(answer.node, answer.index);
         let mut forms = Vec::new();
         for form in answer.value.forms {
             if !steps::lacks_photo(&visitor, contest, &form).await? {
                 forms.push(form);
             }
         }
-        let mut blocks = vec![picking(&visitor, &contests, &place, &forms)];
+        let mut blocks = vec![selection_form(&visitor, &contests, &place, &forms)];
         if let Some(next) = &answer.value.next {
             blocks.push(Block::Links(vec![Link::new(
-                address::with(&visitor, "lanjut", next),
+                urls::with_parameter(&visitor, "lanjut", next),
                 "Lanjutkan daftar",
             )]));
         }
@@ -60,7 +60,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
 }
 
 /// Offers only the forms that the account can certify.
-fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Block {
+fn selection_form(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Block {
     let (contest, region) = (&contests.chosen, &place.code);
     let is_ready = |form: &&FormEntry| {
         let levels = steps::levels(visitor, form.certified_level.as_deref());
@@ -94,8 +94,8 @@ fn picking(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry
         Field::new("alasan", "Dasar pengesahan", Kind::Text)
             .with_hint("misalnya nomor berita acara rapat pleno"),
     ];
-    let form = Form::posting("/meja/sahkan", "Sahkan yang dipilih", fields);
-    Block::Form(Form { table: Some(table), grave: true, ..form })
+    let form = Form::post("/meja/sahkan", "Sahkan yang dipilih", fields);
+    Block::Form(Form { table: Some(table), is_dangerous: true, ..form })
 }
 
 /// `POST /meja/sahkan`.
@@ -103,7 +103,7 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
     let (contest, key) = (posted.text("pemilihan").to_owned(), posted.key()?);
     let picked = posted.all("pilih");
     if picked.is_empty() || picked.len() > PAGE {
-        return Err(Failure::wrong("Pilih paling sedikit satu formulir, paling banyak seratus."));
+        return Err(Failure::bad_request("Pilih paling sedikit satu formulir, paling banyak seratus."));
     }
     let mut results = Vec::new();
     let mut done = 0_u64;
@@ -113,7 +113,7 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         let contest = contests::at(&posted.visitor, &contest, station).await?;
         let target = super::form::Target { contest: &contest, station, revision };
         // Derive the key from the page's key and the station, so that a resubmit certifies nothing twice.
-        let key = uuid::Uuid::from_bytes(super::form::derived(key, station));
+        let key = uuid::Uuid::from_bytes(super::form::station_key(key, station));
         match super::form::certify(
             &posted.visitor,
             target,
@@ -144,7 +144,7 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         Block::Pairs(results),
         Block::Links(vec![Link::new("/meja/sahkan", "Kembali")]),
     ];
-    let frame = Frame::inside("Pengesahan", &posted.visitor);
+    let frame = Frame::signed_in("Pengesahan", &posted.visitor);
     let mut response = frame::page(frame, "Pengesahan", vec![Section::new("", blocks)]);
     *response.status_mut() = http::StatusCode::CONFLICT;
     Ok(response)

@@ -16,18 +16,18 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::complaint::ComplaintVerdict;
 
-use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::places::Place;
 use super::session::{FormPost, Visitor};
+use super::urls::{self, escaped, parameter};
 use super::{contests, paper};
 
 /// Complaints on one page.
 const PAGE: usize = 100;
 
 /// Roles that may reply.
-const ANSWERING: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
+const ANSWERING_ROLES: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
 
 /// `GET /meja/laporan`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
@@ -52,12 +52,14 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     };
     let mut blocks = vec![Block::Table(table)];
     if let Some(next) = &answer.value.next {
-        blocks
-            .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
+        blocks.push(Block::Links(vec![Link::new(
+            urls::with_parameter(&visitor, "lanjut", next),
+            "Lanjutkan daftar",
+        )]));
     }
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
     let title = "Laporan warga";
-    Ok(frame::page(Frame::inside(title, &visitor).of(node, index), title, sections))
+    Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
 }
 
 fn row(waiting: WaitingComplaint, contests: &[Contest]) -> Row {
@@ -88,16 +90,16 @@ async fn load(
     visitor: &Visitor,
     (contest, station, number): (&str, &str, &str),
 ) -> Result<(Contest, ComplaintEntry, Frame), Failure> {
-    let contest = contests::one(visitor, contest).await?.ok_or_else(Failure::absent)?;
+    let contest = contests::one(visitor, contest).await?.ok_or_else(Failure::not_found)?;
     let path = format!("/api/v1/stations/{}/complaints", escaped(station));
     let answer = visitor.client.read::<StationComplaints>(path).await?;
-    let frame = Frame::inside("Laporan warga", visitor).of(answer.node, answer.index);
+    let frame = Frame::signed_in("Laporan warga", visitor).read_at(answer.node, answer.index);
     let complaint = answer
         .value
         .complaints
         .into_iter()
         .find(|complaint| complaint.contest == contest.id && complaint.number.to_string() == number);
-    Ok((contest, complaint.ok_or_else(Failure::absent)?, frame))
+    Ok((contest, complaint.ok_or_else(Failure::not_found)?, frame))
 }
 
 /// `GET /meja/laporan/{contest}/{station}/{number}`.
@@ -131,7 +133,7 @@ pub(super) async fn one(
             ("Waktu".to_owned(), when(&answer.at, &station)),
         ];
         sections.push(Section::new("Jawaban", vec![Block::Pairs(pairs)]));
-    } else if visitor.is(&ANSWERING) {
+    } else if visitor.is(&ANSWERING_ROLES) {
         let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
         let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_words(verdict.name())));
         let fields = vec![
@@ -139,7 +141,7 @@ pub(super) async fn one(
             Field::new("alasan", "Alasan", Kind::Lines)
                 .with_hint("Tampil untuk semua orang. Mengoreksi formulir adalah langkah tersendiri."),
         ];
-        let form = Form { grave: true, ..Form::posting(action, "Jawab laporan", fields) };
+        let form = Form { is_dangerous: true, ..Form::post(action, "Jawab laporan", fields) };
         sections.push(Section::new("Jawab", vec![Block::Form(form)]));
     }
     let heading = format!("Laporan {} tentang {station}", complaint.number);

@@ -4,11 +4,11 @@ use api_contract::dto::catalog::{BallotChoice, BallotChoices, CatalogPage};
 use api_contract::dto::contests::Contest;
 use serde::de::DeserializeOwned;
 
-use super::address::escaped;
 use super::blocks::Field;
 use super::frame::Failure;
 use super::places::region_of;
 use super::session::Visitor;
+use super::urls::escaped;
 
 /// Most constituencies in a menu. A region with more has only its elections there.
 const MENU_MAX: usize = 30;
@@ -47,8 +47,8 @@ pub(super) async fn ballots(visitor: &Visitor, region: &str) -> Result<Vec<Ballo
 
 /// The contest of a station: for an election, its constituency there.
 pub(super) async fn at(visitor: &Visitor, id: &str, station: &str) -> Result<String, Failure> {
-    let held = ballots(visitor, region_of(station)).await?;
-    let ballot = held.into_iter().find(|ballot| ballot.election.as_deref() == Some(id));
+    let ballots = ballots(visitor, region_of(station)).await?;
+    let ballot = ballots.into_iter().find(|ballot| ballot.election.as_deref() == Some(id));
     Ok(ballot.map_or_else(|| id.to_owned(), |ballot| ballot.id))
 }
 

@@ -21,11 +21,11 @@ use http_body_util::{BodyExt as _, Limited};
 use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
-use super::address::escaped;
 use super::blocks::{Block, Link, Row, Section, Side, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::session::{FormPost, Visitor};
 use super::steps::Rights;
+use super::urls::escaped;
 use super::{BackOffice, contests, paper, reading};
 
 /// Events shown; older ones are in the API.
@@ -51,13 +51,13 @@ pub(super) struct FormDetails {
 pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
     let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
         .await?
-        .ok_or_else(Failure::absent)?;
+        .ok_or_else(Failure::not_found)?;
     let station =
         visitor.client.read::<StationPage>(format!("/api/v1/stations/{}", escaped(station))).await?.value;
     let path = format!("/api/v1/stations/{}/{}", station.code, contest.id);
     let answer = visitor.client.read::<TallyPage>(path).await?;
     let title = format!("{} \u{2013} {}", station.name, contest.name);
-    let frame = Frame::inside(&title, visitor).of(answer.node, answer.index);
+    let frame = Frame::signed_in(&title, visitor).read_at(answer.node, answer.index);
     Ok(FormDetails { contest, station, tally: answer.value, frame })
 }
 
@@ -191,7 +191,7 @@ fn history(contest: &Contest, tally: &TallyPage) -> Table {
 }
 
 /// Derives an idempotency key from a page's key and a station.
-pub(super) fn derived(key: uuid::Uuid, station: &str) -> [u8; 16] {
+pub(super) fn station_key(key: uuid::Uuid, station: &str) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(key.as_bytes());
     hash.update(station.as_bytes());
@@ -205,10 +205,10 @@ pub(super) async fn certify(
     key: uuid::Uuid,
     (reason, level): (&str, &str),
 ) -> Result<(), Failure> {
-    take(visitor, ("certifications", target), key, (reason, level)).await
+    take_step(visitor, ("certifications", target), key, (reason, level)).await
 }
 
-async fn take(
+async fn take_step(
     visitor: &Visitor,
     (step, target): (&str, Target<'_>),
     key: uuid::Uuid,
@@ -242,8 +242,13 @@ pub(super) async fn step(
         .ok_or_else(Failure::unreadable)?;
     let revision = posted.text("revisi").parse().map_err(|_| Failure::unreadable())?;
     let target = Target { contest: &contest, station: &station, revision };
-    take(&posted.visitor, (step, target), posted.key()?, (posted.text("alasan"), posted.text("tingkat")))
-        .await?;
+    take_step(
+        &posted.visitor,
+        (step, target),
+        posted.key()?,
+        (posted.text("alasan"), posted.text("tingkat")),
+    )
+    .await?;
     let address = format!("/meja/formulir/{}/{}?pesan={message}", escaped(&contest), escaped(&station));
     Ok(Redirect::to(&address).into_response())
 }
@@ -259,7 +264,7 @@ pub(super) async fn attachment(
         .uri(format!("/api/v1/attachments/{}", escaped(&sha256)))
         .header("authorization", format!("Bearer {token}"))
         .body(Body::empty())
-        .map_err(|_| Failure::absent())?;
+        .map_err(|_| Failure::not_found())?;
     let mut response = match desk.routes.oneshot(request).await {
         Ok(response) => response,
         Err(never) => match never {},
@@ -282,5 +287,5 @@ pub(super) async fn attachment(
 async fn failure_of(response: Response) -> Failure {
     let body = Limited::new(response.into_body(), JSON_BYTES_MAX).collect().await;
     let problem = body.ok().and_then(|body| serde_json::from_slice::<ProblemBody>(&body.to_bytes()).ok());
-    problem.map_or_else(Failure::absent, |problem| Failure::from(ClientError::Refused(Box::new(problem))))
+    problem.map_or_else(Failure::not_found, |problem| Failure::from(ClientError::Refused(Box::new(problem))))
 }

@@ -7,13 +7,13 @@ use api_site::export::Value;
 use api_site::web::{state_words, when};
 use axum::response::Response;
 
-use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::contests::Menu;
-use super::files;
+use super::exports;
 use super::frame::{self, Failure, Frame};
 use super::places::Place;
 use super::session::Visitor;
+use super::urls::{self, escaped, parameter};
 
 /// Forms on one page.
 const PAGE: usize = 100;
@@ -65,25 +65,27 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     let title = "Formulir";
     let filter = filter(&visitor, &contests, &place);
     if criteria.contest.is_empty() {
-        let frame = Frame::inside(title, &visitor);
+        let frame = Frame::signed_in(title, &visitor);
         return Ok(frame::page(frame, title, vec![Section::new("", vec![Block::Form(filter)])]));
     }
-    if let Some(file) = files::requested_format(&visitor).await? {
-        let export = files::read_all::<Forms>(&visitor, |limit, next| criteria.path(limit, next)).await?;
+    if let Some(file) = exports::requested(&visitor).await? {
+        let export = exports::read_all::<Forms>(&visitor, |limit, next| criteria.path(limit, next)).await?;
         let name = format!("formulir-{}-{}", criteria.contest, criteria.region);
-        return file.of(&table(&criteria, export.rows, false), &name, (export.index, export.cut)).await;
+        return file.write(&table(&criteria, export.rows, false), &name, (export.index, export.cut)).await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Forms>(criteria.path(PAGE, next)).await?;
     let (node, index) = (answer.node, answer.index);
     let mut blocks = vec![Block::Table(table(&criteria, answer.value.forms, visitor.is(&["reviewer"])))];
     if let Some(next) = &answer.value.next {
-        blocks
-            .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
+        blocks.push(Block::Links(vec![Link::new(
+            urls::with_parameter(&visitor, "lanjut", next),
+            "Lanjutkan daftar",
+        )]));
     }
-    blocks.push(files::links(&visitor));
+    blocks.push(exports::links(&visitor));
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
-    Ok(frame::page(Frame::inside(title, &visitor).of(node, index), title, sections))
+    Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
 }
 
 fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
@@ -98,7 +100,7 @@ fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
         Field::choice("bertanda", "Tanda", &FLAGS, visitor.query_value("bertanda")),
         Field::new("aturan", "Aturan", Kind::Text)
             .optional()
-            .holding(visitor.query_value("aturan"))
+            .with_value(visitor.query_value("aturan"))
             .with_hint("misalnya R14"),
         Field::choice("setuju", "Koreksi besar", &APPROVAL, visitor.query_value("setuju")),
     ];

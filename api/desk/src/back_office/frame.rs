@@ -40,7 +40,7 @@ pub fn sealed(mut response: Response) -> Response {
 #[derive(Clone, Debug)]
 pub(super) struct Notice {
     pub(super) text: String,
-    pub(super) bad: bool,
+    pub(super) is_error: bool,
 }
 
 /// The signed-in account.
@@ -53,7 +53,7 @@ pub(super) struct AccountBadge {
 
 /// The node and state that a page was read from.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Read {
+pub(super) struct Origin {
     pub(super) node: u64,
     pub(super) index: u64,
 }
@@ -65,14 +65,14 @@ pub(super) struct Frame {
     pub(super) assets: DeskAssets,
     pub(super) runs_script: bool,
     pub(super) is_demo: bool,
-    pub(super) who: Option<AccountBadge>,
+    pub(super) account: Option<AccountBadge>,
     pub(super) links: Vec<Link>,
     pub(super) here: String,
     pub(super) csrf: String,
     /// Idempotency key of the sign-out form.
     pub(super) key: String,
     pub(super) notice: Option<Notice>,
-    pub(super) read: Option<Read>,
+    pub(super) origin: Option<Origin>,
 }
 
 /// The messages that a URL may name. Other values are ignored, so a URL cannot inject text.
@@ -99,33 +99,33 @@ impl Notice {
     /// Looks up a message by its name in the URL.
     pub(super) fn named(name: &str) -> Option<Self> {
         let (_, text) = MESSAGES.iter().find(|(known, _)| *known == name)?;
-        Some(Self { text: (*text).to_owned(), bad: false })
+        Some(Self { text: (*text).to_owned(), is_error: false })
     }
 }
 
 impl Frame {
     /// The frame for a user who is not signed in.
-    pub(super) fn outside(title: &str, csrf: String) -> Self {
+    pub(super) fn signed_out(title: &str, csrf: String) -> Self {
         Self {
             title: title.to_owned(),
             assets: DeskAssets::current(),
             runs_script: false,
             is_demo: false,
-            who: None,
+            account: None,
             links: Vec::new(),
             here: String::new(),
             csrf,
             key: String::new(),
             notice: None,
-            read: None,
+            origin: None,
         }
     }
 
     /// The frame for a signed-in user.
-    pub(super) fn inside(title: &str, visitor: &Visitor) -> Self {
+    pub(super) fn signed_in(title: &str, visitor: &Visitor) -> Self {
         let account = &visitor.account;
         Self {
-            who: Some(AccountBadge {
+            account: Some(AccountBadge {
                 username: account.username.clone(),
                 role: role_words(&account.role),
                 scope: visitor.scope_name.clone(),
@@ -135,12 +135,12 @@ impl Frame {
             here: visitor.here.clone(),
             key: uuid::Uuid::new_v4().hyphenated().to_string(),
             notice: Notice::named(visitor.query_value("pesan")),
-            ..Self::outside(title, visitor.csrf.clone())
+            ..Self::signed_out(title, visitor.csrf.clone())
         }
     }
 
-    pub(super) fn of(mut self, node: Option<u64>, index: Option<u64>) -> Self {
-        self.read = node.zip(index).map(|(node, index)| Read { node, index });
+    pub(super) fn read_at(mut self, node: Option<u64>, index: Option<u64>) -> Self {
+        self.origin = node.zip(index).map(|(node, index)| Origin { node, index });
         self
     }
 }
@@ -213,7 +213,7 @@ pub(super) struct Failure {
     /// Whether the user must sign in.
     signed_out: bool,
     /// Whether the outcome is unknown: the submission may have been applied, or may still be.
-    open: bool,
+    outcome_unknown: bool,
 }
 
 impl Failure {
@@ -225,7 +225,7 @@ impl Failure {
             places: Vec::new(),
             pointers: Vec::new(),
             signed_out: false,
-            open: code.retryable(),
+            outcome_unknown: code.retryable(),
         }
     }
 
@@ -248,13 +248,16 @@ impl Failure {
     }
 
     /// A field has an invalid value.
-    pub(super) fn wrong(detail: &str) -> Self {
+    pub(super) fn bad_request(detail: &str) -> Self {
         Self::new(Code::BadRequest, detail)
     }
 
     /// An uploaded file has invalid rows.
     pub(super) fn faulty_file(faults: Vec<String>) -> Self {
-        Self { places: faults, ..Self::wrong("Tidak ada yang diubah. Perbaiki berkasnya, lalu unggah lagi.") }
+        Self {
+            places: faults,
+            ..Self::bad_request("Tidak ada yang diubah. Perbaiki berkasnya, lalu unggah lagi.")
+        }
     }
 
     /// The account lacks the permission.
@@ -263,7 +266,7 @@ impl Failure {
     }
 
     /// The page does not exist.
-    pub(super) fn absent() -> Self {
+    pub(super) fn not_found() -> Self {
         Self::new(Code::NotFound, "Halaman ini tidak ada di meja petugas.")
     }
 
@@ -278,7 +281,7 @@ impl Failure {
     }
 
     /// Converts an API error for a user who is not signed in.
-    pub(super) fn outside(error: ClientError) -> Self {
+    pub(super) fn from_api(error: ClientError) -> Self {
         match error {
             ClientError::Refused(problem) => {
                 let places = problem.extra.errors.unwrap_or_default();
@@ -293,7 +296,7 @@ impl Failure {
                     places: places.chain(flags).collect(),
                     pointers,
                     signed_out: false,
-                    open: problem.retryable,
+                    outcome_unknown: problem.retryable,
                 }
             }
             ClientError::Unavailable { last, .. } => {
@@ -325,13 +328,13 @@ impl Failure {
     }
 
     /// Whether the user must leave this page to sign in.
-    pub(super) const fn leads_away(&self) -> bool {
+    pub(super) const fn needs_sign_in(&self) -> bool {
         self.signed_out
     }
 
     /// Whether the outcome is unknown, so that a retry must reuse the idempotency key.
-    pub(super) const fn is_open(&self) -> bool {
-        self.open
+    pub(super) const fn is_outcome_unknown(&self) -> bool {
+        self.outcome_unknown
     }
 
     pub(super) const fn status(&self) -> StatusCode {
@@ -342,8 +345,8 @@ impl Failure {
 impl From<ClientError> for Failure {
     /// Converts an API error for a signed-in user. A 401 leads to the sign-in page.
     fn from(error: ClientError) -> Self {
-        let over = matches!(&error, ClientError::Refused(problem) if problem.status == 401);
-        if over { Self::signed_out() } else { Self::outside(error) }
+        let is_expired = matches!(&error, ClientError::Refused(problem) if problem.status == 401);
+        if is_expired { Self::signed_out() } else { Self::from_api(error) }
     }
 }
 
@@ -355,7 +358,7 @@ impl IntoResponse for Failure {
         let mut blocks = vec![Block::Warning(self.detail)];
         blocks.extend(self.places.into_iter().map(Block::Text));
         blocks.push(Block::Links(vec![Link::new("/meja/", "Ke ringkasan")]));
-        let frame = Frame::outside(&self.title, String::new());
+        let frame = Frame::signed_out(&self.title, String::new());
         let mut response = page(frame, &self.title, vec![Section::new("", blocks)]);
         *response.status_mut() = self.status;
         response

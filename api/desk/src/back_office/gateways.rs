@@ -36,7 +36,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     if !numbers.is_empty() || !gateways.is_empty() {
         sections.extend([counters(numbers, gateways), rejections(&visitor, gateways)]);
     }
-    let frame = Frame::inside("SMS", &visitor).of(answer.node, answer.index);
+    let frame = Frame::signed_in("SMS", &visitor).read_at(answer.node, answer.index);
     Ok(frame::page(frame, "Formulir lewat SMS", sections))
 }
 
@@ -122,8 +122,8 @@ fn rejections(visitor: &Visitor, gateways: &[GatewayEntry]) -> Section {
         Row { cells, ..Row::default() }
     });
     let fields = vec![
-        Field::new("pengirim", "Nomor pengirim", Kind::Text).optional().holding(sender),
-        Field::new("tps", "Kode TPS atau wilayah", Kind::Text).optional().holding(place),
+        Field::new("pengirim", "Nomor pengirim", Kind::Text).optional().with_value(sender),
+        Field::new("tps", "Kode TPS atau wilayah", Kind::Text).optional().with_value(place),
     ];
     let table = Table {
         caption: "SMS yang ditolak, yang terbaru di atas".to_owned(),

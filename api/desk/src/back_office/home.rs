@@ -78,7 +78,7 @@ const ABSENT: Queue = Queue {
 
 /// The queues that are not empty, and the form to begin with.
 #[derive(Default)]
-struct Waiting {
+struct PendingWork {
     rows: Vec<Row>,
     next: Option<String>,
 }
@@ -91,9 +91,9 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let region = region_of(&visitor.account.scope);
     let (mut node, mut index) = (None, None);
     let mut rows = Vec::new();
-    let held = contests::ballots(&visitor, region).await?;
-    let mut waiting = Waiting::default();
-    for contest in held.iter().take(CONTESTS_MAX) {
+    let ballots = contests::ballots(&visitor, region).await?;
+    let mut waiting = PendingWork::default();
+    for contest in ballots.iter().take(CONTESTS_MAX) {
         let path = format!("/api/v1/results/{}/{region}", contest.id);
         let results = match visitor.client.read::<ResultsPage>(path).await {
             Ok(results) => results,
@@ -118,7 +118,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         empty: "Belum ada pemilihan di wilayah akun ini. Admin memuatnya di halaman Data.".to_owned(),
     };
     let mut blocks = vec![Block::Table(table)];
-    if held.len() > CONTESTS_MAX {
+    if ballots.len() > CONTESTS_MAX {
         blocks.push(Block::Links(vec![Link::new("/meja/rekap", "Pemilihan lainnya ada di Rekap")]));
     }
     let mut waiting = waiting.section();
@@ -131,17 +131,21 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         let links = Block::Links(vec![Link::new("/entri/", "Buka aplikasi entri")]);
         sections.insert(0, Section::new("", vec![Block::Text(text), links]));
     }
-    let frame = Frame::inside("Ringkasan", &visitor).of(node, index);
+    let frame = Frame::signed_in("Ringkasan", &visitor).read_at(node, index);
     Ok(frame::page(frame, "Ringkasan", sections))
 }
 
 fn gateway_page(visitor: &Visitor) -> Response {
     let text = Block::Text("Akun ini hanya untuk gerbang SMS (perintah rakit sms).".to_owned());
     let links = Block::Links(vec![Link::new("/meja/profil", "Atur kata sandinya")]);
-    frame::page(Frame::inside("Ringkasan", visitor), "Ringkasan", vec![Section::new("", vec![text, links])])
+    frame::page(
+        Frame::signed_in("Ringkasan", visitor),
+        "Ringkasan",
+        vec![Section::new("", vec![text, links])],
+    )
 }
 
-impl Waiting {
+impl PendingWork {
     async fn add(
         &mut self,
         visitor: &Visitor,

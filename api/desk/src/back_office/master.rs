@@ -18,9 +18,9 @@ use tally::ids::hex;
 
 use super::blocks::{Block, Field, Form, FormMethod, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame, Notice};
-use super::session::{FormPost, Visitor, in_time};
+use super::session::{FormPost, Visitor, with_body_timeout};
 use super::uploads::{self, Upload};
-use super::{BackOffice, people, sms_codes};
+use super::{BackOffice, accounts, sms_codes};
 
 /// An uploaded account with its codes.
 struct NewCodes {
@@ -47,22 +47,22 @@ fn upload_section(key: uuid::Uuid) -> Section {
         Field::choice("jenis", "Isi berkas", &KINDS, "wilayah"),
         Field::new("berkas", "Berkas CSV, XLSX, ODS, atau JSON, paling besar 4 MB", Kind::File),
     ];
-    let form = Form::under(key, "/meja/unggah", "Unggah", fields);
-    let form = Form { sending: FormMethod::PostsFile, inline: true, ..form };
+    let form = Form::with_key(key, "/meja/unggah", "Unggah", fields);
+    let form = Form { method: FormMethod::Multipart, inline: true, ..form };
     let text = "Sel kosong tidak menghapus apa pun. Untuk data seluruh negeri pakai perintah rakit import.";
     Section::new("Unggah berkas", vec![Block::Text(text.to_owned()), Block::Form(form)])
 }
 
 /// Parses a multipart form into its fields and its file.
-async fn taken(request: Request) -> Result<(Vec<(String, String)>, Option<Bytes>), Failure> {
+async fn read_multipart(request: Request) -> Result<(Vec<(String, String)>, Option<Bytes>), Failure> {
     let mut multipart = Multipart::from_request(request, &()).await.map_err(|_| Failure::unreadable())?;
     let (mut fields, mut file) = (Vec::new(), None);
-    while let Some(field) = multipart.next_field().await.map_err(|error| broken(&error))? {
+    while let Some(field) = multipart.next_field().await.map_err(|error| multipart_failure(&error))? {
         let name = field.name().unwrap_or_default().to_owned();
         if name == "berkas" {
-            file = Some(field.bytes().await.map_err(|error| broken(&error))?);
+            file = Some(field.bytes().await.map_err(|error| multipart_failure(&error))?);
         } else {
-            fields.push((name, field.text().await.map_err(|error| broken(&error))?));
+            fields.push((name, field.text().await.map_err(|error| multipart_failure(&error))?));
         }
     }
     Ok((fields, file))
@@ -74,27 +74,28 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
     super::session::refuse_foreign(&parts)?;
     let visitor = Visitor::from_request_parts(&mut parts, &desk).await?;
     let request = Request::from_parts(parts, body);
-    let (fields, file) = in_time(taken(request)).await??;
+    let (fields, file) = with_body_timeout(read_multipart(request)).await??;
     let posted = FormPost::with(visitor, fields)?;
-    let file =
-        file.filter(|file| !file.is_empty()).ok_or_else(|| Failure::wrong("Pilih berkas lebih dahulu."))?;
+    let file = file
+        .filter(|file| !file.is_empty())
+        .ok_or_else(|| Failure::bad_request("Pilih berkas lebih dahulu."))?;
     let key = posted.key()?;
     match load(&posted, key, file).await {
-        Ok((defined, issued)) => Ok(done(&posted.visitor, &defined, &issued)),
-        Err(failure) if failure.is_open() => Ok(again(&posted.visitor, &failure, key)),
+        Ok((defined, issued)) => Ok(result_page(&posted.visitor, &defined, &issued)),
+        Err(failure) if failure.is_outcome_unknown() => Ok(retry_page(&posted.visitor, &failure, key)),
         Err(failure) => Err(failure),
     }
 }
 
 /// Loads a file through the API. Returns the outcome and any accounts with their codes.
 async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
-    let Visitor { client, files, .. } = &posted.visitor;
+    let Visitor { client, export_slots, .. } = &posted.visitor;
     // The API would also refuse other roles, but only after the file was decompressed.
     if !posted.visitor.is(&["super_admin"]) {
         return Err(Failure::forbidden());
     }
-    let (kind, place) = (posted.text("jenis").to_owned(), files.take()?);
-    let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), place)).await;
+    let (kind, slot) = (posted.text("jenis").to_owned(), export_slots.take()?);
+    let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
     let (upload, _place) = read.map_err(|_| Failure::unreadable())?;
     let mut issued = Vec::new();
     let defined = match upload? {
@@ -118,7 +119,7 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
     if !issued.is_empty() && !sms_codes::numbers(&posted.visitor).await?.is_empty() {
         for codes in issued.iter_mut().filter(|codes| !defined.kept.contains(&codes.username)) {
             codes.sms =
-                sms_codes::of(&people::named(&posted.visitor, &codes.username).await?, &codes.activation);
+                sms_codes::of(&accounts::named(&posted.visitor, &codes.username).await?, &codes.activation);
         }
     }
     Ok((defined, issued))
@@ -151,10 +152,10 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
 }
 
 /// Shows the form again with the same key. The file may have been loaded, and a new key would lose its codes.
-fn again(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response {
+fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response {
     let text = format!("{} Pilih lagi berkas yang sama.", failure.text());
-    let mut frame = Frame::inside("Unggah berkas", visitor);
-    frame.notice = Some(Notice { text, bad: true });
+    let mut frame = Frame::signed_in("Unggah berkas", visitor);
+    frame.notice = Some(Notice { text, is_error: true });
     let mut response = frame::page(frame, "Unggah berkas lagi", vec![upload_section(key)]);
     *response.status_mut() = failure.status();
     response
@@ -164,16 +165,16 @@ fn no_code() -> Failure {
     Failure::internal("Simpul ini tidak dapat membuat kode sekarang. Coba simpul lain.")
 }
 
-fn broken(error: &axum::extract::multipart::MultipartError) -> Failure {
+fn multipart_failure(error: &axum::extract::multipart::MultipartError) -> Failure {
     if error.status() == http::StatusCode::PAYLOAD_TOO_LARGE {
-        return Failure::wrong(
+        return Failure::bad_request(
             "Berkas lebih besar daripada 4 MB. Bagi menjadi beberapa berkas, atau pakai rakit import.",
         );
     }
     Failure::unreadable()
 }
 
-fn done(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {
+fn result_page(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {
     let counts = [("Baru", defined.created), ("Berubah", defined.changed), ("Tetap", defined.unchanged)];
     let pairs = counts.map(|(name, count)| (name.to_owned(), api_contract::dto::text::grouped(count))).into();
     let mut blocks = vec![Block::Pairs(pairs)];
@@ -195,5 +196,5 @@ fn done(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {
         }));
     }
     blocks.push(Block::Links(vec![Link::new("/meja/perawatan", "Kembali ke data")]));
-    frame::page(Frame::inside("Berkas dimuat", visitor), "Berkas dimuat", vec![Section::new("", blocks)])
+    frame::page(Frame::signed_in("Berkas dimuat", visitor), "Berkas dimuat", vec![Section::new("", blocks)])
 }

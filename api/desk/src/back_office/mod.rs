@@ -4,36 +4,36 @@
 //! It has no privileges of its own. Every read and write is an in-process API call with the session's token. It hides
 //! actions only for clarity; the API enforces permissions.
 
-mod address;
-mod audit_words;
+mod accounts;
+mod audit;
+mod audit_labels;
 mod blocks;
 mod card;
 mod certify;
 mod complaints;
 mod contests;
-mod files;
+mod exports;
 mod form;
 mod forms;
 mod frame;
 mod gateways;
 mod home;
+mod maintenance;
 mod master;
 mod new_count;
 mod paper;
-mod people;
 mod places;
 mod profile;
 mod reading;
 mod recap;
-mod records;
 mod resubmit;
 mod session;
 mod sms_codes;
 mod steps;
 mod sums;
 mod transport;
-mod upkeep;
 mod uploads;
+mod urls;
 
 use std::sync::Arc;
 
@@ -52,7 +52,7 @@ struct BackOffice {
     /// The API's routes, with their normal authentication.
     routes: Router,
     /// Slots for exports.
-    files: files::ExportSlots,
+    export_slots: exports::ExportSlots,
     is_demo: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
@@ -66,25 +66,29 @@ pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static
         .route("/meja/formulir", get(forms::list))
         .route("/meja/formulir/{contest}/{station}", get(form::page))
         .route("/meja/formulir/{contest}/{station}/langkah", post(form::step))
-        .route("/meja/formulir/{contest}/{station}/baca", get(reading::blank).post(reading::send))
+        .route("/meja/formulir/{contest}/{station}/baca", get(reading::page).post(reading::send))
         .route("/meja/formulir/{contest}/{station}/berikut", get(reading::next))
-        .route("/meja/formulir/{contest}/{station}/ulang", get(new_count::blank).post(new_count::send))
+        .route("/meja/formulir/{contest}/{station}/ulang", get(new_count::page).post(new_count::send))
         .route("/meja/lampiran/{sha256}", get(form::attachment))
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))
         .route("/meja/laporan/{contest}/{station}/{number}", get(complaints::one).post(complaints::answer))
         .route("/meja/rekap", get(recap::page))
-        .route("/meja/akun", get(people::list).post(people::create))
-        .route("/meja/akun/{name}", get(people::one).post(people::change))
-        .route("/meja/sesi", get(people::sessions))
+        .route("/meja/akun", get(accounts::list).post(accounts::create))
+        .route("/meja/akun/{name}", get(accounts::one).post(accounts::change))
+        .route("/meja/sesi", get(accounts::sessions))
         .route("/meja/sms", get(gateways::page))
-        .route("/meja/catatan", get(records::page))
-        .route("/meja/transaksi", get(records::transaction))
-        .route("/meja/perawatan", get(upkeep::page).post(upkeep::begin))
+        .route("/meja/catatan", get(audit::page))
+        .route("/meja/transaksi", get(audit::transaction))
+        .route("/meja/perawatan", get(maintenance::page).post(maintenance::begin))
         .route("/meja/unggah", post(master::upload).layer(DefaultBodyLimit::max(BULK_BYTES_MAX)))
         .route("/meja/profil", get(profile::page).post(profile::change))
-        .route("/meja/{*rest}", get(async || frame::Failure::absent()))
-        .with_state(BackOffice { routes, files: files::ExportSlots::default(), is_demo: Arc::new(is_demo) })
+        .route("/meja/{*rest}", get(async || frame::Failure::not_found()))
+        .with_state(BackOffice {
+            routes,
+            export_slots: exports::ExportSlots::default(),
+            is_demo: Arc::new(is_demo),
+        })
         .layer(DefaultBodyLimit::max(JSON_BYTES_MAX))
         .layer(from_fn(seal))
 }

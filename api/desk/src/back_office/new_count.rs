@@ -40,7 +40,7 @@ struct Attempt {
 }
 
 /// `GET /meja/formulir/{contest}/{station}/ulang`.
-pub(super) async fn blank(
+pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
@@ -78,17 +78,17 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     let mut fields = vec![
         Field::hidden("revisi", attempt.revision.to_string()),
         Field::choice("jenis", "Jenis", &kinds, &typed("jenis")),
-        Field::new("alasan", "Alasan", Kind::Lines).holding(typed("alasan")).with_hint("Bisa dibaca umum"),
+        Field::new("alasan", "Alasan", Kind::Lines).with_value(typed("alasan")).with_hint("Bisa dibaca umum"),
     ];
     fields.extend(attempt.is_rehearsal.then(|| Field::hidden("latihan", "ya")));
     let address = format!("/meja/formulir/{}/{}/ulang", contest.id, station.code);
-    let mut form = Form::under(attempt.key, address, "Simpan formulir", fields);
+    let mut form = Form::with_key(attempt.key, address, "Simpan formulir", fields);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
     form.groups.extend(paper::groups(&contest, typed));
     paper::mark(&mut form.groups, &attempt.faults);
     form.groups.extend(attempt.confirmation.map(|value| {
         let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini";
-        let field = Field::new(CONFIRMATION, label, Kind::Check).optional().holding(value);
+        let field = Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(value);
         Group { heading: String::new(), fields: vec![field] }
     }));
     let text =
@@ -148,14 +148,14 @@ pub(super) async fn send(
     let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
     let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
     let failure = Failure::from(error);
-    if failure.leads_away() {
+    if failure.needs_sign_in() {
         return Err(failure);
     }
     let faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() { failure.text() } else { "Perbaiki kotak yang ditandai.".to_owned() };
-    details.frame.notice = Some(Notice { text, bad: true });
+    details.frame.notice = Some(Notice { text, is_error: true });
     // A request with an open outcome is sent again as it was.
-    let attempt = if failure.is_open() {
+    let attempt = if failure.is_outcome_unknown() {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
         Attempt { key, revision, is_rehearsal, faults, confirmation }
     } else {

@@ -14,7 +14,7 @@ use super::frame::Failure;
 
 const PARTS: [(&str, &str); 3] = [("male", "L"), ("female", "P"), ("total", "Jumlah")];
 
-const FOUR: [&str; 4] = ["Uraian", "#L", "#P", "#Jumlah"];
+const PEOPLE_COLUMNS: [&str; 4] = ["Uraian", "#L", "#P", "#Jumlah"];
 
 fn options(contest: &Contest) -> Vec<(String, String)> {
     let choices = ballot(&contest.options).into_iter();
@@ -51,18 +51,18 @@ pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
     let owned = |lines: &[(&str, &str)]| {
         lines.iter().map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned())).collect::<Vec<_>>()
     };
-    tables.push(table(VOTERS, &FOUR, people(VOTERS)));
+    tables.push(table(VOTERS, &PEOPLE_COLUMNS, people(VOTERS)));
     tables.push(table(USE_OF_BALLOTS, &["Uraian", "#Jumlah"], counts(owned(&BALLOTS))));
-    tables.push(table(DISABLED, &FOUR, people(DISABLED)));
+    tables.push(table(DISABLED, &PEOPLE_COLUMNS, people(DISABLED)));
     tables.push(table(VOTES, &["Nomor urut dan nama", "#Suara"], counts(options(contest))));
     tables.push(table(VALID, &["Uraian", "#Jumlah"], counts(owned(&SUMS))));
     tables
 }
 
-/// The input fields, prefilled with the values from `held`.
-pub(super) fn groups(contest: &Contest, held: impl Fn(&str) -> String) -> Vec<Group> {
+/// The input fields, prefilled with the values from `typed`.
+pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<Group> {
     let field = |pointer: &str, label: &str| {
-        Field::new(pointer, label, Kind::Number).optional().holding(held(pointer))
+        Field::new(pointer, label, Kind::Number).optional().with_value(typed(pointer))
     };
     let people = |pointer: &str, name: &str| Group {
         heading: name.to_owned(),
@@ -89,9 +89,9 @@ pub(super) fn groups(contest: &Contest, held: impl Fn(&str) -> String) -> Vec<Gr
 
 /// Converts the input to the API's JSON. A section left blank is unknown. A value that is not a number is passed on as
 /// text, so that the API reports the error.
-pub(super) fn filled(contest: &Contest, held: impl Fn(&str) -> String) -> Json {
+pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json {
     let number = |pointer: &str| {
-        let text = held(pointer);
+        let text = typed(pointer);
         match text.as_str() {
             "" => None,
             text => Some(text.parse::<u32>().map_or_else(|_| Json::String(text.to_owned()), Json::from)),

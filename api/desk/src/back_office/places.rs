@@ -4,14 +4,14 @@ use api_contract::client::Client;
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::search::SearchPage;
 
-use super::address::escaped;
 use super::blocks::{Field, Kind};
 use super::frame::Failure;
 use super::session::Visitor;
 use super::transport::InProcessTransport;
+use super::urls::escaped;
 
 /// Places that a search offers.
-const FOUND_MAX: usize = 50;
+const MATCHES_MAX: usize = 50;
 const NATION: &str = "Seluruh Indonesia";
 
 /// A code and its name.
@@ -40,7 +40,7 @@ pub(super) async fn scope_name(client: &Client<InProcessTransport>, scope: &str)
 
 /// The regions and stations that match a text, each named with the regions above it. The account's own come first.
 pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>, Failure> {
-    let path = format!("/api/v1/search?limit={FOUND_MAX}&q={}", escaped(text));
+    let path = format!("/api/v1/search?limit={MATCHES_MAX}&q={}", escaped(text));
     let mut found = visitor.client.read::<SearchPage>(path).await?.value.results;
     found.sort_by_key(|place| !visitor.covers(&place.code));
     let choices = found.into_iter().map(|place| {
@@ -89,7 +89,7 @@ impl Place {
     pub(super) fn fields(&self) -> [Field; 2] {
         let hint = if self.is_not_found { "Tidak ditemukan. Coba nama lain." } else { "nama atau kode" };
         [
-            Field::new("wilayah", "Wilayah", Kind::Choice(self.choices.clone())).holding(&self.code),
+            Field::new("wilayah", "Wilayah", Kind::Choice(self.choices.clone())).with_value(&self.code),
             Field::new("cari", "Atau cari wilayah", Kind::Text).optional().with_hint(hint),
         ]
     }

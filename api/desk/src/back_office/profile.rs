@@ -15,7 +15,7 @@ use super::session::{self, FormPost, Visitor};
 
 /// `GET /meja/profil`.
 pub(super) async fn page(visitor: Visitor) -> Response {
-    let frame = Frame::inside("Profil", &visitor);
+    let frame = Frame::signed_in("Profil", &visitor);
     frame::page(frame, "Profil", sections(&visitor).await)
 }
 
@@ -32,16 +32,16 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
         Field::hidden("langkah", "sandi"),
         Field::new("lama", "Kata sandi sekarang", Kind::Password)
             .optional()
-            .filled_by("current-password")
+            .with_autocomplete("current-password")
             .with_hint("Kosongkan kalau belum punya."),
         Field::new("baru", "Kata sandi baru", Kind::Password)
-            .filled_by("new-password")
+            .with_autocomplete("new-password")
             .with_hint("Paling sedikit 12 huruf."),
     ];
     let offer = vec![Field::hidden("langkah", "totp-tawar")];
     let remove =
         vec![Field::hidden("langkah", "totp-cabut"), Field::new("totp", "Kode autentikator", Kind::Text)];
-    let form = |button: &str, fields| Block::Form(Form::posting("/meja/profil", button, fields));
+    let form = |button: &str, fields| Block::Form(Form::post("/meja/profil", button, fields));
     vec![
         Section::new("", vec![Block::Pairs(pairs)]),
         Section::new(
@@ -76,7 +76,7 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
             let body = PasswordBody { current, password: text("baru") };
             (Call::new(Method::POST, "/api/v1/me/password").with_json(&body)?, "sandi-diganti")
         }
-        "totp-tawar" => return offered(&posted.visitor).await,
+        "totp-tawar" => return totp_setup_page(&posted.visitor).await,
         "totp-pasang" => {
             let body = SecondFactorBody { secret: Some(text("rahasia")), totp: text("totp") };
             (Call::new(Method::PUT, "/api/v1/me/totp").with_json(&body)?, "totp-dipasang")
@@ -94,11 +94,11 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
         Ok(_) => Ok(Redirect::to(&format!("/meja/profil?pesan={message}")).into_response()),
         Err(error) => {
             let failure = Failure::from(error);
-            if failure.leads_away() {
+            if failure.needs_sign_in() {
                 return Err(failure);
             }
-            let mut frame = Frame::inside("Profil", &posted.visitor);
-            frame.notice = Some(Notice { text: failure.text(), bad: true });
+            let mut frame = Frame::signed_in("Profil", &posted.visitor);
+            frame.notice = Some(Notice { text: failure.text(), is_error: true });
             let mut response = frame::page(frame, "Profil", sections(&posted.visitor).await);
             *response.status_mut() = failure.status();
             Ok(response)
@@ -107,19 +107,19 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
 }
 
 /// The page that shows a new secret and asks for a code made with it.
-async fn offered(visitor: &Visitor) -> Result<Response, Failure> {
+async fn totp_setup_page(visitor: &Visitor) -> Result<Response, Failure> {
     let call = Call::new(Method::POST, "/api/v1/me/totp");
     let offer = visitor.client.call::<SecondFactorOffer>(&call).await?.value;
     let fields = vec![
         Field::hidden("langkah", "totp-pasang"),
         Field::hidden("rahasia", &offer.secret),
-        Field::new("totp", "Kode dari aplikasi autentikator", Kind::Text).filled_by("one-time-code"),
+        Field::new("totp", "Kode dari aplikasi autentikator", Kind::Text).with_autocomplete("one-time-code"),
     ];
     let mut blocks =
         vec![Block::Text("Pindai dengan aplikasi autentikator, atau ketik rahasianya.".to_owned())];
-    blocks.extend(Block::square(&offer.uri, "Kode QR untuk aplikasi autentikator"));
+    blocks.extend(Block::qr_code(&offer.uri, "Kode QR untuk aplikasi autentikator"));
     blocks.push(Block::Secret(offer.secret));
-    blocks.push(Block::Form(Form::posting("/meja/profil", "Pasang", fields)));
-    let frame = Frame::inside("Pasang kode autentikator", visitor);
+    blocks.push(Block::Form(Form::post("/meja/profil", "Pasang", fields)));
+    let frame = Frame::signed_in("Pasang kode autentikator", visitor);
     Ok(frame::page(frame, "Pasang kode autentikator", vec![Section::new("", blocks)]))
 }

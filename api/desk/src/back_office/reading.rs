@@ -13,13 +13,13 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::rules::PHOTOS_FOLLOW;
 
-use super::address::{escaped, parameter};
 use super::blocks::{Block, Field, Form, Group, Kind, Link, Section, Side};
 use super::form::{FormDetails, load, photos};
 use super::frame::{self, Failure, Notice};
 use super::places::region_of;
 use super::session::{FormPost, Visitor};
 use super::steps::Rights;
+use super::urls::{escaped, parameter};
 use super::{paper, sums};
 
 /// Pages of the list that are searched for the next form.
@@ -39,7 +39,7 @@ pub(super) fn can_be_read(form: &FormEntry) -> bool {
 }
 
 /// `GET /meja/formulir/{contest}/{station}/baca`.
-pub(super) async fn blank(
+pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
@@ -49,7 +49,7 @@ pub(super) async fn blank(
         return Ok(Redirect::to(&address).into_response());
     }
     let attempt = Attempt::first(details.tally.revision);
-    Ok(drawn(details, attempt, |_| String::new()))
+    Ok(render(details, attempt, |_| String::new()))
 }
 
 /// The reading page's state, apart from the typed numbers.
@@ -69,12 +69,12 @@ impl Attempt {
     }
 }
 
-fn drawn(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
+fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
     let FormDetails { contest, station, tally, mut frame } = details;
     let Attempt { key, revision, notice, faults, confirmation } = attempt;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let hidden = vec![Field::hidden("revisi", revision.to_string())];
-    let mut form = Form::under(key, format!("{address}/baca"), "Kirim bacaan", hidden);
+    let mut form = Form::with_key(key, format!("{address}/baca"), "Kirim bacaan", hidden);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
     form.groups.extend(paper::groups(&contest, typed));
     paper::mark(&mut form.groups, &faults);
@@ -105,7 +105,7 @@ fn drawn(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String)
         Section::new("Bacaan kedua", vec![Block::Text(text), Block::Form(form), Block::Links(links)])
             .on(Side::Numbers),
     ];
-    frame.notice = notice.map(|text| Notice { text, bad: true }).or(frame.notice);
+    frame.notice = notice.map(|text| Notice { text, is_error: true }).or(frame.notice);
     let heading = format!("Bacaan kedua: {}", frame.title);
     frame::page_with_script(frame, &heading, sections)
 }
@@ -113,7 +113,7 @@ fn drawn(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String)
 /// The box that confirms exactly these numbers: after a change the reviewer confirms again.
 fn confirmation(form: &serde_json::Value) -> Field {
     let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini, walaupun jumlahnya tidak cocok";
-    Field::new(CONFIRMATION, label, Kind::Check).optional().holding(hex(&Sha256::digest(form.to_string())))
+    Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(hex(&Sha256::digest(form.to_string())))
 }
 
 /// `POST /meja/formulir/{contest}/{station}/baca`.
@@ -133,7 +133,7 @@ pub(super) async fn send(
         let text = "Belum dikirim: ada jumlah yang tidak cocok. Periksa kotak yang ditandai. Kalau memang begitu di \
                     formulir, centang pernyataan di bawah lalu kirim lagi.";
         attempt.notice = Some(text.to_owned());
-        return Ok((StatusCode::UNPROCESSABLE_ENTITY, drawn(details, attempt, typed)).into_response());
+        return Ok((StatusCode::UNPROCESSABLE_ENTITY, render(details, attempt, typed)).into_response());
     }
     let path = format!("/api/v1/tallies/{}/{}/reviews", details.contest.id, details.station.code);
     let call = Call::new(Method::POST, path)
@@ -141,13 +141,15 @@ pub(super) async fn send(
         .with_key(key)?
         .with_header("if-match", &format!("\"{revision}\""))?;
     let failure = match posted.visitor.client.call::<Reviewed>(&call).await {
-        Ok(answer) => return Ok(onward(&posted.visitor, &details, revision, &answer.value).await),
+        Ok(answer) => {
+            return Ok(redirect_after_reading(&posted.visitor, &details, revision, &answer.value).await);
+        }
         Err(error) => Failure::from(error),
     };
-    if failure.leads_away() {
+    if failure.needs_sign_in() {
         return Err(failure);
     }
-    if !failure.is_open() {
+    if !failure.is_outcome_unknown() {
         (attempt.key, attempt.revision) = (uuid::Uuid::new_v4(), details.tally.revision);
     }
     let mut faults = paper::box_faults(&failure, typed);
@@ -157,12 +159,17 @@ pub(super) async fn send(
         "Belum dikirim: perbaiki kotak yang ditandai.".to_owned()
     };
     faults.append(&mut attempt.faults);
-    Ok((failure.status(), drawn(details, Attempt { notice: Some(text), faults, ..attempt }, typed))
+    Ok((failure.status(), render(details, Attempt { notice: Some(text), faults, ..attempt }, typed))
         .into_response())
 }
 
 /// After a stored reading: the next form, or both readings if they differ.
-async fn onward(visitor: &Visitor, details: &FormDetails, revision: u32, reviewed: &Reviewed) -> Response {
+async fn redirect_after_reading(
+    visitor: &Visitor,
+    details: &FormDetails,
+    revision: u32,
+    reviewed: &Reviewed,
+) -> Response {
     let (contest, station) = (&details.contest.id, &details.station.code);
     // A third reading that equals the second replaces the form, as a new revision.
     let address = match (reviewed.differences.is_empty(), reviewed.receipt.revision > revision) {

@@ -9,13 +9,13 @@ use api_site::export::{Column, Value};
 use api_site::web::state_words;
 use axum::response::Response;
 
-use super::address::escaped;
 use super::blocks::{Block, Form, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
-use super::files;
+use super::exports;
 use super::frame::{self, Failure, Frame};
 use super::places::Place;
 use super::session::Visitor;
+use super::urls::escaped;
 
 /// `GET /meja/rekap`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
@@ -28,7 +28,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         vec![Block::Form(Form::query("/meja/rekap", fields)), other_reports(&visitor)],
     );
     let Some(contest) = &contests::one(&visitor, &menu.chosen).await? else {
-        return Ok(frame::page(Frame::inside(title, &visitor), title, vec![filter]));
+        return Ok(frame::page(Frame::signed_in(title, &visitor), title, vec![filter]));
     };
     let path = format!("/api/v1/results/{}/{}", escaped(&contest.id), escaped(region));
     let answer = match visitor.client.read::<ResultsPage>(path).await {
@@ -36,7 +36,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         Err(error) if error.code() == Some("not-found") => {
             let text = "Wilayah itu tidak ada, atau pemilihan itu tidak diadakan di sana.".to_owned();
             let sections = vec![filter, Section::new("", vec![Block::Warning(text)])];
-            let mut response = frame::page(Frame::inside(title, &visitor), title, sections);
+            let mut response = frame::page(Frame::signed_in(title, &visitor), title, sections);
             *response.status_mut() = http::StatusCode::NOT_FOUND;
             return Ok(response);
         }
@@ -44,13 +44,13 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let (node, index) = (answer.node, answer.index);
     let table = table(contest, &answer.value);
-    if let Some(file) = files::requested_format(&visitor).await? {
+    if let Some(file) = exports::requested(&visitor).await? {
         let name = format!("rekap-{}-{region}", contest.id);
-        return file.of(&table, &name, (index.unwrap_or_default(), false)).await;
+        return file.write(&table, &name, (index.unwrap_or_default(), false)).await;
     }
-    let blocks = vec![Block::Table(table), files::links(&visitor)];
+    let blocks = vec![Block::Table(table), exports::links(&visitor)];
     let sections = vec![filter, Section::new(&answer.value.region.name, blocks)];
-    Ok(frame::page(Frame::inside(title, &visitor).of(node, index), title, sections))
+    Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
 }
 
 fn other_reports(visitor: &Visitor) -> Block {

@@ -17,7 +17,11 @@ const SECRET: [&str; 4] = ["lama", "baru", "totp", "rahasia"];
 
 /// The page that preserves the input, before sign-in (`visitor` is `None`) or after it. Returns `None` if there is
 /// nothing to preserve.
-pub(super) fn kept(action: &str, fields: &[(String, String)], visitor: Option<&Visitor>) -> Option<Response> {
+pub(super) fn confirmation_page(
+    action: &str,
+    fields: &[(String, String)],
+    visitor: Option<&Visitor>,
+) -> Option<Response> {
     let has = |names: &[&str], name: &str| names.contains(&name);
     let typed = fields.iter().any(|(name, value)| !has(&OWN, name) && !value.trim().is_empty());
     if !typed || fields.iter().any(|(name, _)| has(&SECRET, name)) {
@@ -30,7 +34,7 @@ pub(super) fn kept(action: &str, fields: &[(String, String)], visitor: Option<&V
     let title = "Isian belum dikirim";
     let (frame, status, text, button) = match visitor {
         None => (
-            Frame::outside(title, String::new()),
+            Frame::signed_out(title, String::new()),
             StatusCode::UNAUTHORIZED,
             "Sesi sudah berakhir, tetapi isian masih ada di halaman ini. Masuk lagi di tab baru, kembali ke sini, lalu \
              tekan Lanjutkan."
@@ -38,7 +42,7 @@ pub(super) fn kept(action: &str, fields: &[(String, String)], visitor: Option<&V
             "Lanjutkan",
         ),
         Some(visitor) => (
-            Frame::inside(title, visitor),
+            Frame::signed_in(title, visitor),
             StatusCode::FORBIDDEN,
             format!(
                 "Isian ini dari halaman yang dibuka sebelum {} masuk. Kirim hanya kalau Anda sendiri yang mengisinya; \
@@ -50,10 +54,12 @@ pub(super) fn kept(action: &str, fields: &[(String, String)], visitor: Option<&V
     };
     let mut blocks = vec![Block::Warning(text)];
     if visitor.is_none() {
-        blocks
-            .push(Block::Links(vec![Link { aside: true, ..Link::new("/meja/masuk", "Masuk di tab baru") }]));
+        blocks.push(Block::Links(vec![Link {
+            opens_new_tab: true,
+            ..Link::new("/meja/masuk", "Masuk di tab baru")
+        }]));
     }
-    blocks.push(Block::Form(Form::under(key, action, button, hidden)));
+    blocks.push(Block::Form(Form::with_key(key, action, button, hidden)));
     let mut response = page(frame, title, vec![Section::new("", blocks)]);
     *response.status_mut() = status;
     Some(response)

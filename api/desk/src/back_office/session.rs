@@ -15,7 +15,7 @@ use http::{HeaderMap, Method};
 use tally::account::Scope;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
-use super::files::ExportSlots;
+use super::exports::ExportSlots;
 use super::frame::{Failure, Frame, Notice, page};
 use super::places::scope_name;
 use super::transport::{self, InProcessTransport};
@@ -23,9 +23,9 @@ use super::{BackOffice, resubmit};
 use crate::forgery::{cookie, foreign, proof_of, same, set_cookie};
 
 /// The cookie that holds the session's token.
-const SESSION: &str = "__Host-rakit";
+const SESSION_COOKIE: &str = "__Host-rakit";
 /// The cookie that provides the CSRF token of the sign-in form.
-const BEFORE: &str = "__Host-rakit-masuk";
+const SIGN_IN_COOKIE: &str = "__Host-rakit-masuk";
 
 /// A signed-in user and their API client.
 pub(super) struct Visitor {
@@ -36,7 +36,7 @@ pub(super) struct Visitor {
     pub(super) here: String,
     pub(super) query: Vec<(String, String)>,
     /// Slots for exports.
-    pub(super) files: ExportSlots,
+    pub(super) export_slots: ExportSlots,
     /// The name of the account's region or station.
     pub(super) scope_name: String,
     /// The host in the request's URL.
@@ -87,7 +87,7 @@ impl FromRequestParts<BackOffice> for Visitor {
 
     async fn from_request_parts(parts: &mut Parts, desk: &BackOffice) -> Result<Self, Failure> {
         let here = parts.uri.path().to_owned();
-        let token = cookie(&parts.headers, SESSION).ok_or_else(Failure::signed_out)?.to_owned();
+        let token = cookie(&parts.headers, SESSION_COOKIE).ok_or_else(Failure::signed_out)?.to_owned();
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
         let account = client.me().await.map_err(Failure::from)?.value;
@@ -97,8 +97,8 @@ impl FromRequestParts<BackOffice> for Visitor {
             .or_else(|| parts.uri.authority().map(http::uri::Authority::as_str))
             .unwrap_or_default()
             .to_owned();
-        let (query, files, is_demo) = (query(parts), desk.files.clone(), (desk.is_demo)());
-        let visitor = Self { account, client, csrf, here, query, files, scope_name, host, is_demo };
+        let (query, export_slots, is_demo) = (query(parts), desk.export_slots.clone(), (desk.is_demo)());
+        let visitor = Self { account, client, csrf, here, query, export_slots, scope_name, host, is_demo };
         if visitor.may_open(&visitor.here) { Ok(visitor) } else { Err(Failure::forbidden()) }
     }
 }
@@ -117,36 +117,36 @@ impl FromRequest<BackOffice> for FormPost {
         refuse_foreign(&parts).map_err(Failure::into_response)?;
         let visitor = match Visitor::from_request_parts(&mut parts, desk).await {
             Ok(visitor) => Some(visitor),
-            Err(failure) if failure.leads_away() => None,
+            Err(failure) if failure.needs_sign_in() => None,
             Err(failure) => return Err(failure.into_response()),
         };
         let action = parts.uri.path().to_owned();
         let fields = fields(Request::from_parts(parts, body)).await;
         let Some(visitor) = visitor else {
-            let kept = fields.ok().and_then(|fields| resubmit::kept(&action, &fields, None));
+            let kept = fields.ok().and_then(|fields| resubmit::confirmation_page(&action, &fields, None));
             return Err(kept.unwrap_or_else(|| Failure::signed_out().into_response()));
         };
         let posted = Self { visitor, fields: fields.map_err(Failure::into_response)? };
-        if posted.is_of_this_session() {
+        if posted.has_valid_csrf_token() {
             return Ok(posted);
         }
-        let kept = resubmit::kept(&action, &posted.fields, Some(&posted.visitor));
+        let kept = resubmit::confirmation_page(&action, &posted.fields, Some(&posted.visitor));
         Err(kept.unwrap_or_else(|| Failure::forged().into_response()))
     }
 }
 
 /// Applies the standard timeout for request bodies.
-pub(super) async fn in_time<T>(body: impl Future<Output = T>) -> Result<T, Failure> {
+pub(super) async fn with_body_timeout<T>(body: impl Future<Output = T>) -> Result<T, Failure> {
     let limit = Duration::from_millis(BODY_MS_MAX);
     tokio::time::timeout(limit, body)
         .await
-        .map_err(|_| Failure::wrong("Isian tidak tiba pada waktunya. Kirim ulang."))
+        .map_err(|_| Failure::bad_request("Isian tidak tiba pada waktunya. Kirim ulang."))
 }
 
 /// Parses a URL-encoded form body.
 async fn fields(request: Request) -> Result<Vec<(String, String)>, Failure> {
     let form = axum::Form::<Vec<(String, String)>>::from_request(request, &());
-    let form = in_time(form).await?;
+    let form = with_body_timeout(form).await?;
     form.map(|axum::Form(fields)| fields).map_err(|_| Failure::unreadable())
 }
 
@@ -154,10 +154,10 @@ impl FormPost {
     /// Checks a submission whose fields are already parsed, such as a multipart form.
     pub(super) fn with(visitor: Visitor, fields: Vec<(String, String)>) -> Result<Self, Failure> {
         let posted = Self { visitor, fields };
-        if posted.is_of_this_session() { Ok(posted) } else { Err(Failure::forged()) }
+        if posted.has_valid_csrf_token() { Ok(posted) } else { Err(Failure::forged()) }
     }
 
-    fn is_of_this_session(&self) -> bool {
+    fn has_valid_csrf_token(&self) -> bool {
         same(self.text("csrf"), &self.visitor.csrf)
     }
 
@@ -192,29 +192,29 @@ fn render_sign_in(
     headers: &HeaderMap,
     key: uuid::Uuid,
 ) -> Response {
-    let before = cookie(headers, BEFORE).filter(|token| token.len() >= 32).map(str::to_owned);
+    let before = cookie(headers, SIGN_IN_COOKIE).filter(|token| token.len() >= 32).map(str::to_owned);
     let before = before.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let fields = vec![
-        Field::new("akun", "Nama akun", Kind::Text).filled_by("username"),
+        Field::new("akun", "Nama akun", Kind::Text).with_autocomplete("username"),
         Field::new("sandi", "Kata sandi", Kind::Password)
             .optional()
-            .filled_by("current-password")
+            .with_autocomplete("current-password")
             .with_hint("Kosongkan kalau memakai kode aktivasi."),
         Field::new("kode", "Kode aktivasi", Kind::Text)
             .optional()
-            .filled_by("one-time-code")
+            .with_autocomplete("one-time-code")
             .with_hint("Dari lembar kode, sekali pakai."),
         Field::new("totp", "Kode autentikator", Kind::Text)
             .optional()
-            .filled_by("one-time-code")
+            .with_autocomplete("one-time-code")
             .with_hint("Hanya kalau akun memakai aplikasi autentikator."),
     ];
-    let form = Form::under(key, "/meja/masuk", "Masuk", fields);
+    let form = Form::with_key(key, "/meja/masuk", "Masuk", fields);
     let section = Section::new("", vec![Block::Form(form)]);
-    let mut frame = Frame::outside("Masuk", proof_of(&before));
+    let mut frame = Frame::signed_out("Masuk", proof_of(&before));
     (frame.notice, frame.is_demo) = (notice, (desk.is_demo)());
     let mut response = page(frame, "Masuk ke meja petugas", vec![section]);
-    set_cookie(&mut response, BEFORE, &before);
+    set_cookie(&mut response, SIGN_IN_COOKIE, &before);
     response
 }
 
@@ -225,10 +225,15 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let client = transport::client(&desk.routes, &parts.extensions, None);
     let fields = fields(Request::from_parts(parts, body)).await?;
     let text = |name: &str| fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
-    let known = cookie(&headers, BEFORE).is_some_and(|before| same(text("csrf"), &proof_of(before)));
+    let known = cookie(&headers, SIGN_IN_COOKIE).is_some_and(|before| same(text("csrf"), &proof_of(before)));
     if foreign(&headers, &uri) || !known {
         let text = "Halaman ini sudah lama terbuka. Isi sekali lagi.".to_owned();
-        return Ok(render_sign_in(&desk, Some(Notice { text, bad: true }), &headers, uuid::Uuid::new_v4()));
+        return Ok(render_sign_in(
+            &desk,
+            Some(Notice { text, is_error: true }),
+            &headers,
+            uuid::Uuid::new_v4(),
+        ));
     }
     let filled = |name: &str| Some(text(name)).filter(|text| !text.is_empty()).map(str::to_owned);
     let body = SignInBody {
@@ -240,19 +245,19 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let key = uuid::Uuid::try_parse(text("kunci")).map_err(|_| Failure::unreadable())?;
     let call =
         Call::new(Method::POST, "/api/v1/session").with_json(&body).and_then(|call| call.with_key(key));
-    let call = call.map_err(Failure::outside)?;
+    let call = call.map_err(Failure::from_api)?;
     match client.call::<SignedIn>(&call).await {
         Ok(answer) => {
             let mut response = Redirect::to("/meja/").into_response();
-            set_cookie(&mut response, SESSION, &answer.value.token);
-            set_cookie(&mut response, BEFORE, "");
+            set_cookie(&mut response, SESSION_COOKIE, &answer.value.token);
+            set_cookie(&mut response, SIGN_IN_COOKIE, "");
             Ok(response)
         }
         Err(error) => {
-            let failure = Failure::outside(error);
+            let failure = Failure::from_api(error);
             // Keep the key, so that a one-time code whose response was lost is accepted again, even after a typo.
             let mut response =
-                render_sign_in(&desk, Some(Notice { text: failure.text(), bad: true }), &headers, key);
+                render_sign_in(&desk, Some(Notice { text: failure.text(), is_error: true }), &headers, key);
             *response.status_mut() = failure.status();
             Ok(response)
         }
@@ -270,6 +275,6 @@ pub(super) fn signed_out_with(message: &str) -> Response {
     let address =
         if message.is_empty() { "/meja/masuk".to_owned() } else { format!("/meja/masuk?pesan={message}") };
     let mut response = Redirect::to(&address).into_response();
-    set_cookie(&mut response, SESSION, "");
+    set_cookie(&mut response, SESSION_COOKIE, "");
     response
 }

@@ -102,8 +102,8 @@ impl Rights {
                 Field::new("alasan", "Alasan", Kind::Lines),
             ];
             fields.extend(extra);
-            let form = Form::posting(format!("{address}/langkah"), button, fields);
-            Block::Form(Form { inline: true, grave: true, ..form })
+            let form = Form::post(format!("{address}/langkah"), button, fields);
+            Block::Form(Form { inline: true, is_dangerous: true, ..form })
         };
         blocks.extend(self.approves.then(|| step("approvals", "Setujui koreksi", None)));
         let levels = levels(visitor, tally.certified_level.as_deref());

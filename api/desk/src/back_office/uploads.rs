@@ -66,14 +66,14 @@ fn rows(
     let table = input.into_rows().and_then(|input| api_contract::loading::open(&input, shape));
     let mut table = table.map_err(|fault| failure([fault]))?.peekable();
     if table.peek().is_none() {
-        return Err(Failure::wrong("Berkas tidak berisi baris data."));
+        return Err(Failure::bad_request("Berkas tidak berisi baris data."));
     }
     let mut faults = Vec::new();
     while let Some(row) = table.next().filter(|_| faults.len() < FAULTS_MAX) {
         match row.and_then(|row| add(&row)) {
             Ok(true) => {}
             Ok(false) => {
-                return Err(Failure::wrong(
+                return Err(Failure::bad_request(
                     "Paling banyak 500 akun atau 200.000 TPS sekali unggah. Untuk lebih banyak: rakit import.",
                 ));
             }

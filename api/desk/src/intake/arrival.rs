@@ -39,13 +39,13 @@ impl UploadDeadline {
     }
 
     /// Fails if the deadline has passed or the last window brought too few bytes.
-    fn kept(&mut self, now: Instant) -> Result<(), Problem> {
+    fn check(&mut self, now: Instant) -> Result<(), Problem> {
         if now >= self.ends {
-            return Err(slow());
+            return Err(too_slow());
         }
         if now >= self.window_end {
             if self.window_bytes < UPLOAD_PACE_BYTES {
-                return Err(slow());
+                return Err(too_slow());
             }
             self.window_end = later(now, UPLOAD_PACE_MS);
             self.window_bytes = 0;
@@ -58,11 +58,11 @@ impl UploadDeadline {
     }
 }
 
-fn slow() -> Problem {
+fn too_slow() -> Problem {
     Problem::wrong("", texts::upload_late())
 }
 
-fn broken() -> Problem {
+fn cut_off() -> Problem {
     Problem::wrong("", texts::upload_cut())
 }
 
@@ -70,18 +70,18 @@ fn broken() -> Problem {
 pub(super) async fn receive(
     mut body: Body,
     slot: &mut UploadSlot,
-    waiting: &mut dyn ScratchFile,
+    file: &mut dyn ScratchFile,
 ) -> Result<u64, Problem> {
     let mut pace = UploadDeadline::new();
     let mut size = 0_u64;
     let mut part = BytesMut::new();
     loop {
         let Ok(frame) = timeout_at(pace.next_check(), body.frame()).await else {
-            pace.kept(Instant::now())?;
+            pace.check(Instant::now())?;
             continue;
         };
         let Some(frame) = frame else { break };
-        let frame = frame.map_err(|_| broken())?;
+        let frame = frame.map_err(|_| cut_off())?;
         let Ok(data) = frame.into_data() else { continue };
         let length = units::to_u64(data.len());
         size = slot.grow(length)?;
@@ -89,13 +89,13 @@ pub(super) async fn receive(
             return Err(too_large());
         }
         pace.window_bytes = pace.window_bytes.saturating_add(length);
-        pace.kept(Instant::now())?;
+        pace.check(Instant::now())?;
         part.extend_from_slice(&data);
         if part.len() >= PART_BYTES {
-            waiting.write(part.split().freeze()).await?;
+            file.write(part.split().freeze()).await?;
         }
     }
-    waiting.write(Bytes::from(part)).await?;
+    file.write(Bytes::from(part)).await?;
     Ok(size)
 }
 
@@ -130,7 +130,7 @@ mod tests {
     }
 
     /// A body that yields `bytes` every `every_ms` milliseconds.
-    fn dripping(bytes: usize, every_ms: u64) -> Body {
+    fn trickling_body(bytes: usize, every_ms: u64) -> Body {
         let drops = stream::unfold((), move |()| async move {
             tokio::time::sleep(Duration::from_millis(every_ms)).await;
             Some((Ok::<_, std::io::Error>(Bytes::from(vec![0; bytes])), ()))
@@ -142,8 +142,9 @@ mod tests {
     async fn slow_or_stalled_upload_is_refused() {
         for (bytes, every_ms) in [(1, 100), (500, 1_000), (1_000_000, 40_000)] {
             let began = Instant::now();
-            let problem =
-                receive(dripping(bytes, every_ms), &mut slot(), &mut Memory::default()).await.unwrap_err();
+            let problem = receive(trickling_body(bytes, every_ms), &mut slot(), &mut Memory::default())
+                .await
+                .unwrap_err();
             assert_eq!(problem.code, Code::BadRequest);
             assert!(began.elapsed() <= Duration::from_millis(UPLOAD_PACE_MS + 1), "{:?}", began.elapsed());
         }
@@ -152,10 +153,12 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn endless_upload_hits_deadline_or_size_limit() {
         let began = Instant::now();
-        let problem = receive(dripping(2_000, 1_000), &mut slot(), &mut Memory::default()).await.unwrap_err();
+        let problem =
+            receive(trickling_body(2_000, 1_000), &mut slot(), &mut Memory::default()).await.unwrap_err();
         assert_eq!(problem.code, Code::BadRequest);
         assert!(began.elapsed() <= Duration::from_millis(UPLOAD_MS_MAX + 1), "{:?}", began.elapsed());
-        let problem = receive(dripping(1_000_000, 1), &mut slot(), &mut Memory::default()).await.unwrap_err();
+        let problem =
+            receive(trickling_body(1_000_000, 1), &mut slot(), &mut Memory::default()).await.unwrap_err();
         assert_eq!(problem.code, Code::TooLarge);
     }
 

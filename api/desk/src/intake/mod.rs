@@ -93,27 +93,27 @@ pub async fn receive(
 ) -> Result<AttachmentInfo, Problem> {
     let mut slot = intake.upload_slots.take(account)?;
     ports.attachments.admit()?;
-    let mut waiting = ports.scratch.begin().await?;
-    let size = arrival::receive(body, &mut slot, waiting.as_mut()).await?;
+    let mut file = ports.scratch.begin().await?;
+    let size = arrival::receive(body, &mut slot, file.as_mut()).await?;
     let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), intake.processing.acquire());
     let _turn = turn.await.ok().and_then(Result::ok).ok_or_else(|| Problem::new(Code::Overloaded))?;
     let media_type = announced.media_type;
-    let found = sniff(&waiting.read(0, SNIFFED_BYTES).await?);
+    let found = sniff(&file.read(0, SNIFFED_BYTES).await?);
     // Check limits first: the virus scanner also decodes images and documents, and must not get oversized ones.
     let unpacked = if found == Some(MediaType::Jpeg) { 0 } else { UNPACKED_BYTES };
     let measured =
-        check_whole_file(intake, waiting.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
+        check_whole_file(intake, file.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
     let memory = measured.await?.map_err(|fault| fault.problem())?.max(unpacked);
     // Scan before checking the type, so that malware is logged whatever type it claims.
-    let finding = scan(ports.scanner.as_ref(), waiting.as_ref()).await?;
+    let finding = scan(ports.scanner.as_ref(), file.as_ref()).await?;
     let scan = clean_scan(finding, ports.queries.now())?;
     if found != Some(media_type) {
         return Err(wrong_type());
     }
     let cleaned =
-        check_whole_file(intake, waiting.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
+        check_whole_file(intake, file.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
     let (media_type, bytes) = cleaned.await?.map_err(|fault| fault.problem())?;
-    drop(waiting);
+    drop(file);
     Ok(ports.attachments.store(bytes, media_type, scan).await?)
 }
 
@@ -121,13 +121,13 @@ pub async fn receive(
 /// check are reserved.
 async fn check_whole_file<T: Send + 'static>(
     intake: &Intake,
-    waiting: &dyn ScratchFile,
+    file: &dyn ScratchFile,
     size: u64,
     memory: u64,
     work: impl FnOnce(Bytes) -> T + Send + 'static,
 ) -> Result<T, Problem> {
     let permit = intake.decoders.reserve(size.saturating_add(memory)).await?;
-    let bytes = whole(waiting, size).await?;
+    let bytes = read_whole(file, size).await?;
     permit.run(move || work(bytes)).await
 }
 
@@ -156,7 +156,7 @@ fn scan_of(finding: Finding, at: LogTime) -> AttachmentScan {
     AttachmentScan { at, engine, clean: finding.found.is_none() }
 }
 
-async fn whole(content: &dyn ScratchFile, size: u64) -> Result<Bytes, Problem> {
+async fn read_whole(content: &dyn ScratchFile, size: u64) -> Result<Bytes, Problem> {
     let capacity = usize::try_from(size).map_err(|_| too_large())?;
     let mut bytes = bytes::BytesMut::with_capacity(capacity);
     while bytes.len() < capacity {

@@ -61,7 +61,7 @@ fn unreadable(error: &ImageError) -> PhotoFault {
 /// Checks the dimensions in the header against the limits, and returns the bytes that [`rewrite`] needs. An unreadable
 /// header passes here and fails later.
 pub(super) fn measure(media_type: MediaType, bytes: &[u8]) -> Result<u64, PhotoFault> {
-    match opened(format_of(media_type)?, bytes) {
+    match open_decoder(format_of(media_type)?, bytes) {
         Ok(decoder) => {
             let by_pixels = pixels_of(&decoder).saturating_mul(MEMORY_BYTES_PER_PIXEL);
             Ok(by_pixels.max(decoder.total_bytes().saturating_mul(3)))
@@ -88,7 +88,7 @@ const fn format_of(media_type: MediaType) -> Result<ImageFormat, PhotoFault> {
 /// Decodes an image, applies its EXIF orientation and re-encodes it. `WebP` becomes JPEG.
 pub(super) fn rewrite(media_type: MediaType, bytes: &[u8]) -> Result<(MediaType, Bytes), PhotoFault> {
     let format = format_of(media_type)?;
-    let pixels = decode(opened(format, bytes)?)?;
+    let pixels = decode(open_decoder(format, bytes)?)?;
     if format == ImageFormat::Png {
         let mut written = BoundedBuffer::default();
         pixels.write_with_encoder(PngEncoder::new(&mut written)).map_err(|error| unreadable(&error))?;
@@ -124,7 +124,7 @@ fn encode_jpeg(pixels: DynamicImage) -> io::Result<Vec<u8>> {
 }
 
 /// Opens a decoder and checks the header against the limits.
-fn opened(format: ImageFormat, bytes: &[u8]) -> Result<impl ImageDecoder, PhotoFault> {
+fn open_decoder(format: ImageFormat, bytes: &[u8]) -> Result<impl ImageDecoder, PhotoFault> {
     let mut reader = ImageReader::with_format(Cursor::new(bytes), format);
     let mut limits = Limits::no_limits();
     limits.max_image_width = Some(SIDE_PIXELS_MAX);

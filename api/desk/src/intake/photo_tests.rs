@@ -19,7 +19,7 @@ fn exif() -> Vec<u8> {
 }
 
 /// Left half red, right half blue.
-fn flag(width: u32, height: u32) -> RgbImage {
+fn red_blue_image(width: u32, height: u32) -> RgbImage {
     RgbImage::from_fn(
         width,
         height,
@@ -27,7 +27,7 @@ fn flag(width: u32, height: u32) -> RgbImage {
     )
 }
 
-fn jpeg_of_a_telephone(pixels: &RgbImage) -> Vec<u8> {
+fn jpeg_with_exif(pixels: &RgbImage) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut encoder = JpegEncoder::new_with_quality(&mut bytes, 90);
     encoder.set_exif_metadata(exif()).unwrap();
@@ -47,14 +47,14 @@ fn png_of(pixels: &RgbImage) -> Vec<u8> {
 
 #[test]
 fn rewrite_applies_orientation_and_strips_exif() {
-    let came = jpeg_of_a_telephone(&flag(64, 32));
-    assert!(contains(&came, b"Exif"));
-    let (media_type, kept) = rewrite(MediaType::Jpeg, &came).unwrap();
+    let input = jpeg_with_exif(&red_blue_image(64, 32));
+    assert!(contains(&input, b"Exif"));
+    let (media_type, output) = rewrite(MediaType::Jpeg, &input).unwrap();
     assert_eq!(media_type, MediaType::Jpeg);
-    assert!(!contains(&kept, b"Exif") && !contains(&kept, b"II*"), "metadata is gone");
-    let kept = image::load_from_memory_with_format(&kept, ImageFormat::Jpeg).unwrap().into_rgb8();
-    assert_eq!(kept.dimensions(), (32, 64), "turned");
-    let (above, below) = (kept.get_pixel(16, 8), kept.get_pixel(16, 56));
+    assert!(!contains(&output, b"Exif") && !contains(&output, b"II*"), "metadata is gone");
+    let output = image::load_from_memory_with_format(&output, ImageFormat::Jpeg).unwrap().into_rgb8();
+    assert_eq!(output.dimensions(), (32, 64), "turned");
+    let (above, below) = (output.get_pixel(16, 8), output.get_pixel(16, 56));
     assert!(above[0] > 200 && below[2] > 200, "what was left is above: {above:?} {below:?}");
 }
 
@@ -64,12 +64,15 @@ fn colour_and_grey_photos_of_odd_sizes_keep_their_pixels() {
         let shade = |x: u32, y: u32| u8::try_from((x + y) / 4).unwrap();
         let colour = DynamicImage::from(RgbImage::from_fn(width, height, |x, y| Rgb([shade(x, y), 200, 40])));
         for pixels in [colour.grayscale(), colour] {
-            let mut came = Vec::new();
-            pixels.write_with_encoder(JpegEncoder::new_with_quality(&mut came, 100)).unwrap();
-            let kept = image::load_from_memory(&rewrite(MediaType::Jpeg, &came).unwrap().1).unwrap();
-            assert_eq!((kept.width(), kept.height(), kept.color()), (width, height, pixels.color()));
-            let errors =
-                kept.as_bytes().iter().zip(pixels.as_bytes()).map(|(kept, came)| kept.abs_diff(*came));
+            let mut input = Vec::new();
+            pixels.write_with_encoder(JpegEncoder::new_with_quality(&mut input, 100)).unwrap();
+            let output = image::load_from_memory(&rewrite(MediaType::Jpeg, &input).unwrap().1).unwrap();
+            assert_eq!((output.width(), output.height(), output.color()), (width, height, pixels.color()));
+            let errors = output
+                .as_bytes()
+                .iter()
+                .zip(pixels.as_bytes())
+                .map(|(output, input)| output.abs_diff(*input));
             assert!(errors.max().unwrap() <= 8, "{width} x {height}, {:?}", pixels.color());
         }
     }
@@ -77,33 +80,33 @@ fn colour_and_grey_photos_of_odd_sizes_keep_their_pixels() {
 
 #[test]
 fn png_stays_png_and_webp_becomes_jpeg() {
-    let pixels = flag(40, 30);
-    let (media_type, kept) = rewrite(MediaType::Png, &png_of(&pixels)).unwrap();
+    let pixels = red_blue_image(40, 30);
+    let (media_type, output) = rewrite(MediaType::Png, &png_of(&pixels)).unwrap();
     assert_eq!(media_type, MediaType::Png);
-    let kept = image::load_from_memory_with_format(&kept, ImageFormat::Png).unwrap().into_rgb8();
-    assert_eq!(kept, pixels, "no pixel changes");
+    let output = image::load_from_memory_with_format(&output, ImageFormat::Png).unwrap().into_rgb8();
+    assert_eq!(output, pixels, "no pixel changes");
     let mut webp = Vec::new();
     let encoder = image::codecs::webp::WebPEncoder::new_lossless(&mut webp);
     encoder.write_image(pixels.as_raw(), 40, 30, image::ExtendedColorType::Rgb8).unwrap();
-    let (media_type, kept) = rewrite(MediaType::Webp, &webp).unwrap();
+    let (media_type, output) = rewrite(MediaType::Webp, &webp).unwrap();
     assert_eq!(media_type, MediaType::Jpeg);
-    assert!(kept.starts_with(&[0xff, 0xd8, 0xff]));
+    assert!(output.starts_with(&[0xff, 0xd8, 0xff]));
 }
 
 #[test]
 fn rewrite_drops_data_appended_to_an_image() {
-    let mut came = jpeg_of_a_telephone(&flag(16, 16));
-    came.extend_from_slice(b"PK\x03\x04 <script>alert(1)</script>");
-    let (_, kept) = rewrite(MediaType::Jpeg, &came).unwrap();
-    assert!(!contains(&kept, b"script") && !contains(&kept, b"PK\x03\x04"));
+    let mut input = jpeg_with_exif(&red_blue_image(16, 16));
+    input.extend_from_slice(b"PK\x03\x04 <script>alert(1)</script>");
+    let (_, output) = rewrite(MediaType::Jpeg, &input).unwrap();
+    assert!(!contains(&output, b"script") && !contains(&output, b"PK\x03\x04"));
     // Data appended to the input does not change the output.
-    let (_, alone) = rewrite(MediaType::Jpeg, &jpeg_of_a_telephone(&flag(16, 16))).unwrap();
-    assert_eq!(kept, alone);
+    let (_, alone) = rewrite(MediaType::Jpeg, &jpeg_with_exif(&red_blue_image(16, 16))).unwrap();
+    assert_eq!(output, alone);
 }
 
 /// A small PNG whose header claims these dimensions.
-fn claim(width: u32, height: u32) -> Vec<u8> {
-    let mut bytes = png_of(&flag(2, 2));
+fn png_claiming(width: u32, height: u32) -> Vec<u8> {
+    let mut bytes = png_of(&red_blue_image(2, 2));
     let mut header = b"IHDR".to_vec();
     header.extend_from_slice(&width.to_be_bytes());
     header.extend_from_slice(&height.to_be_bytes());
@@ -118,14 +121,14 @@ fn claim(width: u32, height: u32) -> Vec<u8> {
 #[test]
 fn oversized_dimensions_in_the_header_are_refused() {
     for (width, height) in [(20_000, 10_000), (40_000, 1), (6_400, 6_400), (u32::MAX >> 1, u32::MAX >> 1)] {
-        assert_eq!(rewrite(MediaType::Png, &claim(width, height)).unwrap_err(), PhotoFault::Pixels);
+        assert_eq!(rewrite(MediaType::Png, &png_claiming(width, height)).unwrap_err(), PhotoFault::Pixels);
     }
 }
 
 #[test]
 fn broken_images_are_refused() {
-    let whole = jpeg_of_a_telephone(&flag(64, 64));
-    for bytes in [&b"\xff\xd8\xff"[..], b"", whole.get(..40).unwrap(), &claim(4_000, 4_000)] {
+    let whole = jpeg_with_exif(&red_blue_image(64, 64));
+    for bytes in [&b"\xff\xd8\xff"[..], b"", whole.get(..40).unwrap(), &png_claiming(4_000, 4_000)] {
         let kind = if bytes.starts_with(b"\x89") { MediaType::Png } else { MediaType::Jpeg };
         assert_eq!(rewrite(kind, bytes).unwrap_err(), PhotoFault::Unreadable);
     }

@@ -56,7 +56,7 @@ impl Rescan {
 
     async fn run(&self, ports: &Ports) {
         // The guard marks the pass as ended even after a panic.
-        let mut end = End { rescan: self, ports, failure: Some("the rescan was aborted".to_owned()) };
+        let mut end = PassGuard { rescan: self, ports, failure: Some("the rescan was aborted".to_owned()) };
         end.failure = self.pass(ports).await.err();
         match &end.failure {
             None => tracing::info!("attachment rescan finished"),
@@ -110,13 +110,13 @@ impl Rescan {
 }
 
 /// Records the outcome of a pass on drop.
-struct End<'a> {
+struct PassGuard<'a> {
     rescan: &'a Rescan,
     ports: &'a Ports,
     failure: Option<String>,
 }
 
-impl Drop for End<'_> {
+impl Drop for PassGuard<'_> {
     fn drop(&mut self) {
         let mut status = self.rescan.status();
         let state = if self.failure.is_some() { "failed" } else { "done" };

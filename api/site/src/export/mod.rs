@@ -3,8 +3,8 @@
 //! All three formats hold the same cells in the same order and identify their subject and source. Text is never
 //! interpreted as a formula.
 
-mod comma;
-mod document;
+mod csv_file;
+mod pdf;
 pub mod region;
 mod workbook;
 
@@ -124,9 +124,9 @@ impl Sheet {
     /// Encodes the table in a format.
     pub fn bytes(&self, shape: Shape) -> Result<Vec<u8>, ExportError> {
         match shape {
-            Shape::Csv => comma::bytes(self),
+            Shape::Csv => csv_file::bytes(self),
             Shape::Xlsx => workbook::bytes(self),
-            Shape::Pdf => document::bytes(std::slice::from_ref(self)),
+            Shape::Pdf => pdf::bytes(std::slice::from_ref(self)),
         }
     }
 

@@ -62,7 +62,7 @@ fn zero_weight(field: &[u8]) -> bool {
 }
 
 /// Whether `If-None-Match` matches `tag`. Supports weak comparison, lists and `*` (RFC 9110).
-pub(super) fn names_tag(header: &[u8], tag: &[u8]) -> bool {
+pub(super) fn matches_tag(header: &[u8], tag: &[u8]) -> bool {
     header.split(|byte| *byte == b',').any(|part| {
         let part = part.trim_ascii();
         part == b"*" || part.strip_prefix(b"W/").unwrap_or(part) == tag
@@ -92,10 +92,10 @@ mod tests {
     fn if_none_match_accepts_weak_tags_and_lists() {
         let tag = b"\"abc-br\"";
         for header in ["\"abc-br\"", "W/\"abc-br\"", "\"x\", \"abc-br\"", "*"] {
-            assert!(names_tag(header.as_bytes(), tag), "{header}");
+            assert!(matches_tag(header.as_bytes(), tag), "{header}");
         }
         for header in ["", "\"abc\"", "abc-br", "\"abc-br"] {
-            assert!(!names_tag(header.as_bytes(), tag), "{header}");
+            assert!(!matches_tag(header.as_bytes(), tag), "{header}");
         }
     }
 }

@@ -27,9 +27,9 @@ const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 
 /// Caches may serve results for 2 s, for 30 s more while revalidating, and for a day if no node responds.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
 /// Estimated memory overhead per page: its path, metadata and allocations.
-const BESIDE_BYTES: usize = 1_024;
+const OVERHEAD_BYTES: usize = 1_024;
 /// Headers omitted from a 304 to keep it small. Caches keep their stored values (RFC 9110, section 15.4.5).
-const OF_THE_BODY: [HeaderName; 4] = [
+const BODY_HEADERS: [HeaderName; 4] = [
     header::CONTENT_TYPE,
     header::CONTENT_ENCODING,
     header::CONTENT_SECURITY_POLICY,
@@ -89,8 +89,8 @@ struct Variant {
     body: ReadyBody,
     etag: HeaderValue,
     /// The HTTP/1.1 heads for 200 and 304, without per-response headers and the final empty line.
-    whole: Bytes,
-    unchanged: Bytes,
+    head_200: Bytes,
+    head_304: Bytes,
 }
 
 /// A page in all its encodings.
@@ -167,12 +167,12 @@ impl Page {
     /// Approximate memory use, in bytes. An encoding that is not made yet counts as a quarter of the page.
     pub fn size(&self) -> usize {
         let size = |variant: &Variant| {
-            variant.body.size().saturating_add(variant.whole.len()).saturating_add(variant.unchanged.len())
+            variant.body.size().saturating_add(variant.head_200.len()).saturating_add(variant.head_304.len())
         };
         let plain = size(&self.identity);
         let packed = [&self.gzip, &self.brotli]
             .map(|packed| packed.get().map_or(plain / 4, |made| made.as_ref().map_or(0, size)));
-        packed.into_iter().fold(plain.saturating_add(BESIDE_BYTES), usize::saturating_add)
+        packed.into_iter().fold(plain.saturating_add(OVERHEAD_BYTES), usize::saturating_add)
     }
 
     /// The same content with the headers of another kind.
@@ -201,29 +201,29 @@ impl Page {
         let fresh = request
             .get_all(header::IF_NONE_MATCH)
             .iter()
-            .any(|tags| encoding::names_tag(tags.as_bytes(), variant.etag.as_bytes()));
+            .any(|tags| encoding::matches_tag(tags.as_bytes(), variant.etag.as_bytes()));
         let mut headers = headers(self.kind, variant.encoding, &variant.etag);
         if fresh {
-            for name in OF_THE_BODY {
+            for name in BODY_HEADERS {
                 headers.remove(name);
             }
-            return with(StatusCode::NOT_MODIFIED, headers, Bytes::new());
+            return response(StatusCode::NOT_MODIFIED, headers, Bytes::new());
         }
         if method == Method::HEAD {
             headers.insert(header::CONTENT_LENGTH, HeaderValue::from(variant.body.bytes().len()));
-            return with(StatusCode::OK, headers, Bytes::new());
+            return response(StatusCode::OK, headers, Bytes::new());
         }
-        with(StatusCode::OK, headers, variant.body.bytes().clone())
+        response(StatusCode::OK, headers, variant.body.bytes().clone())
     }
 
     /// Like [`Self::respond`], for the fast path. Returns the unterminated head and the body, which is empty for a 304.
     pub(crate) fn wire(&self, request: &ReadyRequest<'_>) -> (&Bytes, ReadyBody) {
         let variant = self.variant_in(request.values("accept-encoding"));
         let mut tags = request.values("if-none-match");
-        if tags.any(|tags| encoding::names_tag(tags, variant.etag.as_bytes())) {
-            return (&variant.unchanged, ReadyBody::default());
+        if tags.any(|tags| encoding::matches_tag(tags, variant.etag.as_bytes())) {
+            return (&variant.head_304, ReadyBody::default());
         }
-        (&variant.whole, variant.body.clone())
+        (&variant.head_200, variant.body.clone())
     }
 
     fn variant_for(&self, request: &HeaderMap) -> &Variant {
@@ -237,7 +237,7 @@ impl Page {
     }
 }
 
-fn with(status: StatusCode, headers: HeaderMap, body: Bytes) -> Response<Full<Bytes>> {
+fn response(status: StatusCode, headers: HeaderMap, body: Bytes) -> Response<Full<Bytes>> {
     let mut response = Response::new(Full::new(body));
     *response.status_mut() = status;
     *response.headers_mut() = headers;
@@ -258,12 +258,12 @@ fn variant(kind: Kind, digest: &str, encoding: Encoding, body: ReadyBody) -> Var
 
 fn variant_tagged(kind: Kind, etag: HeaderValue, encoding: Encoding, body: ReadyBody) -> Variant {
     let mut headers = headers(kind, encoding, &etag);
-    let whole = head("200 OK", &headers, Some(body.bytes().len()));
-    for name in OF_THE_BODY {
+    let head_200 = head("200 OK", &headers, Some(body.bytes().len()));
+    for name in BODY_HEADERS {
         headers.remove(name);
     }
-    let unchanged = head("304 Not Modified", &headers, None);
-    Variant { encoding, body, etag, whole, unchanged }
+    let head_304 = head("304 Not Modified", &headers, None);
+    Variant { encoding, body, etag, head_200, head_304 }
 }
 
 /// Lets the pages of this process show photos from a CDN. Call it before the first page is rendered. `origin` is a scheme

@@ -18,7 +18,7 @@ use super::source::Source;
 use super::{BYTES_MAX, Publisher};
 
 /// Maximum concurrent renderings.
-const MAKERS_MAX: usize = 2;
+const RENDERERS_MAX: usize = 2;
 /// Maximum requests waiting for a rendering.
 const WAITING_MAX: usize = 512;
 /// The same limit per address. Rendering takes milliseconds, so this suffices for many clients behind one NAT.
@@ -62,7 +62,7 @@ impl Default for Demand {
         Self {
             pending: Mutex::default(),
             flights: Mutex::default(),
-            renderers: Arc::new(Semaphore::new(MAKERS_MAX)),
+            renderers: Arc::new(Semaphore::new(RENDERERS_MAX)),
             waiting: SlotPool::new(WAITING_MAX, WAITING_PER_ADDRESS_MAX),
         }
     }
@@ -98,26 +98,26 @@ impl Demand {
             Err(problem) => return RenderOutcome::Refused(problem),
         };
         let flight = Flight::join(demand, path);
-        flight.cell.get_or_init(|| make(publisher, path, source)).await.clone()
+        flight.cell.get_or_init(|| render(publisher, path, source)).await.clone()
     }
 
     /// The result for `path` if it was rendered since the last round.
     fn known(&self, path: &str) -> Option<RenderOutcome> {
         let pending = lock(&self.pending);
-        let page = pending.pages.get(path).map(|kept| RenderOutcome::Page(Arc::clone(kept)));
+        let page = pending.pages.get(path).map(|cached| RenderOutcome::Page(Arc::clone(cached)));
         page.or_else(|| pending.missing.contains(path).then_some(RenderOutcome::Missing))
     }
 
     /// Number of pages that requests are waiting for.
     #[cfg(test)]
-    pub(super) fn waited_for(&self) -> usize {
+    pub(super) fn pending_renders(&self) -> usize {
         lock(&self.flights).len()
     }
 
     /// Blocks all rendering until the permit is dropped.
     #[cfg(test)]
     pub(super) fn occupy(&self) -> tokio::sync::OwnedSemaphorePermit {
-        let all = u32::try_from(MAKERS_MAX).unwrap();
+        let all = u32::try_from(RENDERERS_MAX).unwrap();
         Arc::clone(&self.renderers).try_acquire_many_owned(all).unwrap()
     }
 
@@ -130,16 +130,16 @@ impl Demand {
     /// Caches a page or its absence, unless a new round has started since `round`.
     fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
         let mut pending = lock(&self.pending);
-        let Some(kept) = rendered else {
+        let Some(cached) = rendered else {
             if pending.round == round && pending.missing.len() < MISSING_MAX {
                 pending.missing.insert(path.into());
             }
             return;
         };
-        let bytes = pending.bytes.saturating_add(kept.page.size());
+        let bytes = pending.bytes.saturating_add(cached.page.size());
         if pending.round == round && bytes <= BYTES_MAX / 4 {
             pending.bytes = bytes;
-            pending.pages.insert(path.into(), Arc::clone(kept));
+            pending.pages.insert(path.into(), Arc::clone(cached));
         }
     }
 }
@@ -176,7 +176,7 @@ impl Drop for Flight<'_> {
     }
 }
 
-async fn make(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderOutcome {
+async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderOutcome {
     let Ok(permit) = Arc::clone(&publisher.demand.renderers).acquire_owned().await else {
         return RenderOutcome::Refused(Problem::new(Code::Overloaded));
     };
@@ -188,17 +188,17 @@ async fn make(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderO
         let round = lock(&own.demand.pending).round;
         let conditions = own.conditions();
         let view = own.queries.local()?;
-        let rendered = source.make(&*view, conditions)?;
+        let rendered = source.render(&*view, conditions)?;
         let read = own.snapshot.load().round;
-        let kept = rendered.map(|rendered| {
+        let cached = rendered.map(|rendered| {
             rendered.page.compress();
             Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
         });
-        own.demand.keep(&path, kept.as_ref(), round);
-        Ok::<_, ReadError>(kept)
+        own.demand.keep(&path, cached.as_ref(), round);
+        Ok::<_, ReadError>(cached)
     });
     match rendered.await {
-        Ok(Ok(Some(kept))) => RenderOutcome::Page(kept),
+        Ok(Ok(Some(cached))) => RenderOutcome::Page(cached),
         Ok(Ok(None)) => RenderOutcome::Missing,
         Ok(Err(error)) => {
             tracing::warn!(%error, "cannot read the state to render a page");

@@ -60,12 +60,12 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         if !matches!(*request.method(), Method::GET | Method::HEAD) {
-            return Either::Right(onward(self.routes.call(request)));
+            return Either::Right(forward(self.routes.call(request)));
         }
         if self.publisher.queries.withheld() {
             let page = matches!(Source::parse(request.uri().path()), Some(Source::Html(_)));
             if !page {
-                return Either::Right(onward(self.routes.call(request)));
+                return Either::Right(forward(self.routes.call(request)));
             }
             let answer = self.publisher.notice(&UNAVAILABLE, StatusCode::SERVICE_UNAVAILABLE, &request);
             return Either::Left(ready(Ok(answer)));
@@ -75,7 +75,7 @@ where
         }
         let source = Source::parse(request.uri().path());
         let Some(source) = source.filter(|source| !source.bypasses_cache(request.uri().query())) else {
-            return Either::Right(onward(self.routes.call(request)));
+            return Either::Right(forward(self.routes.call(request)));
         };
         let publisher = Arc::clone(&self.publisher);
         let address = client_address(request.extensions());
@@ -84,7 +84,7 @@ where
             let demanded = Demand::get(&publisher, (request.uri().path(), source), address).await;
             // Answer misses here too. The routes would repeat the lookup on the thread that serves cache hits.
             Ok(match demanded {
-                RenderOutcome::Page(kept) => publisher.answer(&kept.page, kept.moment, &request),
+                RenderOutcome::Page(cached) => publisher.answer(&cached.page, cached.moment, &request),
                 RenderOutcome::Missing if for_people => {
                     publisher.notice(&NOT_FOUND, StatusCode::NOT_FOUND, &request)
                 }
@@ -98,7 +98,7 @@ where
     }
 }
 
-fn onward(
+fn forward(
     answer: impl Future<Output = Result<Response<axum::body::Body>, Infallible>> + Send + 'static,
 ) -> BoxFuture<'static, Answer> {
     Box::pin(async move { answer.await.map(|response| response.map(http_body_util::Either::Right)) })
@@ -111,13 +111,13 @@ impl Publisher {
     /// The response from the cache, if the page is cached.
     fn hit<B>(&self, request: &Request<B>) -> Option<Response<FrontBody>> {
         let snapshot = self.snapshot.load();
-        let kept = snapshot.pages.get(request.uri().path())?;
-        if kept.source.bypasses_cache(request.uri().query()) {
+        let cached = snapshot.pages.get(request.uri().path())?;
+        if cached.source.bypasses_cache(request.uri().query()) {
             return None;
         }
-        kept.note_read(snapshot.round);
+        cached.note_read(snapshot.round);
         self.hits.fetch_add(1, Ordering::Relaxed);
-        Some(self.answer(&kept.page, kept.true_at(snapshot.moment), request))
+        Some(self.answer(&cached.page, cached.valid_at(snapshot.moment), request))
     }
 
     fn answer<B>(&self, page: &Page, moment: Moment, request: &Request<B>) -> Response<FrontBody> {
@@ -158,6 +158,6 @@ impl Publisher {
         let snapshot = self.snapshot.load();
         let freshness = self.queries.freshness();
         let age_ms = freshness.age_of(moment.index, moment.confirmed);
-        live::add(headers, &snapshot.node, (moment.index, age_ms), freshness, &self.numbers);
+        live::add(headers, &snapshot.node, (moment.index, age_ms), freshness, &self.request_ids);
     }
 }

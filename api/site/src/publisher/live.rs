@@ -21,13 +21,13 @@ pub(super) const REQUEST: HeaderName = HeaderName::from_static("request-id");
 const COUNTING_DIGITS: usize = 12;
 
 /// Generates request IDs in UUID format: a random per-process prefix followed by a counter.
-pub(super) struct RequestNumbers {
+pub(super) struct RequestIds {
     /// The template whose last digits are replaced by the counter.
     process: [u8; Hyphenated::LENGTH],
     next: AtomicU64,
 }
 
-impl RequestNumbers {
+impl RequestIds {
     pub(super) fn new() -> Self {
         let number = uuid::Builder::from_custom_bytes(Uuid::new_v4().into_bytes()).into_uuid();
         let mut process = [0; Hyphenated::LENGTH];
@@ -58,7 +58,7 @@ pub(super) fn add(
     node: &HeaderValue,
     (index, leader_age_ms): (u64, i64),
     Freshness { draining, demo, .. }: Freshness,
-    numbers: &RequestNumbers,
+    request_ids: &RequestIds,
 ) {
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     headers.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
@@ -71,7 +71,7 @@ pub(super) fn add(
     if demo {
         headers.insert("rakit-demo", HeaderValue::from_static(api_contract::demo::NOTICE));
     }
-    if let Some(id) = numbers.next() {
+    if let Some(id) = request_ids.next() {
         headers.insert(REQUEST, id);
     }
 }
@@ -82,13 +82,13 @@ mod tests {
 
     #[test]
     fn request_ids_count_up_under_a_random_prefix() {
-        let (numbers, others) = (RequestNumbers::new(), RequestNumbers::new());
-        let number = |numbers: &RequestNumbers| {
+        let (request_ids, others) = (RequestIds::new(), RequestIds::new());
+        let number = |request_ids: &RequestIds| {
             let mut buffer = [0; Hyphenated::LENGTH];
-            Uuid::try_parse_ascii(numbers.next_text(&mut buffer)).unwrap()
+            Uuid::try_parse_ascii(request_ids.next_text(&mut buffer)).unwrap()
         };
-        numbers.next.store(0x09af, Ordering::Relaxed);
-        let (one, two) = (number(&numbers), number(&numbers));
+        request_ids.next.store(0x09af, Ordering::Relaxed);
+        let (one, two) = (number(&request_ids), number(&request_ids));
         assert!(one.to_string().ends_with("-0000000009af") && two.to_string().ends_with("-0000000009b0"));
         assert_eq!(one.get_version_num(), 8);
         assert_ne!(number(&others).as_u64_pair().0, one.as_u64_pair().0);

@@ -30,7 +30,7 @@ use api_reads::ports::{ConfirmationTime, Queries, ReadError};
 use arc_swap::ArcSwap;
 use demand::Demand;
 use feeds::Feeds;
-use live::RequestNumbers;
+use live::RequestIds;
 use round::RoundState;
 use snapshot::Snapshot;
 use tally::ids::ContestId;
@@ -64,8 +64,8 @@ pub struct Publisher {
     queries: Arc<dyn Queries>,
     snapshot: ArcSwap<Snapshot>,
     demand: Demand,
-    numbers: RequestNumbers,
-    memory: std::sync::Mutex<RoundState>,
+    request_ids: RequestIds,
+    state: std::sync::Mutex<RoundState>,
     feeds: Feeds,
     /// Incremented whenever master data may have changed.
     master_data: watch::Sender<u64>,
@@ -82,8 +82,8 @@ impl Publisher {
             queries,
             snapshot: ArcSwap::from_pointee(Snapshot::empty(node)),
             demand: Demand::default(),
-            numbers: RequestNumbers::new(),
-            memory: std::sync::Mutex::default(),
+            request_ids: RequestIds::new(),
+            state: std::sync::Mutex::default(),
             feeds: Feeds::default(),
             master_data: watch::channel(0).0,
             ready: AtomicBool::new(false),
@@ -194,8 +194,8 @@ impl Publisher {
     /// Like [`Self::round`], but stops rendering once `more` returns false.
     fn round_while(&self, more: &mut dyn FnMut() -> bool) -> Result<(), ReadError> {
         // Ignore poisoning: the dirty marks of a round that panicked still need processing.
-        let mut memory = self.memory.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        let result = round::run(self, &mut memory, more);
+        let mut state = self.state.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let result = round::run(self, &mut state, more);
         if result.is_ok() {
             self.ready.store(true, Ordering::Release);
         } else if result == Err(ReadError::Quarantined) {

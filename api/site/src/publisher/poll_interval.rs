@@ -11,7 +11,7 @@ use tally::units;
 /// Pairs of a load threshold (responses per second per core) and its poll interval.
 const STEPS: [(u64, u32); 3] = [(0, NEXT_POLL_MS), (8_000, NEXT_POLL_MS * 2), (30_000, NEXT_POLL_MS * 4)];
 /// Consecutive rounds of lower load before the interval falls one step.
-const CALM_ROUNDS: u32 = 60;
+const QUIET_ROUNDS: u32 = 60;
 
 /// The current load step.
 #[derive(Debug, Default)]
@@ -36,7 +36,7 @@ impl PollInterval {
             return;
         }
         self.quiet_checks = self.quiet_checks.saturating_add(1);
-        if self.quiet_checks >= CALM_ROUNDS {
+        if self.quiet_checks >= QUIET_ROUNDS {
             self.step = self.step.saturating_sub(1);
             self.quiet_checks = 0;
         }
@@ -54,24 +54,24 @@ mod tests {
 
     #[test]
     fn poll_interval_rises_at_once_and_falls_gradually() {
-        let mut pace = PollInterval::default();
+        let mut poll_interval = PollInterval::default();
         let second = Duration::from_secs(1);
-        assert_eq!(pace.next_poll_ms(), 15_000);
+        assert_eq!(poll_interval.next_poll_ms(), 15_000);
         let mut answered = 20_000;
-        pace.adjust(answered, second, 2);
-        assert_eq!(pace.next_poll_ms(), 30_000);
+        poll_interval.adjust(answered, second, 2);
+        assert_eq!(poll_interval.next_poll_ms(), 30_000);
         answered += 70_000;
-        pace.adjust(answered, second, 2);
-        assert_eq!(pace.next_poll_ms(), 60_000);
-        for _ in 1..CALM_ROUNDS {
-            pace.adjust(answered, second, 2);
+        poll_interval.adjust(answered, second, 2);
+        assert_eq!(poll_interval.next_poll_ms(), 60_000);
+        for _ in 1..QUIET_ROUNDS {
+            poll_interval.adjust(answered, second, 2);
         }
-        assert_eq!(pace.next_poll_ms(), 60_000, "not yet");
-        pace.adjust(answered, second, 2);
-        assert_eq!(pace.next_poll_ms(), 30_000, "one step at a time");
-        for _ in 0..CALM_ROUNDS {
-            pace.adjust(answered, second, 2);
+        assert_eq!(poll_interval.next_poll_ms(), 60_000, "not yet");
+        poll_interval.adjust(answered, second, 2);
+        assert_eq!(poll_interval.next_poll_ms(), 30_000, "one step at a time");
+        for _ in 0..QUIET_ROUNDS {
+            poll_interval.adjust(answered, second, 2);
         }
-        assert_eq!(pace.next_poll_ms(), 15_000);
+        assert_eq!(poll_interval.next_poll_ms(), 15_000);
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct RoundState {
     before: Marks,
     /// Marks not processed yet, including those of failed rounds.
     pending: Marks,
-    pace: PollInterval,
+    poll_interval: PollInterval,
     load_checked_at: Option<Instant>,
     cores: Option<usize>,
     top: Top,
@@ -55,8 +55,8 @@ impl RoundState {
         let cores = *self
             .cores
             .get_or_insert_with(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
-        self.pace.adjust(publisher.hits(), since, u64::try_from(cores).unwrap_or(1));
-        publisher.next_poll_ms.store(self.pace.next_poll_ms(), Ordering::Relaxed);
+        self.poll_interval.adjust(publisher.hits(), since, u64::try_from(cores).unwrap_or(1));
+        publisher.next_poll_ms.store(self.poll_interval.next_poll_ms(), Ordering::Relaxed);
     }
 }
 
@@ -98,27 +98,27 @@ impl Marks {
 /// Runs a round, rendering while `more` returns true. On failure its marks carry over to the next round.
 pub(super) fn run(
     publisher: &Publisher,
-    memory: &mut RoundState,
+    state: &mut RoundState,
     more: &mut dyn FnMut() -> bool,
 ) -> Result<(), ReadError> {
-    memory.adjust_to_load(publisher);
+    state.adjust_to_load(publisher);
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
     // A mark can precede the view that contains its change, so notify in two consecutive rounds.
-    if dirty == DirtyPages::All || memory.before.all {
+    if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
-    memory.pending.add(dirty, view.catalog());
+    state.pending.add(dirty, view.catalog());
     let current = publisher.snapshot.load_full();
-    if current.round == 0 || memory.pending.all || memory.before.all {
-        memory.top = top(&*view)?;
+    if current.round == 0 || state.pending.all || state.before.all {
+        state.top = top(&*view)?;
     }
     let round = Round {
         view: &*view,
-        marks: &memory.pending,
-        before: &memory.before,
-        top: &memory.top,
+        marks: &state.pending,
+        before: &state.before,
+        top: &state.top,
         conditions: publisher.conditions(),
         number: current.round.saturating_add(1),
     };
@@ -133,10 +133,10 @@ pub(super) fn run(
     }));
     publisher.feeds.renew(&*view, |contest, region| {
         let subject = Subject::Region(contest, region);
-        let everything = memory.pending.all || memory.before.all;
-        everything || memory.pending.cover(subject) || memory.before.cover(subject)
+        let everything = state.pending.all || state.before.all;
+        everything || state.pending.cover(subject) || state.before.cover(subject)
     })?;
-    memory.before = std::mem::take(&mut memory.pending);
+    state.before = std::mem::take(&mut state.pending);
     Ok(())
 }
 
@@ -166,7 +166,7 @@ enum Urgency {
     /// It is a top page and is not cached.
     Missing,
     /// Only its poll interval or staleness notice is outdated.
-    Aged,
+    ConditionsChanged,
 }
 
 /// A page that needs rendering.
@@ -200,14 +200,14 @@ impl Round<'_> {
         more: &mut dyn FnMut() -> bool,
     ) -> Result<(Arc<Pages>, usize), ReadError> {
         let (mut due, mut cold) = (self.missing(current, &demanded), Vec::new());
-        for (path, kept) in current.pages.iter().chain(&demanded) {
-            let Some(urgency) = self.urgency(kept)? else { continue };
-            let (path, source, read) = (path.clone(), kept.source, kept.last_read());
+        for (path, cached) in current.pages.iter().chain(&demanded) {
+            let Some(urgency) = self.urgency(cached)? else { continue };
+            let (path, source, read) = (path.clone(), cached.source, cached.last_read());
             if !self.is_warm(read) && !self.top.contains_key(&path) {
                 cold.push(path);
             } else {
-                let first = source.is_first();
-                due.push(RenderJob { path, source, urgency, first, read, index: kept.moment.index });
+                let first = source.is_most_popular();
+                due.push(RenderJob { path, source, urgency, first, read, index: cached.moment.index });
             }
         }
         if due.is_empty() && cold.is_empty() && demanded.is_empty() {
@@ -225,11 +225,11 @@ impl Round<'_> {
             // Always render at least one page, so that a slow machine makes progress.
             time = time && (place == 0 || more());
             if time {
-                self.make(&mut pages, due)?;
-            } else if let Some(kept) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
+                self.render(&mut pages, due)?;
+            } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
                 // No round has checked a page rendered on demand, so it is known to be valid only for its own view.
-                let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, kept));
-                kept.fall_behind(if checked { current.moment } else { kept.moment });
+                let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
+                cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
         }
         let bytes = shrink(&mut pages, |path| self.top.contains_key(path), BYTES_MAX);
@@ -248,39 +248,39 @@ impl Round<'_> {
         let (urgency, read, index) = (Urgency::Missing, self.number, 0);
         missing
             .map(|(path, source)| {
-                let first = source.is_first();
+                let first = source.is_most_popular();
                 RenderJob { path: path.clone(), source: *source, urgency, first, read, index }
             })
             .collect()
     }
 
-    fn urgency(&self, kept: &CachedPage) -> Result<Option<Urgency>, ReadError> {
-        if kept.is_behind() || self.changed(kept)? {
+    fn urgency(&self, cached: &CachedPage) -> Result<Option<Urgency>, ReadError> {
+        if cached.is_behind() || self.changed(cached)? {
             return Ok(Some(Urgency::Changed));
         }
-        let aged = kept.conditions != kept.source.relevant_conditions(self.conditions);
-        Ok(aged.then_some(Urgency::Aged))
+        let aged = cached.conditions != cached.source.relevant_conditions(self.conditions);
+        Ok(aged.then_some(Urgency::ConditionsChanged))
     }
 
-    fn changed(&self, kept: &CachedPage) -> Result<bool, ReadError> {
+    fn changed(&self, cached: &CachedPage) -> Result<bool, ReadError> {
         // After `All`, names may have changed too, and versions do not track names.
         if self.marks.all || self.before.all {
-            return Ok(kept.moment.index != self.view.index());
+            return Ok(cached.moment.index != self.view.index());
         }
-        let marked = self.marks.cover(kept.subject) || self.before.cover(kept.subject);
-        Ok(marked && source::version(self.view, kept.subject)? != kept.version)
+        let marked = self.marks.cover(cached.subject) || self.before.cover(cached.subject);
+        Ok(marked && source::version(self.view, cached.subject)? != cached.version)
     }
 
-    fn make(&self, pages: &mut Pages, due: RenderJob) -> Result<(), ReadError> {
+    fn render(&self, pages: &mut Pages, due: RenderJob) -> Result<(), ReadError> {
         let RenderJob { path, source, read, .. } = due;
-        match source.make(self.view, self.conditions)? {
+        match source.render(self.view, self.conditions)? {
             Some(output) => {
                 // A page without readers is compressed only if one comes.
                 if self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed()) {
                     output.page.compress();
                 }
-                let kept = CachedPage::new(source, output, self.conditions, Moment::of(self.view), read);
-                pages.insert(path, Arc::new(kept))
+                let cached = CachedPage::new(source, output, self.conditions, Moment::of(self.view), read);
+                pages.insert(path, Arc::new(cached))
             }
             None => pages.remove(&path),
         };

@@ -80,7 +80,7 @@ impl CachedPage {
     }
 
     /// The newest view for which the page is valid, given the view of its snapshot.
-    pub(super) fn true_at(&self, snapshot_view: Moment) -> Moment {
+    pub(super) fn valid_at(&self, snapshot_view: Moment) -> Moment {
         self.behind.get().copied().unwrap_or(snapshot_view)
     }
 }
@@ -115,19 +115,19 @@ impl Snapshot {
 /// Evicts the least recently read pages until the rest fit in `bytes_max`; pages for which `stays` is true go last.
 /// Returns the remaining size in bytes.
 pub(super) fn shrink(pages: &mut Pages, stays: impl Fn(&str) -> bool, bytes_max: usize) -> usize {
-    let mut bytes = pages.values().fold(0_usize, |sum, kept| sum.saturating_add(kept.page.size()));
+    let mut bytes = pages.values().fold(0_usize, |sum, cached| sum.saturating_add(cached.page.size()));
     if bytes <= bytes_max {
         return bytes;
     }
     let mut oldest: Vec<(bool, u64, Box<str>)> =
-        pages.iter().map(|(path, kept)| (stays(path), kept.last_read(), path.clone())).collect();
+        pages.iter().map(|(path, cached)| (stays(path), cached.last_read(), path.clone())).collect();
     oldest.sort_unstable();
     for (_, _, path) in oldest {
         if bytes <= bytes_max {
             break;
         }
-        if let Some(kept) = pages.remove(&path) {
-            bytes = bytes.saturating_sub(kept.page.size());
+        if let Some(cached) = pages.remove(&path) {
+            bytes = bytes.saturating_sub(cached.page.size());
         }
     }
     bytes

@@ -68,7 +68,7 @@ impl Source {
     }
 
     /// Whether this is one of the most popular pages: the home page or a national total.
-    pub(super) fn is_first(self) -> bool {
+    pub(super) fn is_most_popular(self) -> bool {
         match self {
             Self::Html(Target::Home) => true,
             Self::Html(Target::Region(_, region)) | Self::Json(_, region) => region == RegionCode::NATION,
@@ -108,7 +108,7 @@ impl Source {
     }
 
     /// Renders the resource. `None` if it does not exist.
-    pub(super) fn make(
+    pub(super) fn render(
         self,
         view: &dyn StateView,
         conditions: Conditions,
@@ -246,7 +246,7 @@ mod tests {
         assert_eq!(versions(), [page + 1, village]);
         let view = country.local().unwrap();
         let target = Source::Html(Target::Form(station, contest));
-        let made = target.make(&*view, Conditions::quiet(0)).unwrap().unwrap();
+        let made = target.render(&*view, Conditions::quiet(0)).unwrap().unwrap();
         let text = String::from_utf8(made.page.body().to_vec()).unwrap();
         assert!(text.contains("Laporan 1: Lainnya") && !text.contains("<b>foto"), "{text}");
     }

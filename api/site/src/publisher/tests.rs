@@ -21,7 +21,7 @@ use super::{Front, Publisher};
 mod refusals;
 mod rounds;
 
-struct Stage {
+struct Fixture {
     country: Arc<Country>,
     publisher: Arc<Publisher>,
     front: Front<Router>,
@@ -43,53 +43,53 @@ impl FrontResponse {
     }
 }
 
-fn stage() -> Stage {
+fn fixture() -> Fixture {
     let country = Country::new();
     country.report_some();
     let publisher = Publisher::new(country.clone());
     let routes = Router::new().fallback(async || "routes");
     let front = Front::new(Arc::clone(&publisher), routes);
-    Stage { country, publisher, front }
+    Fixture { country, publisher, front }
 }
 
-fn rendered() -> Stage {
-    let stage = stage();
-    assert!(!stage.publisher.ready());
-    stage.publisher.round().unwrap();
-    assert!(stage.publisher.ready());
-    stage
+fn rendered() -> Fixture {
+    let fixture = fixture();
+    assert!(!fixture.publisher.ready());
+    fixture.publisher.round().unwrap();
+    assert!(fixture.publisher.ready());
+    fixture
 }
 
-async fn seen(response: Response<super::FrontBody>) -> FrontResponse {
+async fn collect_response(response: Response<super::FrontBody>) -> FrontResponse {
     let (parts, body) = response.into_parts();
     let body = body.collect().await.unwrap().to_bytes();
     FrontResponse { status: parts.status, headers: parts.headers, body }
 }
 
-impl Stage {
-    async fn ask(&self, method: &str, path: &str, headers: &[(&str, &str)]) -> FrontResponse {
+impl Fixture {
+    async fn send(&self, method: &str, path: &str, headers: &[(&str, &str)]) -> FrontResponse {
         let mut request = Request::builder().method(method).uri(path);
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
         let request = request.body(Body::empty()).unwrap();
-        seen(self.front.clone().oneshot(request).await.unwrap()).await
+        collect_response(self.front.clone().oneshot(request).await.unwrap()).await
     }
 
     async fn get(&self, path: &str) -> FrontResponse {
-        self.ask("GET", path, &[]).await
+        self.send("GET", path, &[]).await
     }
 }
 
 #[tokio::test]
 async fn prerendered_top_pages_are_served_without_a_view() {
-    let stage = rendered();
-    let views = stage.country.views();
+    let fixture = rendered();
+    let views = fixture.country.views();
     for path in ["/", "/ppwp/0", "/ppwp/94", "/api/v1/results/ppwp/0", "/api/v1/results/ppwp/11"] {
-        let page = stage.get(path).await;
+        let page = fixture.get(path).await;
         assert_eq!(page.status, StatusCode::OK, "{path}");
         assert_eq!(page.header("rakit-node"), "2");
-        assert_eq!(page.header("rakit-index"), stage.country.freshness().index.to_string());
+        assert_eq!(page.header("rakit-index"), fixture.country.freshness().index.to_string());
         assert_eq!(page.header("rakit-leader-age-ms"), "3");
         assert_eq!(page.header("request-id").len(), 36);
         assert_eq!(
@@ -98,22 +98,22 @@ async fn prerendered_top_pages_are_served_without_a_view() {
         );
         assert_eq!(page.header("x-content-type-options"), "nosniff");
     }
-    assert_eq!(stage.country.views(), views, "a hit reads nothing");
-    assert_eq!(stage.publisher.hits(), 5);
-    let policy = stage.get("/").await.header("content-security-policy").to_owned();
+    assert_eq!(fixture.country.views(), views, "a hit reads nothing");
+    assert_eq!(fixture.publisher.hits(), 5);
+    let policy = fixture.get("/").await.header("content-security-policy").to_owned();
     assert!(policy.starts_with("default-src 'none'; style-src 'self';"), "{policy}");
     assert!(policy.contains("frame-ancestors 'none'") && !policy.contains("unsafe"), "{policy}");
 }
 
 #[tokio::test]
 async fn cached_results_equal_the_route_bytes() {
-    let stage = rendered();
-    let view = stage.country.local().unwrap();
+    let fixture = rendered();
+    let view = fixture.country.local().unwrap();
     let contest = view.contest(&ppwp()).unwrap().unwrap();
     for code in ["0", "11", "1101", "110101", "1101011001"] {
         let region = RegionCode::parse(code).unwrap();
         let results = api_reads::results::read(&*view, &contest, region).unwrap().unwrap();
-        let page = stage.get(&format!("/api/v1/results/ppwp/{code}?theme=x")).await;
+        let page = fixture.get(&format!("/api/v1/results/ppwp/{code}?theme=x")).await;
         assert_eq!(page.body, serde_json::to_vec(&results).unwrap(), "{code}");
         assert_eq!(page.header("content-type"), "application/json");
         assert_eq!(page.header("access-control-allow-origin"), "*");
@@ -123,10 +123,10 @@ async fn cached_results_equal_the_route_bytes() {
 
 #[tokio::test]
 async fn encodings_have_equal_content_and_distinct_etags() {
-    let stage = rendered();
-    let plain = stage.get("/").await;
-    let gzip = stage.ask("GET", "/", &[("accept-encoding", "gzip")]).await;
-    let brotli = stage.ask("GET", "/", &[("accept-encoding", "gzip, deflate, br")]).await;
+    let fixture = rendered();
+    let plain = fixture.get("/").await;
+    let gzip = fixture.send("GET", "/", &[("accept-encoding", "gzip")]).await;
+    let brotli = fixture.send("GET", "/", &[("accept-encoding", "gzip, deflate, br")]).await;
     assert_eq!((gzip.header("content-encoding"), brotli.header("content-encoding")), ("gzip", "br"));
     assert_eq!(plain.header("vary"), "Accept-Encoding");
     let mut unpacked = Vec::new();
@@ -145,19 +145,19 @@ async fn encodings_have_equal_content_and_distinct_etags() {
 
 #[tokio::test]
 async fn matching_etag_and_head_requests_get_no_body() {
-    let stage = rendered();
-    let page = stage.get("/ppwp/11").await;
-    let again = stage.ask("GET", "/ppwp/11", &[("if-none-match", page.header("etag"))]).await;
+    let fixture = rendered();
+    let page = fixture.get("/ppwp/11").await;
+    let again = fixture.send("GET", "/ppwp/11", &[("if-none-match", page.header("etag"))]).await;
     assert_eq!((again.status, again.body.len()), (StatusCode::NOT_MODIFIED, 0));
     assert_eq!(again.header("etag"), page.header("etag"));
-    let head = stage.ask("HEAD", "/ppwp/11", &[]).await;
+    let head = fixture.send("HEAD", "/ppwp/11", &[]).await;
     assert_eq!((head.status, head.body.len()), (StatusCode::OK, 0));
     assert_eq!(head.header("content-length"), page.body.len().to_string());
 }
 
 #[tokio::test]
 async fn uncacheable_requests_are_forwarded_to_the_routes() {
-    let stage = rendered();
+    let fixture = rendered();
     let paths = [
         "/api/v1/contests",
         "/status",
@@ -167,52 +167,52 @@ async fn uncacheable_requests_are_forwarded_to_the_routes() {
         "/api/v1/results/ppwp/x",
     ];
     for path in paths {
-        assert_eq!(stage.get(path).await.text(), "routes", "{path}");
+        assert_eq!(fixture.get(path).await.text(), "routes", "{path}");
     }
-    assert_eq!(stage.ask("POST", "/", &[]).await.text(), "routes");
+    assert_eq!(fixture.send("POST", "/", &[]).await.text(), "routes");
 }
 
 #[tokio::test]
 async fn missing_page_returns_404_and_is_not_cached() {
-    let stage = rendered();
-    let kept = stage.publisher.kept().0;
+    let fixture = rendered();
+    let cached = fixture.publisher.kept().0;
     for path in ["/ppwp/98", "/tps/9999999999999", "/pdpr/0"] {
-        let page = stage.get(path).await;
+        let page = fixture.get(path).await;
         assert_eq!(page.status, StatusCode::NOT_FOUND, "{path}");
         assert!(page.text().contains("Halaman tidak ditemukan"), "{path}");
     }
-    stage.publisher.round().unwrap();
-    assert_eq!(stage.publisher.kept().0, kept);
+    fixture.publisher.round().unwrap();
+    assert_eq!(fixture.publisher.kept().0, cached);
 }
 
 #[tokio::test]
 async fn concurrent_misses_share_one_cached_rendering() {
-    let stage = rendered();
-    let views = stage.country.views();
-    let asked: Vec<_> = (0..50).map(|_| stage.get("/tps/1101011001001")).collect();
+    let fixture = rendered();
+    let views = fixture.country.views();
+    let asked: Vec<_> = (0..50).map(|_| fixture.get("/tps/1101011001001")).collect();
     let pages = futures_util::future::join_all(asked).await;
     assert!(pages.iter().all(|page| page.body == pages[0].body && page.status == StatusCode::OK));
-    assert_eq!(stage.country.views(), views + 1);
-    stage.publisher.round().unwrap();
-    let views = stage.country.views();
-    assert_eq!(stage.get("/tps/1101011001001").await.body, pages[0].body);
-    assert_eq!(stage.country.views(), views);
+    assert_eq!(fixture.country.views(), views + 1);
+    fixture.publisher.round().unwrap();
+    let views = fixture.country.views();
+    assert_eq!(fixture.get("/tps/1101011001001").await.body, pages[0].body);
+    assert_eq!(fixture.country.views(), views);
 }
 
 #[tokio::test]
 async fn cancelled_requests_leak_no_pending_rendering() {
-    let stage = rendered();
-    let busy = stage.publisher.demand.occupy();
+    let fixture = rendered();
+    let busy = fixture.publisher.demand.occupy();
     for code in station_codes() {
         let path = format!("/tps/{code}");
-        let mut asking = std::pin::pin!(stage.get(&path));
+        let mut asking = std::pin::pin!(fixture.get(&path));
         // Start the request and cancel it.
         assert!(futures_util::poll!(asking.as_mut()).is_pending());
     }
-    assert_eq!(stage.publisher.demand.waited_for(), 0);
+    assert_eq!(fixture.publisher.demand.pending_renders(), 0);
     drop(busy);
-    assert_eq!(stage.get("/tps/1101011001001").await.status, StatusCode::OK);
-    assert_eq!(stage.publisher.demand.waited_for(), 0);
+    assert_eq!(fixture.get("/tps/1101011001001").await.status, StatusCode::OK);
+    assert_eq!(fixture.publisher.demand.pending_renders(), 0);
 }
 
 fn sums(page: &Value) -> (Value, Vec<u64>) {
@@ -226,149 +226,150 @@ fn sums(page: &Value) -> (Value, Vec<u64>) {
 
 #[tokio::test]
 async fn round_refreshes_changed_pages_with_consistent_sums() {
-    let stage = rendered();
+    let fixture = rendered();
     let paths =
         ["0", "11", "1101", "110101", "1101011001"].map(|code| format!("/api/v1/results/ppwp/{code}"));
     for path in &paths {
-        stage.get(path).await;
+        fixture.get(path).await;
     }
     let form_page = "/tps/1101011001002/ppwp";
-    assert!(stage.get(form_page).await.text().contains("Belum masuk"));
-    stage.publisher.round().unwrap();
-    let other = stage.get("/api/v1/results/ppwp/12").await.body;
-    let before = stage.get(&paths[0]).await;
-    stage.country.report(station("1101011001002"), form([90, 30, 20]));
-    assert_eq!(stage.get(&paths[0]).await.body, before.body, "shown until the round");
-    stage.publisher.round().unwrap();
+    assert!(fixture.get(form_page).await.text().contains("Belum masuk"));
+    fixture.publisher.round().unwrap();
+    let other = fixture.get("/api/v1/results/ppwp/12").await.body;
+    let before = fixture.get(&paths[0]).await;
+    fixture.country.report(station("1101011001002"), form([90, 30, 20]));
+    assert_eq!(fixture.get(&paths[0]).await.body, before.body, "shown until the round");
+    fixture.publisher.round().unwrap();
     for path in &paths {
-        let page: Value = serde_json::from_slice(&stage.get(path).await.body).unwrap();
+        let page: Value = serde_json::from_slice(&fixture.get(path).await.body).unwrap();
         let (votes, below) = sums(&page);
         let own: Vec<u64> =
             votes.as_object().unwrap().values().map(|votes| votes.as_u64().unwrap()).collect();
         assert_eq!(own, below, "{path}");
-        assert_eq!(page["as_of"]["index"], stage.country.freshness().index, "{path}");
+        assert_eq!(page["as_of"]["index"], fixture.country.freshness().index, "{path}");
     }
-    assert!(stage.get(form_page).await.text().contains("Formulir dikirim"));
-    assert!(stage.get("/").await.text().contains("25 dari 72 TPS masuk"));
-    assert_eq!(stage.get("/api/v1/results/ppwp/12").await.body, other, "nothing changed there");
-    let index = stage.country.freshness().index.to_string();
-    assert_eq!(stage.get("/api/v1/results/ppwp/12").await.header("rakit-index"), index);
+    assert!(fixture.get(form_page).await.text().contains("Formulir dikirim"));
+    assert!(fixture.get("/").await.text().contains("25 dari 72 TPS masuk"));
+    assert_eq!(fixture.get("/api/v1/results/ppwp/12").await.body, other, "nothing changed there");
+    let index = fixture.country.freshness().index.to_string();
+    assert_eq!(fixture.get("/api/v1/results/ppwp/12").await.header("rakit-index"), index);
 }
 
 #[tokio::test]
 async fn index_header_matches_body_after_a_mid_round_change() {
-    let stage = rendered();
+    let fixture = rendered();
     let path = "/api/v1/results/ppwp/0";
-    let before = stage.get(path).await;
-    stage.country.report_between(station("1101011001002"), form([90, 30, 20]));
-    stage.publisher.round().unwrap();
-    let (page, newest) = (stage.get(path).await, stage.country.freshness().index.to_string());
+    let before = fixture.get(path).await;
+    fixture.country.report_between(station("1101011001002"), form([90, 30, 20]));
+    fixture.publisher.round().unwrap();
+    let (page, newest) = (fixture.get(path).await, fixture.country.freshness().index.to_string());
     let shown = page.body != before.body;
     assert_eq!(page.header("rakit-index") == newest, shown, "an index that is named is shown");
-    stage.publisher.round().unwrap();
-    let page = stage.get(path).await;
+    fixture.publisher.round().unwrap();
+    let page = fixture.get(path).await;
     assert_eq!(page.header("rakit-index"), newest);
     assert!(page.body != before.body);
 }
 
 #[tokio::test]
 async fn outdated_page_reports_the_leader_age_of_its_view() {
-    let stage = rendered();
-    let age = async |path: &str| stage.get(path).await.header("rakit-leader-age-ms").parse::<i64>().unwrap();
-    stage.country.leader_age_ms.store(700, Ordering::Relaxed);
-    stage.publisher.round().unwrap();
-    stage.country.leader_age_ms.store(3, Ordering::Relaxed);
+    let fixture = rendered();
+    let age =
+        async |path: &str| fixture.get(path).await.header("rakit-leader-age-ms").parse::<i64>().unwrap();
+    fixture.country.leader_age_ms.store(700, Ordering::Relaxed);
+    fixture.publisher.round().unwrap();
+    fixture.country.leader_age_ms.store(3, Ordering::Relaxed);
     assert_eq!(age("/ppwp/0").await, 3, "nothing newer is there");
-    stage.country.report(station("1101011001002"), form([90, 30, 20]));
+    fixture.country.report(station("1101011001002"), form([90, 30, 20]));
     assert!(age("/ppwp/0").await >= 700);
-    stage.publisher.round().unwrap();
+    fixture.publisher.round().unwrap();
     assert_eq!(age("/ppwp/0").await, 3);
 }
 
 #[tokio::test]
 async fn change_marked_before_it_is_visible_is_rendered() {
-    let stage = rendered();
+    let fixture = rendered();
     let code = station("1101011001002");
-    stage.publisher.round().unwrap();
+    fixture.publisher.round().unwrap();
     // The mark is taken in a round that cannot see the change yet.
-    stage.country.mark_early(code);
-    stage.publisher.round().unwrap();
-    stage.country.report_unmarked(code, form([90, 30, 20]));
-    stage.publisher.round().unwrap();
-    assert!(stage.get("/").await.text().contains("25 dari 72 TPS masuk"));
+    fixture.country.mark_early(code);
+    fixture.publisher.round().unwrap();
+    fixture.country.report_unmarked(code, form([90, 30, 20]));
+    fixture.publisher.round().unwrap();
+    assert!(fixture.get("/").await.text().contains("25 dari 72 TPS masuk"));
 }
 
 #[tokio::test]
 async fn stale_warning_follows_leader_contact() {
-    let stage = rendered();
-    let fresh = stage.get("/").await.body;
-    stage.country.leader_age_ms.store(-1, Ordering::Relaxed);
-    stage.publisher.round().unwrap();
-    let late = stage.get("/").await;
+    let fixture = rendered();
+    let fresh = fixture.get("/").await.body;
+    fixture.country.leader_age_ms.store(-1, Ordering::Relaxed);
+    fixture.publisher.round().unwrap();
+    let late = fixture.get("/").await;
     assert!(late.text().contains("Data tertunda"));
     assert_eq!(late.header("rakit-leader-age-ms"), "-1");
-    stage.country.leader_age_ms.store(9, Ordering::Relaxed);
-    stage.publisher.round().unwrap();
-    assert_eq!(stage.get("/").await.body, fresh);
+    fixture.country.leader_age_ms.store(9, Ordering::Relaxed);
+    fixture.publisher.round().unwrap();
+    assert_eq!(fixture.get("/").await.body, fresh);
 }
 
 #[tokio::test]
 async fn publisher_task_becomes_ready_and_stops_on_signal() {
-    let stage = stage();
+    let fixture = fixture();
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
-    let running = tokio::spawn(Arc::clone(&stage.publisher).run(async {
+    let running = tokio::spawn(Arc::clone(&fixture.publisher).run(async {
         stopped.await.unwrap();
     }));
     let ready = async {
-        while !stage.publisher.ready() {
+        while !fixture.publisher.ready() {
             tokio::task::yield_now().await;
         }
     };
     tokio::time::timeout(std::time::Duration::from_mins(1), ready).await.unwrap();
     stop.send(()).unwrap();
     running.await.unwrap();
-    assert!(stage.publisher.kept().0 > 20);
+    assert!(fixture.publisher.kept().0 > 20);
 }
 
 #[tokio::test]
 async fn quarantined_node_serves_no_cached_pages() {
-    let stage = rendered();
-    assert_eq!(stage.get("/").await.status, StatusCode::OK);
-    stage.country.withheld.store(true, Ordering::Relaxed);
-    assert_eq!(stage.get("/").await.status, StatusCode::SERVICE_UNAVAILABLE);
-    let figures = stage.get("/api/v1/results/ppwp/0").await;
+    let fixture = rendered();
+    assert_eq!(fixture.get("/").await.status, StatusCode::OK);
+    fixture.country.withheld.store(true, Ordering::Relaxed);
+    assert_eq!(fixture.get("/").await.status, StatusCode::SERVICE_UNAVAILABLE);
+    let figures = fixture.get("/api/v1/results/ppwp/0").await;
     assert_eq!(figures.text(), "routes", "the routes refuse in words for programs");
-    stage.country.withheld.store(false, Ordering::Relaxed);
-    assert_eq!(stage.get("/").await.status, StatusCode::OK);
+    fixture.country.withheld.store(false, Ordering::Relaxed);
+    assert_eq!(fixture.get("/").await.status, StatusCode::OK);
 }
 
 #[tokio::test]
 async fn quarantine_closes_event_streams() {
-    let stage = rendered();
-    let begun = stage.publisher.follow(ppwp(), RegionCode::NATION).await.unwrap();
+    let fixture = rendered();
+    let begun = fixture.publisher.follow(ppwp(), RegionCode::NATION).await.unwrap();
     let (_, _, mut news) = begun.unwrap();
     news.mark_unchanged();
-    stage.country.withheld.store(true, Ordering::Relaxed);
-    assert_eq!(stage.publisher.round(), Err(ReadError::Quarantined));
+    fixture.country.withheld.store(true, Ordering::Relaxed);
+    assert_eq!(fixture.publisher.round(), Err(ReadError::Quarantined));
     assert!(news.changed().await.is_err(), "the feed has ended");
 }
 
 #[tokio::test]
 async fn fast_path_response_equals_the_front_response() {
-    let stage = rendered();
-    let tag = stage.get("/ppwp/0").await.header("etag").to_owned();
+    let fixture = rendered();
+    let tag = fixture.get("/ppwp/0").await.header("etag").to_owned();
     let (gzip, known): (&[(&str, &str)], _) =
         (&[("accept-encoding", "gzip")], [("if-none-match", tag.as_str())]);
     for (path, headers) in
         [("/ppwp/0", &[][..]), ("/", gzip), ("/api/v1/results/ppwp/31?x=1", gzip), ("/ppwp/0", &known)]
     {
-        let front = stage.ask("GET", path, headers).await;
+        let front = fixture.send("GET", path, headers).await;
         let given: Vec<httparse::Header<'_>> =
             headers.iter().map(|(name, value)| httparse::Header { name, value: value.as_bytes() }).collect();
         let (path, query) = path.split_once('?').map_or((path, None), |(path, query)| (path, Some(query)));
         let mut head = Vec::new();
         let asked = ReadyRequest { head: false, path, query, headers: &given };
-        let body = stage.publisher.answer(&asked, &mut head).unwrap().bytes().clone();
+        let body = fixture.publisher.answer(&asked, &mut head).unwrap().bytes().clone();
         let text = String::from_utf8(head).unwrap();
         assert!(text.starts_with(&format!("HTTP/1.1 {} ", front.status.as_u16())), "{text}");
         assert_eq!(body, front.body);
@@ -379,21 +380,21 @@ async fn fast_path_response_equals_the_front_response() {
         assert!(text.ends_with("\r\n\r\n") && text.contains("\r\ndate: "), "{text}");
     }
     let asked = ReadyRequest { head: false, path: "/ppwp/0x", query: None, headers: &[] };
-    assert!(stage.publisher.answer(&asked, &mut Vec::new()).is_none());
+    assert!(fixture.publisher.answer(&asked, &mut Vec::new()).is_none());
 }
 
 #[tokio::test]
 async fn draining_header_is_set_on_both_response_paths() {
-    let stage = rendered();
+    let fixture = rendered();
     let on_the_wire = || {
         let mut head = Vec::new();
         let asked = ReadyRequest { head: false, path: "/ppwp/0", query: None, headers: &[] };
-        stage.publisher.answer(&asked, &mut head).unwrap();
+        fixture.publisher.answer(&asked, &mut head).unwrap();
         String::from_utf8(head).unwrap().contains("\r\nrakit-draining: true\r\n")
     };
     for draining in [false, true] {
-        stage.country.draining.store(draining, Ordering::Relaxed);
-        let front = stage.get("/ppwp/0").await;
+        fixture.country.draining.store(draining, Ordering::Relaxed);
+        let front = fixture.get("/ppwp/0").await;
         assert_eq!((front.headers.contains_key("rakit-draining"), on_the_wire()), (draining, draining));
     }
 }

@@ -33,24 +33,24 @@ impl Ready for Publisher {
         }
         let snapshot = self.snapshot.load();
         let (page, moment) = match snapshot.pages.get(request.path) {
-            Some(kept) if kept.source.bypasses_cache(request.query) => return None,
-            Some(kept) => {
-                kept.note_read(snapshot.round);
+            Some(cached) if cached.source.bypasses_cache(request.query) => return None,
+            Some(cached) => {
+                cached.note_read(snapshot.round);
                 self.hits.fetch_add(1, Ordering::Relaxed);
-                (&kept.page, kept.true_at(snapshot.moment))
+                (&cached.page, cached.valid_at(snapshot.moment))
             }
             None => (web::public_file(request.path)?.page(request.query), snapshot.moment),
         };
         let (ready, body) = page.wire(request);
         head.extend_from_slice(ready);
-        self.add_differing(&snapshot, moment, head);
+        self.add_live_headers(&snapshot, moment, head);
         Some(body)
     }
 }
 
 impl Publisher {
     /// Appends the per-response headers and the final empty line.
-    fn add_differing(&self, snapshot: &Snapshot, moment: Moment, head: &mut Vec<u8>) {
+    fn add_live_headers(&self, snapshot: &Snapshot, moment: Moment, head: &mut Vec<u8>) {
         let mut add = |name: &[u8], value: &[u8]| {
             head.extend_from_slice(name);
             head.extend_from_slice(value);
@@ -73,7 +73,7 @@ impl Publisher {
         if freshness.demo {
             add(b"rakit-demo: ", api_contract::demo::NOTICE.as_bytes());
         }
-        add(b"request-id: ", self.numbers.next_text(&mut [0; Hyphenated::LENGTH]));
+        add(b"request-id: ", self.request_ids.next_text(&mut [0; Hyphenated::LENGTH]));
         with_date(freshness.at, || self.queries.now().0, |date| add(b"date: ", date));
         head.extend_from_slice(b"\r\n");
     }

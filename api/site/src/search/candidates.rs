@@ -11,7 +11,7 @@ use tally::contest::{Contest, ContestOption};
 use tally::election::Catalog;
 use tally::region::RegionCode;
 
-use super::words::{WORDS_MAX, words};
+use super::query::{WORDS_MAX, words};
 use api_contract::labels::party_name;
 
 /// A shorter query matches too many names to be of use.

@@ -10,14 +10,14 @@
 /// Maximum fuzzy matches per lookup.
 const SIMILAR_MAX: usize = 64;
 /// Maximum prefix matches per lookup.
-const BEGUN_MAX: usize = 64;
+const PREFIX_MATCHES_MAX: usize = 64;
 /// Minimum word lengths for tolerating two typos and one typo.
 const TWO_ERRORS_FROM: usize = 8;
 const ONE_ERROR_FROM: usize = 4;
 
 /// A fuzzy match.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) struct Similar {
+pub(super) struct FuzzyMatch {
     /// The word's index in the dictionary.
     pub(super) word: u32,
     /// The edit distance.
@@ -52,7 +52,7 @@ impl Lexicon {
         lexicon.starts.push(number(lexicon.places.len()));
         lexicon.places.shrink_to_fit();
         for (position, word) in lexicon.words.iter().enumerate() {
-            lexicon.deletes.extend(shortened(word).map(|hash| (hash, number(position))));
+            lexicon.deletes.extend(deletion_hashes(word).map(|hash| (hash, number(position))));
         }
         lexicon.deletes.sort_unstable();
         lexicon.deletes.dedup();
@@ -73,10 +73,10 @@ impl Lexicon {
     }
 
     /// Fuzzy matches for a word, closest first.
-    pub(super) fn similar(&self, word: &str) -> Vec<Similar> {
+    pub(super) fn similar(&self, word: &str) -> Vec<FuzzyMatch> {
         let errors_max = errors_max(word);
         let mut matches: Vec<u32> = Vec::new();
-        for hash in shortened(word) {
+        for hash in deletion_hashes(word) {
             let first = self.deletes.partition_point(|(kept, _)| *kept < hash);
             let same = self.deletes.iter().skip(first).take_while(|(kept, _)| *kept == hash);
             matches.extend(same.map(|(_, word)| *word));
@@ -85,19 +85,19 @@ impl Lexicon {
         matches.dedup();
         let measured = matches.into_iter().filter_map(|candidate| {
             let errors = u8::try_from(strsim::osa_distance(self.word(candidate), word)).ok()?;
-            (errors <= errors_max).then_some(Similar { word: candidate, errors })
+            (errors <= errors_max).then_some(FuzzyMatch { word: candidate, errors })
         });
-        let mut similar: Vec<Similar> = measured.collect();
+        let mut similar: Vec<FuzzyMatch> = measured.collect();
         similar.sort_unstable_by_key(|similar| (similar.errors, similar.word));
         similar.truncate(SIMILAR_MAX);
         similar
     }
 
     /// Longer words that have this prefix.
-    pub(super) fn begun(&self, start: &str) -> impl Iterator<Item = u32> {
+    pub(super) fn with_prefix(&self, start: &str) -> impl Iterator<Item = u32> {
         let first = self.words.partition_point(|word| &**word <= start);
-        let begun = self.words.iter().skip(first).take_while(move |word| word.starts_with(start));
-        begun.take(BEGUN_MAX).enumerate().map(move |(place, _)| number(first.saturating_add(place)))
+        let words = self.words.iter().skip(first).take_while(move |word| word.starts_with(start));
+        words.take(PREFIX_MATCHES_MAX).enumerate().map(move |(place, _)| number(first.saturating_add(place)))
     }
 
     /// Approximate memory use, in bytes.
@@ -122,7 +122,7 @@ const fn errors_max(word: &str) -> u8 {
 }
 
 /// Hashes of a word and, if it is long enough for typos, of each variant with one letter deleted. Words are ASCII.
-fn shortened(word: &str) -> impl Iterator<Item = u32> {
+fn deletion_hashes(word: &str) -> impl Iterator<Item = u32> {
     let letters = if errors_max(word) > 0 { word.len() } else { 0 };
     let whole = std::iter::once(hash_of(word));
     whole.chain((0..letters).map(|left_out| hash(word.as_bytes(), left_out)))
@@ -185,11 +185,12 @@ mod tests {
     #[test]
     fn prefix_lookup_returns_only_longer_words() {
         let lexicon = lexicon();
-        let begun =
-            |start: &str| lexicon.begun(start).map(|word| lexicon.word(word).to_owned()).collect::<Vec<_>>();
-        assert_eq!(begun("suka"), ["sukajadi", "sukamaju", "sukamulya"]);
-        assert_eq!(begun("sukamaju"), [""; 0]);
-        assert_eq!(begun("x"), [""; 0]);
+        let with_prefix = |start: &str| {
+            lexicon.with_prefix(start).map(|word| lexicon.word(word).to_owned()).collect::<Vec<_>>()
+        };
+        assert_eq!(with_prefix("suka"), ["sukajadi", "sukamaju", "sukamulya"]);
+        assert_eq!(with_prefix("sukamaju"), [""; 0]);
+        assert_eq!(with_prefix("x"), [""; 0]);
     }
 
     #[test]

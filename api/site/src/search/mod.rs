@@ -8,8 +8,8 @@
 mod aliases;
 mod candidates;
 mod lexicon;
+mod query;
 mod ranking;
-mod words;
 
 #[cfg(test)]
 mod tests;
@@ -28,14 +28,14 @@ use api_reads::slots::SlotPool;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use candidates::Candidates;
 use lexicon::Lexicon;
+use query::Query;
 use tally::region::{Level, RegionCode, StationCode};
 use tokio::sync::watch;
 use tokio::time::Instant;
-use words::Query;
 
 /// The pause between index rebuilds, as a multiple of the last build's duration and within the bounds below. Master
 /// data arrives in many batches, and a rebuild for each would starve the node's other work.
-const REST_TIMES: u32 = 10;
+const REST_FACTOR: u32 = 10;
 const REST_MIN: Duration = Duration::from_millis(100);
 const REST_MAX: Duration = Duration::from_secs(5);
 /// Maximum villages checked for a station number.
@@ -82,7 +82,7 @@ struct GazetteerBuilder {
 impl GazetteerBuilder {
     fn add(&mut self, code: RegionCode, parent: Option<u32>, name: &str) -> u32 {
         let place = u32::try_from(self.places.len()).unwrap_or(u32::MAX);
-        let words = words::words(name);
+        let words = query::words(name);
         let joined: String = words.concat();
         let letters = u16::try_from(joined.len()).unwrap_or(u16::MAX);
         self.places.push(IndexedRegion { code, parent, letters, name: lexicon::hash_of(&joined) });
@@ -147,7 +147,7 @@ impl Gazetteer {
     ) -> Result<Vec<SearchMatch>, ReadError> {
         let query = Query::read(text);
         if let Some(code) = &query.code {
-            return coded(view, code);
+            return find_by_code(view, code);
         }
         let regions = ranking::regions(self, &query, limit.max(VILLAGES_MAX));
         let numbered = query.with_number_in_name(text).map(|query| ranking::numbered(self, &query, limit));
@@ -175,7 +175,7 @@ impl Gazetteer {
 }
 
 /// The region or station with this code, if any.
-fn coded(view: &dyn StateView, code: &str) -> Result<Vec<SearchMatch>, ReadError> {
+fn find_by_code(view: &dyn StateView, code: &str) -> Result<Vec<SearchMatch>, ReadError> {
     let mut found = Vec::new();
     if let Some(code) = RegionCode::parse(code)
         && view.region(code)?.is_some()
@@ -254,7 +254,7 @@ impl Search {
             if let Some(error) = failure {
                 tracing::warn!(error, "cannot build the search index");
             }
-            let rest = began.elapsed().saturating_mul(REST_TIMES).clamp(REST_MIN, REST_MAX);
+            let rest = began.elapsed().saturating_mul(REST_FACTOR).clamp(REST_MIN, REST_MAX);
             tokio::time::sleep(if whole { rest } else { REST_MAX }).await;
             if whole && changed.changed().await.is_err() {
                 return;

@@ -12,8 +12,8 @@ use std::collections::HashMap;
 
 use tally::region::{Level, RegionCode};
 
-use super::lexicon::{Lexicon, Similar};
-use super::words::{Query, WORDS_MAX};
+use super::lexicon::{FuzzyMatch, Lexicon};
+use super::query::{Query, WORDS_MAX};
 use super::{Gazetteer, IndexedRegion};
 
 /// Score of a word that matches a whole name, alone or joined with its neighbours.
@@ -21,25 +21,25 @@ const WHOLE: u32 = 100;
 /// Score of a word that matches one word of a longer name.
 const PART: u32 = 70;
 /// Score of a prefix match.
-const BEGUN: u32 = 55;
+const PREFIX: u32 = 55;
 /// Penalty per typo.
-const ERROR: u32 = 22;
+const TYPO_PENALTY: u32 = 22;
 /// Score of an unmatched word that names a kind of region, such as "desa".
 const KIND: u32 = 20;
 /// Weight of a match in an ancestor's name, in percent.
-const ABOVE: u32 = 80;
+const ANCESTOR_PERCENT: u32 = 80;
 /// Maximum scores recorded per query, which bounds its cost.
-const NOTES_MAX: usize = 60_000;
+const RECORDS_MAX: usize = 60_000;
 /// Maximum query words joined into one name.
 const JOINED_MAX: usize = 4;
 
 /// The score of each query word against one region's own name.
-type Fit = [u32; WORDS_MAX];
+type WordScores = [u32; WORDS_MAX];
 
 /// The matching regions, best first.
 pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
-    let fits = Fits::of(gazetteer, query);
-    let mut ranked = fits.ranked(gazetteer, query);
+    let scores = Scores::of(gazetteer, query);
+    let mut ranked = scores.ranked(gazetteer, query);
     let order = |(points, place): &(u32, &IndexedRegion)| {
         (u32::MAX.saturating_sub(*points), place.code.level(), place.letters, place.code)
     };
@@ -74,53 +74,53 @@ pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Ve
 
 /// The scores of all candidates.
 #[derive(Default)]
-struct Fits {
-    by_place: HashMap<u32, Fit>,
-    notes: usize,
+struct Scores {
+    by_place: HashMap<u32, WordScores>,
+    records: usize,
 }
 
-impl Fits {
+impl Scores {
     fn of(gazetteer: &Gazetteer, query: &Query) -> Self {
-        let mut fits = Self::default();
+        let mut scores = Self::default();
         let words = &query.words;
         // Whole names first, so that the limit cuts off the weakest matches.
         for length in (1..=JOINED_MAX.min(words.len())).rev() {
             for (first, run) in words.windows(length).enumerate() {
-                fits.alike(&gazetteer.names, &run.concat(), (first, length), WHOLE);
+                scores.record_similar(&gazetteer.names, &run.concat(), (first, length), WHOLE);
                 for alias in gazetteer.aliases.similar(&run.concat()).iter().filter(|alias| alias.errors == 0)
                 {
-                    fits.note(gazetteer.aliases.places(alias.word), (first, length), WHOLE);
+                    scores.record(gazetteer.aliases.places(alias.word), (first, length), WHOLE);
                 }
             }
         }
         for (position, word) in words.iter().enumerate() {
-            fits.alike(&gazetteer.words, word, (position, 1), PART);
+            scores.record_similar(&gazetteer.words, word, (position, 1), PART);
         }
         if let Some(last) = words.last().filter(|word| query.open && word.len() > 1) {
             let position = words.len().saturating_sub(1);
             for lexicon in [&gazetteer.names, &gazetteer.words] {
-                for begun in lexicon.begun(last) {
-                    fits.note(lexicon.places(begun), (position, 1), BEGUN);
+                for word in lexicon.with_prefix(last) {
+                    scores.record(lexicon.places(word), (position, 1), PREFIX);
                 }
             }
         }
-        fits
+        scores
     }
 
-    fn alike(&mut self, lexicon: &Lexicon, word: &str, run: (usize, usize), whole: u32) {
-        for Similar { word, errors } in lexicon.similar(word) {
-            let points = whole.saturating_sub(ERROR.saturating_mul(u32::from(errors)));
-            self.note(lexicon.places(word), run, points);
+    fn record_similar(&mut self, lexicon: &Lexicon, word: &str, run: (usize, usize), whole: u32) {
+        for FuzzyMatch { word, errors } in lexicon.similar(word) {
+            let points = whole.saturating_sub(TYPO_PENALTY.saturating_mul(u32::from(errors)));
+            self.record(lexicon.places(word), run, points);
         }
     }
 
     /// Records `points` for each of `places`, for the `length` query words starting at `first`.
-    fn note(&mut self, places: &[u32], (first, length): (usize, usize), points: u32) {
+    fn record(&mut self, places: &[u32], (first, length): (usize, usize), points: u32) {
         for place in places {
-            if self.notes >= NOTES_MAX {
+            if self.records >= RECORDS_MAX {
                 return;
             }
-            self.notes = self.notes.saturating_add(1);
+            self.records = self.records.saturating_add(1);
             let fit = self.by_place.entry(*place).or_default();
             for word in fit.iter_mut().skip(first).take(length) {
                 *word = (*word).max(points);
@@ -136,13 +136,13 @@ impl Fits {
         ranked.collect()
     }
 
-    fn points(&self, gazetteer: &Gazetteer, query: &Query, place: &IndexedRegion, own: &Fit) -> u32 {
+    fn points(&self, gazetteer: &Gazetteer, query: &Query, place: &IndexedRegion, own: &WordScores) -> u32 {
         let mut best = *own;
         let mut above = place.parent;
         while let Some(number) = above {
             if let Some(fit) = self.by_place.get(&number) {
                 for (best, fit) in best.iter_mut().zip(fit) {
-                    *best = (*best).max(fit.saturating_mul(ABOVE) / 100);
+                    *best = (*best).max(fit.saturating_mul(ANCESTOR_PERCENT) / 100);
                 }
             }
             above = at(gazetteer, number).and_then(|place| place.parent);

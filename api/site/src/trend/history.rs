@@ -71,7 +71,7 @@ pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v 
 }
 
 /// Whether a subject has a series for a region. Series exist from the subject's own region down to regencies.
-pub(crate) fn is_kept(subject: &Contest, region: RegionCode) -> bool {
+pub(crate) fn has_series(subject: &Contest, region: RegionCode) -> bool {
     let whole = subject.region();
     (1..=OPTIONS_MAX).contains(&subject.options.len())
         && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
@@ -83,7 +83,7 @@ pub fn find(
     (id, region): (ContestId, RegionCode),
 ) -> Result<Option<Arc<Contest>>, ReadError> {
     let contest = elections::find(view, &id)?;
-    Ok(contest.filter(|contest| subject(view, contest).id == id && is_kept(contest, region)))
+    Ok(contest.filter(|contest| subject(view, contest).id == id && has_series(contest, region)))
 }
 
 /// The form that counted before an event.
@@ -171,7 +171,7 @@ impl History {
         };
         let (before, after) = (before.map(votes), after.map(votes));
         let subject = subject(view, contest);
-        for region in entry.station.village().ancestry().filter(|region| is_kept(subject, *region)) {
+        for region in entry.station.village().ancestry().filter(|region| has_series(subject, *region)) {
             let key = (subject.id, region);
             if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
                 self.series.entry(key).or_default().change(

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 use self::history::History;
 pub use self::history::find;
-pub(crate) use self::history::{is_kept, subject};
+pub(crate) use self::history::{has_series, subject};
 pub(crate) use self::series::Point;
 use self::series::Series;
 

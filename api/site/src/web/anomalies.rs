@@ -12,8 +12,8 @@ use tally::region::{RegionCode, StationCode};
 use tally::station::TallyState;
 
 use super::frame::{Conditions, Frame};
-use super::trail::{self, Step};
-use super::words;
+use super::labels;
+use super::navigation::{self, Step};
 
 /// Forms on one page.
 const LINES_MAX: usize = 50;
@@ -55,7 +55,7 @@ pub(super) fn render(
         return Ok(None);
     };
     let Some(sums) = api_reads::results::read_sums(view, contest, region)? else { return Ok(None) };
-    let mut above = trail::steps(view, contest, region)?;
+    let mut above = navigation::steps(view, contest, region)?;
     above.pop();
     for step in &mut above {
         step.address = format!("/janggal{}", step.address);
@@ -70,7 +70,7 @@ pub(super) fn render(
         contest_name: contest.name.clone(),
         above,
         name: sums.region.name,
-        results: trail::region_address(contest, region),
+        results: navigation::region_address(contest, region),
         flagged: grouped(sums.progress.flagged),
         held: grouped(sums.progress.held),
         later: after.is_some(),
@@ -88,7 +88,7 @@ fn line(view: &dyn StateView, item: Anomaly, contest: &Contest) -> Line {
         address: format!("/tps/{}/{}", item.station, contest.id),
         name: item.name,
         village: item.village,
-        state: words::state(state),
+        state: labels::state(state),
         class: state.map_or("absent", |state| state.name()),
         flags: item.flags.into_iter().map(|flag| (flag.rule, flag.message)).collect(),
     }

@@ -12,10 +12,10 @@ use tally::contest::Contest;
 use tally::region::RegionCode;
 use tally::station::TallyState;
 
+use super::labels;
 use super::number::{Share, percent};
 use super::options::{List, leaders};
 use super::region::{COLUMNS_MAX, votes_at, votes_sum};
-use super::words;
 use api_contract::labels::labels;
 
 /// Placeholder for a cell with nothing counted.
@@ -129,7 +129,7 @@ fn station_row(line: &ResultStationLine, contest: &Contest, order: &[(usize, &st
         address: format!("/tps/{}/{}", line.code, contest.id),
         cells: cells(totals, order),
         votes: totals.map_or_else(|| NOTHING.to_owned(), |totals| grouped(votes_sum(totals))),
-        status: words::state(state).to_owned(),
+        status: labels::state(state).to_owned(),
         share: None,
         complete: totals.is_some(),
         marks,

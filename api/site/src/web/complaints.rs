@@ -9,7 +9,7 @@ use tally::complaint::{Complaint, ComplaintKind, ComplaintVerdict};
 use tally::contest::Contest;
 use tally::form::{Field, Form};
 
-use super::moment::{self, Zone};
+use super::datetime::{self, Zone};
 use super::paper;
 
 /// Complaints shown; older ones are in the JSON.
@@ -73,14 +73,14 @@ fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> Co
         number,
         kind: kind_words(complaint.kind),
         revision: complaint.revision,
-        time: moment::written(complaint.at, zone),
+        time: datetime::format(complaint.at, zone),
         place,
         text: complaint.text.clone(),
         answer: complaint.answer.as_ref().map(|answer| AnswerLine {
             verdict: verdict_words(answer.verdict),
             text: answer.text.clone(),
             role: api_contract::words::role(answer.role),
-            time: moment::written(answer.at, zone),
+            time: datetime::format(answer.at, zone),
         }),
     }
 }

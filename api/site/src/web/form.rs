@@ -16,10 +16,10 @@ use tally::station::{CountKind, Event, Station, Tally};
 
 use super::amendments::{self, Entry};
 use super::complaints::{self, ComplaintLine};
+use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame, Preview};
-use super::moment::{self, Zone};
-use super::trail::{self, Choice, Step};
-use super::{paper, words};
+use super::navigation::{self, Choice, Step};
+use super::{labels, paper};
 
 /// History entries shown; older ones are in the JSON.
 const HISTORY_MAX: usize = 50;
@@ -123,9 +123,9 @@ pub(super) fn render(
     let events = view.events(&contest.id, code)?;
     let zone = Zone::of(code.village());
     let name = station_name(&station);
-    let above = trail::steps(view, contest, code.village())?;
+    let above = navigation::steps(view, contest, code.village())?;
     let mut choices =
-        trail::choices(view, contest, code.village(), |other| format!("/tps/{code}/{}", other.id));
+        navigation::choices(view, contest, code.village(), |other| format!("/tps/{code}/{}", other.id));
     let village = above.last().map(|step| step.name.as_str()).unwrap_or_default();
     let mut frame = Frame::new(format!("{name}, {village} \u{2013} {}", contest.name), conditions);
     frame.next_poll_ms = conditions.next_poll_ms;
@@ -138,10 +138,10 @@ pub(super) fn render(
         let other = view.tally(&choice.contest, code)?;
         frame.index = frame.index.max(other.as_ref().map_or(0, |tally| tally.index));
         choice.state =
-            Some(withdrawn.map_or_else(|| words::state(other.map(|tally| tally.state)), |(state, _)| state));
+            Some(withdrawn.map_or_else(|| labels::state(other.map(|tally| tally.state)), |(state, _)| state));
     }
     let kept = tally.as_ref().map(|tally| tally.state);
-    let (state, state_meaning) = withdrawn.unwrap_or((words::state(kept), words::state_meaning(kept)));
+    let (state, state_meaning) = withdrawn.unwrap_or((labels::state(kept), labels::state_meaning(kept)));
     frame.preview = Some(preview(tally.as_ref(), contest, state_meaning));
     let complaint_rows = view.complaints(&contest.id, code)?;
     let (complaints, complaints_older) = complaints::lines(&complaint_rows, contest, zone);
@@ -154,10 +154,10 @@ pub(super) fn render(
         above,
         name,
         code: code.to_string(),
-        kind: words::station_kind(station.kind),
+        kind: labels::station_kind(station.kind),
         registered: station.registered.map(|voters| grouped(u64::from(voters))),
         revision: tally.as_ref().map_or(0, |tally| tally.revision),
-        time: tally.as_ref().map(|tally| moment::written(tally.at, zone)),
+        time: tally.as_ref().map(|tally| datetime::format(tally.at, zone)),
         state,
         state_class: kept.map_or("absent", |state| state.name()),
         state_meaning,
@@ -196,7 +196,7 @@ fn flag_lines(tally: Option<&Tally>, contest: &Contest, station: &Station) -> Ve
     let subject = Subject { form: &tally.form, contest, station };
     let line = |flag: &tally::rules::Flag| FlagLine {
         rule: flag.rule.to_string(),
-        severity: words::severity(flag.severity),
+        severity: labels::severity(flag.severity),
         class: flag.severity.name(),
         message: Flag::of(flag, subject).message,
     };
@@ -210,7 +210,7 @@ pub(super) fn paper(form: &Form, contest: &Contest) -> Paper {
     let votes = ballot(&contest.options).into_iter().map(|choice| VotesRow {
         number: choice.number(),
         name: choice.option.name.clone(),
-        count: written(form.votes.get(choice.position).copied()),
+        count: format_count(form.votes.get(choice.position).copied()),
     });
     let [registered, dpt, dptb, dpk, all, disabled] = paper::PEOPLE.map(|(_, _, name)| name);
     let [received, used, returned, unused] = paper::BALLOTS.map(|(_, name)| name);
@@ -236,34 +236,34 @@ pub(super) fn paper(form: &Form, contest: &Contest) -> Paper {
     }
 }
 
-fn written(count: Option<u32>) -> String {
+fn format_count(count: Option<u32>) -> String {
     count.map_or_else(|| UNKNOWN.to_owned(), |count| grouped(u64::from(count)))
 }
 
 fn people(name: &'static str, people: Option<People>) -> PeopleRow {
     PeopleRow {
         name,
-        male: written(people.map(|people| people.male)),
-        female: written(people.map(|people| people.female)),
-        total: written(people.map(|people| people.total)),
+        male: format_count(people.map(|people| people.male)),
+        female: format_count(people.map(|people| people.female)),
+        total: format_count(people.map(|people| people.total)),
         sum: false,
     }
 }
 
 fn count(name: &'static str, count: Option<u32>) -> CountRow {
-    CountRow { name, count: written(count) }
+    CountRow { name, count: format_count(count) }
 }
 
 fn history(events: &[Event], contest: &Contest, zone: Zone) -> Vec<EventLine> {
     let line = |event: &Event| {
         let digest = hex(&event.digest.0);
         EventLine {
-            kind: words::event(event.kind),
+            kind: labels::event(event.kind),
             count_kind: (event.count_kind.is_irregular() || event.count_kind == CountKind::Unmarked)
                 .then(|| api_contract::words::count_kind(event.count_kind)),
             revision: event.revision,
-            state: words::state(Some(event.state)),
-            time: moment::written(event.at, zone),
+            state: labels::state(Some(event.state)),
+            time: datetime::format(event.at, zone),
             role: api_contract::words::role(event.role),
             index: grouped(event.index),
             digest_short: digest.get(..12).unwrap_or_default().to_owned(),
@@ -277,8 +277,8 @@ fn history(events: &[Event], contest: &Contest, zone: Zone) -> Vec<EventLine> {
 
 /// The votes of a form in ballot order: old and new revisions stay readable side by side.
 fn votes_line(form: &Form, contest: &Contest) -> String {
-    let votes = ballot(&contest.options)
-        .into_iter()
-        .map(|choice| format!("{}: {}", choice.number(), written(form.votes.get(choice.position).copied())));
+    let votes = ballot(&contest.options).into_iter().map(|choice| {
+        format!("{}: {}", choice.number(), format_count(form.votes.get(choice.position).copied()))
+    });
     votes.collect::<Vec<_>>().join(", ")
 }

@@ -12,7 +12,7 @@ use tally::region::StationCode;
 use super::complaints::{BoxGroup, groups, kind_words};
 use super::form::{Paper, paper};
 use super::frame::{Conditions, Frame};
-use super::{assets, trail};
+use super::{assets, navigation};
 
 /// The submitted fields, unvalidated.
 #[derive(Clone, Debug, Default)]
@@ -80,7 +80,7 @@ pub fn page(
 ) -> Result<Option<String>, ReadError> {
     let Some(station) = view.station(code)?.filter(|_| contest.held_at(code)) else { return Ok(None) };
     let tally = view.tally(&contest.id, code)?;
-    let steps = trail::steps(view, contest, code.village())?;
+    let steps = navigation::steps(view, contest, code.village())?;
     let above: Vec<&str> = steps.iter().skip(1).map(|step| step.name.as_str()).collect();
     let name = station_name(&station);
     let page = LaporPage {

@@ -12,6 +12,7 @@ mod children;
 mod comparison;
 mod complaints;
 pub mod console;
+mod datetime;
 mod docs;
 mod embedded;
 pub mod entry;
@@ -20,8 +21,9 @@ mod frame;
 mod headline;
 mod hemicycle;
 mod kiosk;
+mod labels;
 pub mod lapor;
-mod moment;
+mod navigation;
 mod notice;
 mod number;
 mod options;
@@ -40,10 +42,8 @@ mod stand_in;
 mod status;
 mod target;
 mod tiles;
-mod trail;
 mod trend;
 mod verify;
-mod words;
 
 #[cfg(test)]
 mod tests;
@@ -116,12 +116,12 @@ pub fn state_words(name: &str) -> &'static str {
     if name == "withdrawn" {
         return "Ditarik";
     }
-    words::state(TallyState::ALL.into_iter().find(|state| state.name() == name))
+    labels::state(TallyState::ALL.into_iter().find(|state| state.name() == name))
 }
 
 /// The Indonesian label for the children of a region at `level`.
 pub(crate) const fn children_words(level: Level) -> &'static str {
-    words::children(level)
+    labels::children(level)
 }
 
 /// The pagination parameter. Its value is the station to continue after.
@@ -129,19 +129,19 @@ pub(crate) const AFTER: &str = "sesudah";
 
 /// The Indonesian label for a level's API name.
 pub fn level_words(name: &str) -> &'static str {
-    Level::ALL.into_iter().find(|level| level.name() == name).map_or("", words::level)
+    Level::ALL.into_iter().find(|level| level.name() == name).map_or("", labels::level)
 }
 
 /// The Indonesian label for an event's API name.
 pub fn event_words(name: &str) -> &'static str {
-    EventKind::ALL.into_iter().find(|kind| kind.name() == name).map_or("", words::event)
+    EventKind::ALL.into_iter().find(|kind| kind.name() == name).map_or("", labels::event)
 }
 
 /// Formats an API timestamp in the time zone of a region or station.
 pub fn when(time: &str, place: &str) -> String {
     let region = StationCode::parse(place).map(StationCode::village).or_else(|| RegionCode::parse(place));
-    let zone = moment::Zone::of(region.unwrap_or(RegionCode::NATION));
-    parse_time(time).map_or_else(|| time.to_owned(), |time| moment::written(time, zone))
+    let zone = datetime::Zone::of(region.unwrap_or(RegionCode::NATION));
+    parse_time(time).map_or_else(|| time.to_owned(), |time| datetime::format(time, zone))
 }
 
 /// The data that a page depends on, used for cache invalidation.

@@ -54,7 +54,7 @@ impl List<'_> {
 }
 
 /// The `count_max` entries with the most votes, in their given order.
-pub(super) fn strongest<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T) -> u64) -> Vec<T> {
+pub(super) fn most_voted<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T) -> u64) -> Vec<T> {
     let mut ranked: Vec<(usize, T)> = entries.into_iter().enumerate().collect();
     ranked.sort_by_key(|(_, entry)| std::cmp::Reverse(votes(entry)));
     ranked.truncate(count_max);

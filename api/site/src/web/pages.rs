@@ -33,7 +33,7 @@ use crate::search::{Outcome, Search};
 use crate::trend::Trends;
 
 /// `Retry-After` for a temporarily unavailable page, in seconds.
-const SOON_S: u32 = 2;
+const RETRY_AFTER_S: u32 = 2;
 
 /// State shared by the page handlers.
 #[derive(Clone)]
@@ -133,11 +133,11 @@ async fn proof_page(
     request: Request,
 ) -> Response {
     let Some(form) = StationCode::parse(&path.0).zip(ContestId::parse(&path.1)) else { return not_found() };
-    on_request(pages, request, move |view, conditions| proof::render(view, form, conditions)).await
+    render_uncached(pages, request, move |view, conditions| proof::render(view, form, conditions)).await
 }
 
 async fn verify_page(State(pages): State<Pages>, request: Request) -> Response {
-    on_request(pages, request, |view, conditions| verify::page(view, conditions).map(Some)).await
+    render_uncached(pages, request, |view, conditions| verify::page(view, conditions).map(Some)).await
 }
 
 async fn receipt_form(State(pages): State<Pages>, request: Request) -> Response {
@@ -166,14 +166,14 @@ async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     });
     match page.await {
         Ok(Ok((false, body))) => answer(&Page::compressed(Kind::Html, body), &request),
-        Ok(Ok((true, body))) => absent(&Page::plain(Kind::Notice, body)),
+        Ok(Ok((true, body))) => with_status_404(&Page::plain(Kind::Notice, body)),
         Ok(Err(error)) => refused(&error.into()),
         Err(problem) => refused(&problem),
     }
 }
 
 /// Renders and compresses a page that the publisher does not cache, on a blocking thread.
-async fn on_request<T: Template>(
+async fn render_uncached<T: Template>(
     pages: Pages,
     request: Request,
     render: impl FnOnce(&dyn StateView, Conditions) -> Result<Option<T>, ReadError> + Send + 'static,
@@ -204,9 +204,9 @@ async fn trend_page(
         let view = pages.queries.local()?;
         let Some(contest) = crate::trend::find(&*view, place)? else { return Ok(Err(not_found())) };
         if !pages.trends.reach(&pages.queries, view.index()).await {
-            let mut early = not_now(&EARLY, StatusCode::SERVICE_UNAVAILABLE, SOON_S);
-            early.headers_mut().insert(header::REFRESH, HeaderValue::from(SOON_S));
-            return Ok(Err(early));
+            let mut response = retry_later(&EARLY, StatusCode::SERVICE_UNAVAILABLE, RETRY_AFTER_S);
+            response.headers_mut().insert(header::REFRESH, HeaderValue::from(RETRY_AFTER_S));
+            return Ok(Err(response));
         }
         let (trends, conditions) = (Arc::clone(&pages.trends), (pages.conditions)());
         let page = pages.walks.run(address, move || {
@@ -236,27 +236,27 @@ async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
     let mut text = parameter(&request, "q").unwrap_or_default();
     let end = (0..=SEARCH_BYTES_MAX.min(text.len())).rev().find(|end| text.is_char_boundary(*end));
     text.truncate(end.unwrap_or(0));
-    match searched(&pages, text, client_address(request.extensions())).await {
+    match search_results(&pages, text, client_address(request.extensions())).await {
         Ok((page, false)) => answer(&page, &request),
         // The page explains the delay and keeps the query.
-        Ok((page, true)) => not_now(&page, StatusCode::SERVICE_UNAVAILABLE, SOON_S),
+        Ok((page, true)) => retry_later(&page, StatusCode::SERVICE_UNAVAILABLE, RETRY_AFTER_S),
         Err(problem) => refused(&problem),
     }
 }
 
 /// Renders the results. The flag is true if the search index is not built yet.
-async fn searched(pages: &Pages, text: String, address: IpAddr) -> Result<(Page, bool), Problem> {
+async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<(Page, bool), Problem> {
     let view = pages.queries.local()?;
-    let asked = !text.trim().is_empty();
-    let outcome = if asked {
+    let has_query = !text.trim().is_empty();
+    let outcome = if has_query {
         pages.search.find(view, (text.clone(), SEARCH_DEFAULT), address).await?
     } else {
         Outcome { view, found: None }
     };
-    let early = asked && outcome.found.is_none();
+    let is_indexing = has_query && outcome.found.is_none();
     let page = search::page(&*outcome.view, text, outcome.found, (pages.conditions)());
     let body = page.render().map_err(|error| ReadError::Store(format!("page not rendered: {error}")))?;
-    Ok((Page::plain(Kind::Html, body.into()), early))
+    Ok((Page::plain(Kind::Html, body.into()), is_indexing))
 }
 
 /// Serves a file in Sirekap's format, on listeners without a publisher.
@@ -286,10 +286,10 @@ fn answer(page: &Page, request: &Request) -> Response {
 /// The 404 page.
 pub fn not_found() -> Response {
     static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::NOT_FOUND.clone()));
-    absent(&PAGE)
+    with_status_404(&PAGE)
 }
 
-fn absent(page: &Page) -> Response {
+fn with_status_404(page: &Page) -> Response {
     let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
     *response.status_mut() = StatusCode::NOT_FOUND;
     response
@@ -321,11 +321,11 @@ pub(crate) fn refusal_status(problem: &Problem) -> StatusCode {
 
 fn refused(problem: &Problem) -> Response {
     static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::UNAVAILABLE.clone()));
-    not_now(&PAGE, refusal_status(problem), problem.retry_after_s.unwrap_or(SOON_S))
+    retry_later(&PAGE, refusal_status(problem), problem.retry_after_s.unwrap_or(RETRY_AFTER_S))
 }
 
 /// A temporary error page, which must not be cached.
-fn not_now(page: &Page, status: StatusCode, retry_after_s: u32) -> Response {
+fn retry_later(page: &Page, status: StatusCode, retry_after_s: u32) -> Response {
     let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
     *response.status_mut() = status;
     response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(retry_after_s));

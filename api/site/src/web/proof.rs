@@ -16,13 +16,13 @@ use tally::station::{Event, EventKind};
 use transparency::reader::{self, Lookup};
 use transparency::totals::Sums;
 
+use super::datetime::{self, Zone};
 use super::form::{self, Paper};
 use super::frame::{Conditions, Frame};
-use super::moment::{self, Zone};
+use super::navigation::{self, Step};
 use super::region::COLUMNS_MAX;
 use super::seal::{self, Seal};
-use super::trail::{self, Step};
-use super::{amendments, words};
+use super::{amendments, labels};
 
 const NO_FORM: &str = "Formulir TPS ini belum diterima, jadi belum ada yang bisa dibuktikan.";
 const UNSEALED: &str = "Perubahan terakhir formulir ini belum disegel. Muat ulang beberapa detik lagi.";
@@ -91,7 +91,7 @@ pub(super) fn render(
     if !elections::held_in(view, contest, code.village()) {
         return Ok(None);
     }
-    let (name, above) = (station_name(&station), trail::steps(view, contest, code.village())?);
+    let (name, above) = (station_name(&station), navigation::steps(view, contest, code.village())?);
     let mut frame = Frame::new(format!("Periksa sendiri: {name} \u{2013} {}", contest.name), conditions);
     frame.notices = amendments::notices(view, contest, code.village())?;
     frame.notices.extend(amendments::withdrawal(&station));
@@ -128,9 +128,9 @@ fn proof(
         digest: hex(&entry.digest.0),
         photos: form::photos(&events),
         line: grouped(receipt.position.saturating_add(1)),
-        event: words::event(entry.kind),
-        state: words::state(Some(entry.state)),
-        time: moment::written(entry.at, zone),
+        event: labels::event(entry.kind),
+        state: labels::state(Some(entry.state)),
+        time: datetime::format(entry.at, zone),
         seal,
         totals: totals(view, contest, &entry, places)?,
         file: receipt.to_string(),
@@ -169,7 +169,7 @@ fn totals(
     let sums = proven.regions.iter().map(|(_, sums)| sums).chain([&proven.station.sums]);
     let step = |((level, name), sums)| TotalsStep { level, name, numbers: numbers(sums, contest) };
     Ok(Ok(TotalsChain {
-        time: moment::written(proven.statement.at, Zone::of(entry.station.village())),
+        time: datetime::format(proven.statement.at, Zone::of(entry.station.village())),
         steps: places.into_iter().zip(sums).map(step).collect(),
         file: proof.to_string(),
     }))

@@ -12,10 +12,10 @@ use tally::ids::{ContestId, hex};
 use tally::region::StationCode;
 use tally::station::{Event, Station};
 
+use super::datetime::{self, Zone};
 use super::form::{self, Paper};
 use super::frame::{Conditions, Frame};
-use super::moment::{self, Zone};
-use super::{amendments, trail, words};
+use super::{amendments, labels, navigation};
 
 /// Most characters of the input that are read and shown. A whole answer by SMS fits.
 const TEXT_CHARACTERS_MAX: usize = sms::MESSAGE_CHARACTERS_MAX;
@@ -100,8 +100,8 @@ fn matching(
         contest_name: contest.name.clone(),
         revision: event.revision,
         newest_revision: newest.revision,
-        time: moment::written(event.at, Zone::of(station.code.village())),
-        state_meaning: withdrawn.unwrap_or_else(|| words::state_meaning(Some(newest.state))),
+        time: datetime::format(event.at, Zone::of(station.code.village())),
+        state_meaning: withdrawn.unwrap_or_else(|| labels::state_meaning(Some(newest.state))),
         partial: event.form.as_ref().is_some_and(Form::partial),
         form: event.form.as_ref().map(|form| form::paper(form, contest)),
     })
@@ -133,7 +133,7 @@ impl ReceiptPage {
         let mut names = vec![station_name(&station)];
         if let Some(contest) = contests.first() {
             names.extend(
-                trail::steps(view, contest, village)?.into_iter().skip(1).rev().map(|step| step.name),
+                navigation::steps(view, contest, village)?.into_iter().skip(1).rev().map(|step| step.name),
             );
         }
         self.station = Some((code.station, names.join(", ")));

@@ -20,14 +20,14 @@ use tally::shares::{Ratio, Shares};
 use super::amendments::{self, Entry};
 use super::children::{self, Child};
 use super::comparison::{self, Comparison};
+use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame};
 use super::headline::{self, Axis, Goal, Headline};
-use super::moment::{self, Zone};
+use super::navigation::{self, Choice, Step};
 use super::number::Share;
 use super::options::{self, List, OptionLine};
 use super::tiles::{self, TileMap};
-use super::trail::{self, Choice, Step};
-use super::{seats, sharing, trend, words};
+use super::{labels, seats, sharing, trend};
 use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
@@ -123,10 +123,10 @@ pub(super) fn render(
     let Some(page) = api_reads::results::read(view, contest, code)? else {
         return Ok(None);
     };
-    let mut above = trail::steps(view, contest, code)?;
-    let choices = trail::choices(view, contest, code, |other| trail::region_address(other, code));
+    let mut above = navigation::steps(view, contest, code)?;
+    let choices = navigation::choices(view, contest, code, |other| navigation::region_address(other, code));
     let parts = view.catalog().election(&contest.id).map(|election| election.constituencies_in(code));
-    let lists = standing(contest, parts);
+    let lists = running_lists(contest, parts);
     let long_ballot = contest.options.len() > COLUMNS_MAX;
     let axis = headline::axis(&lists, &page, goal(view, contest, code)?, long_ballot);
     let (options, progress) = (options::lines(&lists, &page.totals, axis.scale), progress(&page.progress));
@@ -142,7 +142,7 @@ pub(super) fn render(
         (contest.name.clone(), page.region.name.clone())
     };
     let level =
-        partial.then_some("Daerah pemilihan").or_else(|| code.parent().map(|_| words::level(code.level())));
+        partial.then_some("Daerah pemilihan").or_else(|| code.parent().map(|_| labels::level(code.level())));
     let time = page.as_of.at.as_deref().and_then(parse_time).unwrap_or(LogTime(0));
     let mut rendered = RegionPage {
         contest: contest.id,
@@ -155,7 +155,7 @@ pub(super) fn render(
         choices,
         above,
         level,
-        state_time: moment::written(time, Zone::of(code)),
+        state_time: datetime::format(time, Zone::of(code)),
         version: grouped(page.as_of.version),
         index: grouped(page.as_of.index),
         headline: headline::headline(&lists, &page.totals, &progress.percent),
@@ -168,7 +168,7 @@ pub(super) fn render(
         sums: sum_lines(&page, api_reads::shares::read(view, &contest.id, code)?),
         columns: columns(contest),
         long_ballot,
-        children_word: words::children(code.level()),
+        children_word: labels::children(code.level()),
         children_are_stations: code.level() == Level::Village,
         children: children::rows(view, &page, contest, &lists),
         map: tiles::map(&page, if view.maps_leaders() { &lists } else { &[] }).filter(|_| !partial),
@@ -194,7 +194,7 @@ fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Opt
 }
 
 /// A contest's lists. For an election, only those that run in one of the given constituencies.
-fn standing<'c>(contest: &'c Contest, parts: Option<&[Arc<Constituency>]>) -> Vec<List<'c>> {
+fn running_lists<'c>(contest: &'c Contest, parts: Option<&[Arc<Constituency>]>) -> Vec<List<'c>> {
     let mut lists = options::lists(contest);
     if let Some(parts) = parts {
         lists.retain(|list| parts.iter().any(|part| part.has_party(list.head.position)));
@@ -229,7 +229,9 @@ fn constituencies(parts: &[Arc<Constituency>]) -> Vec<(String, String)> {
     let listed = if parts.len() > CONSTITUENCIES_MAX { &[] } else { parts };
     listed
         .iter()
-        .map(|part| (part.contest.name.clone(), trail::region_address(&part.contest, part.contest.region())))
+        .map(|part| {
+            (part.contest.name.clone(), navigation::region_address(&part.contest, part.contest.region()))
+        })
         .collect()
 }
 

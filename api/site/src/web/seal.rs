@@ -7,7 +7,7 @@ use tlog::note::Note;
 use transparency::checkpoint::Statement;
 use transparency::{reader, witnesses};
 
-use super::moment::{self, Zone};
+use super::datetime::{self, Zone};
 
 /// Why there is no proof below the log's feature level, or before its first checkpoint.
 pub(super) const NO_LOG: &str = "Penyelenggara belum menerbitkan catatan publik di situs ini. Angka, foto, dan riwayat \
@@ -40,18 +40,21 @@ pub(super) fn of(view: &dyn StateView, note: &Note, zone: Zone) -> Result<Option
     let Some(statement) = Statement::parse(&note.text) else { return Ok(None) };
     let (signatures, agreement) = (view.signatures()?, witnesses::agreement(view)?);
     let line = |witness: &Witness| {
-        (witness.name.clone(), witness.cosigned.as_ref().map(|cosigned| moment::minute(cosigned.at, zone)))
+        (
+            witness.name.clone(),
+            witness.cosigned.as_ref().map(|cosigned| datetime::format_minute(cosigned.at, zone)),
+        )
     };
     Ok(Some(Seal {
         rehearsal: statement.is_rehearsal(),
         size: grouped(statement.head.size),
-        time: moment::written(statement.at, zone),
+        time: datetime::format(statement.at, zone),
         signers: note.signatures.len(),
         nodes: signatures.signers.len(),
         quorum: signatures.quorum(),
         witnesses: signatures.witnesses.iter().map(line).collect(),
         agreeing: agreement.agreeing,
-        agreed_until: agreement.until.map(|until| moment::minute(until, zone)),
+        agreed_until: agreement.until.map(|until| datetime::format_minute(until, zone)),
         previous: statement.previous.map(|previous| (previous.origin, grouped(previous.head.size))),
         origin: statement.origin,
     }))

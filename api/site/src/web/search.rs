@@ -2,14 +2,14 @@
 //!
 //! The query is echoed escaped, and every link leads to a page that exists in the same view.
 
-use api_contract::dto::search::{OptionResult, SearchPage as Found, SearchResult};
+use api_contract::dto::search::{OptionResult, SearchPage as SearchResults, SearchResult};
 use api_reads::elections;
 use api_reads::ports::StateView;
 use askama::Template;
 use tally::region::RegionCode;
 
 use super::frame::{Conditions, Frame};
-use super::{default_contest, words};
+use super::{default_contest, labels};
 
 #[derive(Template)]
 #[template(path = "search.html")]
@@ -17,9 +17,9 @@ pub(super) struct SearchPage {
     frame: Frame,
     text: String,
     /// Whether a query was entered.
-    asked: bool,
+    has_query: bool,
     /// Whether the search index is not built yet.
-    early: bool,
+    is_indexing: bool,
     lines: Vec<Line>,
     options: Vec<OptionResult>,
 }
@@ -36,11 +36,11 @@ struct Line {
 pub(super) fn page(
     view: &dyn StateView,
     text: String,
-    found: Option<Found>,
+    found: Option<SearchResults>,
     conditions: Conditions,
 ) -> SearchPage {
-    let asked = !text.trim().is_empty();
-    let early = found.is_none() && asked;
+    let has_query = !text.trim().is_empty();
+    let is_indexing = found.is_none() && has_query;
     let line = |result: SearchResult| {
         let region = RegionCode::parse(&result.code);
         let contest = region.map(|region| {
@@ -56,7 +56,7 @@ pub(super) fn page(
         let village = names.pop_if(|_| region.is_none());
         names.reverse();
         Line {
-            kind: region.map_or("TPS", |region| words::level(region.level())),
+            kind: region.map_or("TPS", |region| labels::level(region.level())),
             path: names.join(", "),
             name: village
                 .map_or_else(|| result.name.clone(), |village| format!("{village}, {}", result.name)),
@@ -66,6 +66,6 @@ pub(super) fn page(
     };
     let (lines, options) =
         found.map(|found| (found.results.into_iter().map(line).collect(), found.options)).unwrap_or_default();
-    let title = if asked { format!("{text} \u{2013} Cari TPS") } else { "Cari TPS".to_owned() };
-    SearchPage { frame: Frame::new(title, conditions), text, asked, early, lines, options }
+    let title = if has_query { format!("{text} \u{2013} Cari TPS") } else { "Cari TPS".to_owned() };
+    SearchPage { frame: Frame::new(title, conditions), text, has_query, is_indexing, lines, options }
 }

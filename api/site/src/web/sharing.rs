@@ -15,7 +15,7 @@ const SCREEN_OPTIONS_MAX: usize = 8;
 
 /// The options that a preview names, in the order of the ballot.
 pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
-    options::strongest(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
+    options::most_voted(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
 }
 
 /// A text of at most `chars_max` characters; dots mark a cut.
@@ -74,7 +74,7 @@ pub(super) struct ScreenPage {
 impl ScreenPage {
     pub(super) fn of(mut region: RegionPage) -> Self {
         let others = region.options.len().saturating_sub(SCREEN_OPTIONS_MAX);
-        region.options = options::strongest(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
+        region.options = options::most_voted(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
         Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }
     }
 }

@@ -8,7 +8,7 @@ use api_reads::ports::Freshness;
 use askama::Template;
 
 use super::frame::{Conditions, Frame};
-use super::words;
+use super::labels;
 
 /// Refresh interval, in milliseconds.
 const POLL_MS: u32 = 5_000;
@@ -53,7 +53,7 @@ pub(super) fn page(status: Cluster, freshness: Freshness) -> StatusPage {
         id: member.id,
         here: member.id == freshness.node.0,
         leader: Some(member.id) == leader,
-        role: words::member_role(member.role),
+        role: labels::member_role(member.role),
         reachable: member.reachable,
         index: known(member.index),
         lag: known(member.lag),

@@ -217,7 +217,7 @@ fn station_without_a_form_shows_not_reported() {
 }
 
 /// Sends a request and returns the status, `ETag` and body.
-async fn ask(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, String, String) {
+async fn get(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, String, String) {
     let (publisher, walks) = (Publisher::new(country.clone()), BlockingPool::new(SlotPool::new(1, 1), 1));
     let routes = super::public_pages(
         (country.clone(), cluster_status),
@@ -236,11 +236,11 @@ async fn ask(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, Stri
 #[tokio::test]
 async fn routes_serve_the_same_pages_without_a_publisher() {
     let country = counted();
-    let (status, tag, shown) = ask(&country, "/ppwp/11", "").await;
+    let (status, tag, shown) = get(&country, "/ppwp/11", "").await;
     assert_eq!((status, shown), (StatusCode::OK, page(&country, "/ppwp/11")));
-    assert_eq!(ask(&country, "/ppwp/11", &tag).await.0, StatusCode::NOT_MODIFIED);
+    assert_eq!(get(&country, "/ppwp/11", &tag).await.0, StatusCode::NOT_MODIFIED);
     for path in ["/ppwp/98", "/ppwp/x", "/tps/1", "/tps/1101011001001/x"] {
-        let (status, _, shown) = ask(&country, path, "").await;
+        let (status, _, shown) = get(&country, path, "").await;
         assert_eq!(status, StatusCode::NOT_FOUND, "{path}");
         assert!(shown.contains("Halaman tidak ditemukan"), "{path}");
     }
@@ -262,7 +262,7 @@ async fn assets_of_the_home_page_are_served() {
     let files: Vec<&str> = files.collect();
     assert_eq!(files.len(), 3);
     for file in files {
-        let (status, _, text) = ask(&country, file, "").await;
+        let (status, _, text) = get(&country, file, "").await;
         assert!(status == StatusCode::OK && !text.is_empty(), "{file}");
         assert!(!text.replace("http://www.w3.org/2000/svg", "").contains("://"), "{file} names another host");
     }
@@ -274,19 +274,19 @@ async fn proof_pages_explain_a_missing_transparency_log() {
     assert!(page(&country, "/tps/1101011001001").contains(&format!("href=\"{proof}\"")));
     assert!(page(&country, "/tentang").contains("href=\"/periksa\""));
     for path in [proof, "/periksa"] {
-        let (status, _, shown) = ask(&country, path, "").await;
+        let (status, _, shown) = get(&country, path, "").await;
         assert!(status == StatusCode::OK && shown.contains("belum menerbitkan catatan publik"), "{shown}");
         assert!(!shown.contains("<script") && !shown.contains("/log/"), "{shown}");
     }
     for path in ["/tps/1101011001999/ppwp/periksa", "/tps/1101011001001/lain/periksa", "/tps/1/ppwp/periksa"]
     {
-        assert_eq!(ask(&country, path, "").await.0, StatusCode::NOT_FOUND, "{path}");
+        assert_eq!(get(&country, path, "").await.0, StatusCode::NOT_FOUND, "{path}");
     }
 }
 
 #[tokio::test]
 async fn verify_page_explains_the_proof_in_ten_sentences() {
-    let (_, _, shown) = ask(&counted(), "/periksa", "").await;
+    let (_, _, shown) = get(&counted(), "/periksa", "").await;
     let (before, after) = shown.split_once("id=\"sepuluh\"").unwrap();
     assert!(before.contains("belum punya catatan publik"), "without a log, the warning comes first: {shown}");
     let section = after.split_once("</section>").unwrap().0;
@@ -295,7 +295,7 @@ async fn verify_page_explains_the_proof_in_ten_sentences() {
 
 #[tokio::test]
 async fn status_page_shows_members_leader_and_lag() {
-    let (status, _, shown) = ask(&counted(), "/status", "").await;
+    let (status, _, shown) = get(&counted(), "/status", "").await;
     let shown = text(&shown);
     assert_eq!(status, StatusCode::OK);
     for part in
@@ -312,7 +312,7 @@ async fn receipt_page_checks_the_code_against_its_revision() {
     let digest = country.local().unwrap().tally(&ppwp(), code).unwrap().unwrap().digest;
     let digest = &tally::ids::hex(&digest.0)[..12];
     let shown = async |path: String, status: u16, words: &str| {
-        let (found, _, page) = ask(&country, &path, "").await;
+        let (found, _, page) = get(&country, &path, "").await;
         assert!(found == status && text(&page).contains(words), "{path}: {found} {page}");
         assert!(!page.contains("<script") && page.len() < 5_000, "{page}");
     };

@@ -7,8 +7,8 @@ use tally::contest::Contest;
 use tally::ids::LogTime;
 use tally::region::RegionCode;
 
+use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame};
-use super::moment::{self, Zone};
 use super::number::{Share, percent, points_between};
 use super::options;
 use super::region::{self, RegionPage};
@@ -93,7 +93,7 @@ fn all_votes(point: &Point) -> u64 {
 /// The URL of a region's trend page, if it has one.
 pub(super) fn address(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Option<String> {
     let subject = trend::subject(view, contest);
-    trend::is_kept(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
+    trend::has_series(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
 }
 
 /// Renders the page; `None` where there is no such region.
@@ -122,7 +122,7 @@ pub(super) fn render(
     }));
     let counted = line(None, &|point| progress(point).map_or(0, Share::basis_points));
     charts.push(chart("TPS yang dijumlahkan (%)".to_owned(), &points, vec![counted]));
-    let time = |at: LogTime| moment::written(at, Zone::of(code));
+    let time = |at: LogTime| datetime::format(at, Zone::of(code));
     let row = |point: &Point| TableRow {
         time: time(point.at),
         progress: progress(point).map(Share::text).unwrap_or_default(),
@@ -133,7 +133,7 @@ pub(super) fn render(
     let title = format!("Tren: {}", region.frame.title);
     let data_address = Some(format!("/api/v1/trend/{}/{code}", contest.id));
     let span = (points.first().map_or(LogTime(0), |point| point.at), newest.at);
-    let ticks = moment::ticks(span, Zone::of(code), TICKS_MAX, '.').into_iter();
+    let ticks = datetime::ticks(span, Zone::of(code), TICKS_MAX, '.').into_iter();
     Ok(Some(TrendPage {
         ticks: ticks.map(|(at, label)| (length(place_in_time(at, span)), label)).collect(),
         frame: Frame { title, next_poll_ms: 0, data_address, ..region.frame.clone() },
@@ -156,7 +156,7 @@ fn contenders(contest: &Contest, newest: &Point) -> Vec<Contender> {
         color: list.label.color.clone(),
         positions: list.positions().collect(),
     });
-    options::strongest(all.collect(), LINES_MAX, |contender| contender.votes(newest))
+    options::most_voted(all.collect(), LINES_MAX, |contender| contender.votes(newest))
 }
 
 fn lead_sentence((one, two): (&Contender, &Contender), point: &Point) -> String {

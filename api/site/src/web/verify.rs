@@ -3,8 +3,8 @@
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 
+use super::datetime::Zone;
 use super::frame::{Conditions, Frame};
-use super::moment::Zone;
 use super::seal::{self, Seal};
 
 #[derive(Template)]

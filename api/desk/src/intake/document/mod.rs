@@ -4,7 +4,7 @@
 //! other parses the objects as a viewer would. Anything that cannot be inspected is refused, and decompression is
 //! bounded.
 
-mod words;
+mod tokens;
 
 use std::io::{self, Read as _};
 
@@ -12,10 +12,10 @@ use flate2::read::ZlibDecoder;
 use lopdf::{Dictionary, Document, LoadOptions, Object};
 use tally::units;
 
-use words::{Word, Words, name_at};
+use tokens::{Token, Tokens, name_at};
 
 /// Maximum tokens outside streams. Each becomes an object in memory.
-const WORDS_MAX: usize = 200_000;
+const TOKENS_MAX: usize = 200_000;
 /// Maximum objects.
 const OBJECTS_MAX: usize = 20_000;
 /// Maximum pages: all forms of a station, with a margin.
@@ -79,7 +79,7 @@ fn active(name: &[u8]) -> DocumentFault {
 
 /// Checks a PDF with both passes.
 pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
-    let packed = everywhere(bytes)?;
+    let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
     scan.document(bytes)?;
     // A mismatch means an object stream hidden in a comment, string or other stream, which some viewers would still
@@ -91,10 +91,10 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
 }
 
 /// Checks for long active names at every slash, regardless of syntax. Returns the number of object stream markers.
-fn everywhere(bytes: &[u8]) -> Result<usize, DocumentFault> {
+fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
-    for (place, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {
-        let (name, _) = name_at(bytes, place.saturating_add(1));
+    for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {
+        let (name, _) = name_at(bytes, offset.saturating_add(1));
         if ACTIVE.contains(&name.as_slice()) {
             return Err(active(&name));
         }
@@ -109,42 +109,42 @@ fn everywhere(bytes: &[u8]) -> Result<usize, DocumentFault> {
 /// The state of the token scan.
 #[derive(Default)]
 struct TokenScan {
-    words: usize,
+    tokens: usize,
     packed: usize,
     unpacked_bytes: u64,
 }
 
 impl TokenScan {
-    fn word(&mut self, word: &Word) -> Result<(), DocumentFault> {
-        self.words = self.words.saturating_add(1);
-        if self.words > WORDS_MAX {
+    fn token(&mut self, token: &Token) -> Result<(), DocumentFault> {
+        self.tokens = self.tokens.saturating_add(1);
+        if self.tokens > TOKENS_MAX {
             return Err(DocumentFault::Excessive);
         }
-        match word {
-            Word::Name(name) if is_active(name) => Err(active(name)),
-            Word::Name(_) | Word::Object | Word::Stream(_) | Word::Other => Ok(()),
+        match token {
+            Token::Name(name) if is_active(name) => Err(active(name)),
+            Token::Name(_) | Token::Object | Token::Stream(_) | Token::Other => Ok(()),
         }
     }
 
     fn document(&mut self, bytes: &[u8]) -> Result<(), DocumentFault> {
-        let mut words = Words::of(bytes);
+        let mut tokens = Tokens::of(bytes);
         // The names in the current object. Those before a stream include its filters.
         let mut names: Vec<Vec<u8>> = Vec::new();
-        while let Some(word) = words.next() {
-            self.word(&word)?;
-            match word {
-                Word::Name(name) => names.push(name),
-                Word::Object => names.clear(),
-                Word::Stream(place) => {
-                    let data = bytes.get(place..).unwrap_or_default();
+        while let Some(token) = tokens.next() {
+            self.token(&token)?;
+            match token {
+                Token::Name(name) => names.push(name),
+                Token::Object => names.clear(),
+                Token::Stream(offset) => {
+                    let data = bytes.get(offset..).unwrap_or_default();
                     if names.iter().any(|name| name == PACKED) {
                         self.packed_objects(&names, data)?;
                     }
                     let length = find(data, b"endstream").ok_or(DocumentFault::Unreadable)?;
-                    words.skip_to(place.saturating_add(length));
+                    tokens.skip_to(offset.saturating_add(length));
                     names.clear();
                 }
-                Word::Other => {}
+                Token::Other => {}
             }
         }
         Ok(())
@@ -154,10 +154,13 @@ impl TokenScan {
     fn packed_objects(&mut self, names: &[Vec<u8>], data: &[u8]) -> Result<(), DocumentFault> {
         self.packed = self.packed.saturating_add(1);
         let flate = names.iter().filter(|name| name.as_slice() == b"FlateDecode").count();
-        let strange = |name: &Vec<u8>| name.ends_with(b"Decode") && name.as_slice() != b"FlateDecode";
-        let shifted = |name: &Vec<u8>| matches!(name.as_slice(), b"Predictor" | b"Crypt" | b"F" | b"FFilter");
+        let is_other_filter = |name: &Vec<u8>| name.ends_with(b"Decode") && name.as_slice() != b"FlateDecode";
+        let is_transform =
+            |name: &Vec<u8>| matches!(name.as_slice(), b"Predictor" | b"Crypt" | b"F" | b"FFilter");
         let packed = names.iter().any(|name| name == b"Filter");
-        if flate != usize::from(packed) || names.iter().any(|name| strange(name) || shifted(name)) {
+        if flate != usize::from(packed)
+            || names.iter().any(|name| is_other_filter(name) || is_transform(name))
+        {
             return Err(DocumentFault::Opaque);
         }
         let mut objects = Vec::new();
@@ -174,8 +177,8 @@ impl TokenScan {
         if self.unpacked_bytes >= PACKED_OBJECTS_BYTES_MAX {
             return Err(DocumentFault::Excessive);
         }
-        for word in Words::of(&objects) {
-            self.word(&word)?;
+        for token in Tokens::of(&objects) {
+            self.token(&token)?;
         }
         Ok(())
     }

@@ -23,9 +23,9 @@ fn stream(dictionary: &str, data: &[u8]) -> Vec<u8> {
 /// A document of objects numbered from 1, the first of which is its catalogue.
 fn document(objects: &[Vec<u8>], trailer: &str) -> Vec<u8> {
     let mut bytes = b"%PDF-1.5\n%\xe2\xe3\xcf\xd3\n".to_vec();
-    let mut places = Vec::new();
+    let mut offsets = Vec::new();
     for (number, object) in (1..).zip(objects) {
-        places.push(bytes.len());
+        offsets.push(bytes.len());
         bytes.extend_from_slice(format!("{number} 0 obj\n").as_bytes());
         bytes.extend_from_slice(object);
         bytes.extend_from_slice(b"\nendobj\n");
@@ -33,8 +33,8 @@ fn document(objects: &[Vec<u8>], trailer: &str) -> Vec<u8> {
     let table = bytes.len();
     let size = objects.len().saturating_add(1);
     bytes.extend_from_slice(format!("xref\n0 {size}\n0000000000 65535 f \n").as_bytes());
-    for place in &places {
-        bytes.extend_from_slice(format!("{place:010} 00000 n \n").as_bytes());
+    for offset in &offsets {
+        bytes.extend_from_slice(format!("{offset:010} 00000 n \n").as_bytes());
     }
     let end = format!("trailer\n<</Size {size} /Root 1 0 R {trailer}>>\nstartxref\n{table}\n%%EOF\n");
     bytes.extend_from_slice(end.as_bytes());
@@ -116,8 +116,8 @@ fn pdf_over_size_or_count_limits_is_refused() {
     let page = packed(&vec![b' '; 300 * 1024 * 1024]);
     let pages = vec![stream("/Filter /FlateDecode", &page); 2];
     assert_eq!(inspect(&with("", &pages)), Err(DocumentFault::Excessive));
-    let crowd = format!("[{}]", "0 ".repeat(WORDS_MAX));
-    assert_eq!(inspect(&with("", &[crowd.into_bytes()])), Err(DocumentFault::Excessive));
+    let many_tokens = format!("[{}]", "0 ".repeat(TOKENS_MAX));
+    assert_eq!(inspect(&with("", &[many_tokens.into_bytes()])), Err(DocumentFault::Excessive));
     let numbers = 3..=PAGES_MAX + 3;
     let kids: Vec<String> = numbers.clone().map(|number| format!("{number} 0 R")).collect();
     let kids = kids.join(" ");

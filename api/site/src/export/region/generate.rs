@@ -16,7 +16,7 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::units;
 
-use super::{Format, Order, Pieces, Source};
+use super::{Chunks, Format, Order, Source};
 
 /// A finished export file.
 pub struct ExportFile {
@@ -61,12 +61,12 @@ pub struct ExportDiskUsage {
 
 impl ExportDiskUsage {
     /// Starts at zero bytes.
-    pub(super) fn among(all: &Arc<AtomicU64>) -> Self {
+    pub(super) fn new(all: &Arc<AtomicU64>) -> Self {
         Self { bytes: 0, all: Arc::clone(all) }
     }
 
     /// Adds `bytes` to the file's usage and the total.
-    pub(super) fn take(&mut self, bytes: u64) {
+    pub(super) fn add(&mut self, bytes: u64) {
         self.bytes = self.bytes.saturating_add(bytes);
         self.all.fetch_add(bytes, Ordering::Relaxed);
     }
@@ -121,7 +121,7 @@ fn failed(what: &dyn std::fmt::Display) -> Failure {
     Failure::Failed
 }
 
-fn on_disk(error: &AttachmentError) -> Failure {
+fn disk_failure(error: &AttachmentError) -> Failure {
     match error {
         AttachmentError::DiskFull => Failure::DiskFull,
         AttachmentError::Unknown
@@ -150,25 +150,25 @@ pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -
     if !has_disk_space(&ports) {
         return Err(Failure::DiskFull);
     }
-    let mut content = ports.scratch.begin().await.map_err(|error| on_disk(&error))?;
+    let mut content = ports.scratch.begin().await.map_err(|error| disk_failure(&error))?;
     let source = run_blocking(move || source(&ports, order)).await?.map_err(|error| failed(&error))??;
     let version = source.page.as_of.version;
     let (index, confirmed) = (source.view.index(), source.view.confirmed());
-    let mut pieces =
-        run_blocking(move || Pieces::of(source, order)).await?.map_err(|error| failed(&error))?;
+    let mut chunks =
+        run_blocking(move || Chunks::of(source, order)).await?.map_err(|error| failed(&error))?;
     let mut digest = Sha256::new();
     loop {
-        let (back, piece) = run_blocking(move || {
-            let piece = pieces.next();
-            (pieces, piece)
+        let (back, chunk) = run_blocking(move || {
+            let chunk = chunks.next();
+            (chunks, chunk)
         })
         .await?;
-        pieces = back;
-        let (bytes, last) = piece.map_err(|error| failed(&error))?;
+        chunks = back;
+        let (bytes, last) = chunk.map_err(|error| failed(&error))?;
         digest.update(&bytes);
         if !bytes.is_empty() {
-            disk_usage.take(units::to_u64(bytes.len()));
-            content.write(Bytes::from(bytes)).await.map_err(|error| on_disk(&error))?;
+            disk_usage.add(units::to_u64(bytes.len()));
+            content.write(Bytes::from(bytes)).await.map_err(|error| disk_failure(&error))?;
         }
         if last {
             break;

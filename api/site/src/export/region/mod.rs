@@ -25,7 +25,7 @@ use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::{ExportError, document};
+use super::{ExportError, pdf};
 
 pub use generate::{ExportDiskUsage, ExportFile, Failure, make};
 pub use service::{ExportFreshness, Exports};
@@ -124,12 +124,12 @@ fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<Str
 }
 
 /// Yields a file in chunks.
-enum Pieces {
+enum Chunks {
     Whole(Vec<u8>),
     Stations(Box<writer::StationsWriter>),
 }
 
-impl Pieces {
+impl Chunks {
     fn of(source: Source, order: Order) -> Result<Self, ExportError> {
         let Source { view, contest, page, region } = source;
         let notes = || notes(&*view, &contest, region);
@@ -140,7 +140,7 @@ impl Pieces {
             Format::Json => writer::Kind::Json,
             Format::Xlsx => writer::Kind::Xlsx(Columns::Programs),
             Format::PeopleXlsx => writer::Kind::Xlsx(Columns::People),
-            Format::Pdf => return document::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
+            Format::Pdf => return pdf::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
             Format::Cdf => {
                 let shares = cdf::shares(&*view, &page, (&contest, region))?;
                 let report = serde_json::to_vec(&cdf::report(&page, &contest, &shares, &notes()));
@@ -157,7 +157,7 @@ impl Pieces {
     fn next(&mut self) -> Result<(Vec<u8>, bool), ExportError> {
         match self {
             Self::Whole(bytes) => Ok((std::mem::take(bytes), true)),
-            Self::Stations(writer) => writer.piece(),
+            Self::Stations(writer) => writer.chunk(),
         }
     }
 }

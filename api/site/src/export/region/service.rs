@@ -16,19 +16,19 @@ use super::Order;
 use super::generate::{ExportDiskUsage, ExportFile, Failure, Outcome};
 
 /// Maximum exports running or queued.
-const UNDER_WAY_MAX: usize = 16;
+const JOBS_MAX: usize = 16;
 /// Maximum number and total size of cached files.
-const KEPT_MAX: usize = 64;
-const KEPT_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+const FILES_MAX: usize = 64;
+const CACHE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// Limit for all export files, including evicted ones still being downloaded. No new export starts above it.
-const BYTES_MAX: u64 = 2 * KEPT_BYTES_MAX;
+const BYTES_MAX: u64 = 2 * CACHE_BYTES_MAX;
 /// Age at which a file is regenerated even if the count is unchanged, since region names may have changed.
 const RENEWED_AFTER: Duration = Duration::from_mins(5);
 /// Timeouts for queueing and for generation. The second also bounds how long a view stays pinned.
-const TURN_MAX: Duration = Duration::from_mins(5);
-const MAKING_MAX: Duration = Duration::from_mins(1);
+const QUEUE_MAX: Duration = Duration::from_mins(5);
+const GENERATION_MAX: Duration = Duration::from_mins(1);
 /// Cache lifetime: long enough for the successor to finish in the worst case.
-const KEPT_FOR: Duration = RENEWED_AFTER.saturating_add(TURN_MAX).saturating_add(MAKING_MAX);
+const LIFETIME: Duration = RENEWED_AFTER.saturating_add(QUEUE_MAX).saturating_add(GENERATION_MAX);
 /// How long a request waits. Generation continues afterwards.
 const WAIT_MAX: Duration = Duration::from_secs(25);
 
@@ -47,15 +47,15 @@ pub struct ExportFreshness {
 }
 
 impl ExportFreshness {
-    fn met_by(self, made: &ExportFile) -> bool {
-        made.version >= self.version && made.index >= self.index
+    fn met_by(self, file: &ExportFile) -> bool {
+        file.version >= self.version && file.index >= self.index
     }
 }
 
 /// A file that is done.
 #[derive(Clone)]
 struct CachedExport {
-    made: Arc<ExportFile>,
+    file: Arc<ExportFile>,
     since: Instant,
     /// Whether it took longer than [`WAIT_MAX`].
     late: bool,
@@ -68,7 +68,7 @@ impl CachedExport {
 }
 
 /// Receives the outcome of a running generation.
-type Next = watch::Receiver<Option<Result<CachedExport, Failure>>>;
+type JobReceiver = watch::Receiver<Option<Result<CachedExport, Failure>>>;
 
 /// The cache entry of one export request.
 struct Entry {
@@ -78,15 +78,15 @@ struct Entry {
     /// The newest finished file.
     finished: Option<CachedExport>,
     /// The generation in progress, if any.
-    next: Option<Next>,
+    next: Option<JobReceiver>,
 }
 
 /// The result of a cache lookup.
 enum ExportLookup {
     Done(Arc<ExportFile>),
     /// The file is being generated; `older` is the fallback.
-    Coming {
-        next: Next,
+    Pending {
+        next: JobReceiver,
         older: Option<Arc<ExportFile>>,
     },
 }
@@ -105,7 +105,7 @@ impl Entry {
                 self.finished = Some(finished);
             }
         }
-        if self.finished.as_ref().is_some_and(|finished| finished.age(now) >= KEPT_FOR) {
+        if self.finished.as_ref().is_some_and(|finished| finished.age(now) >= LIFETIME) {
             self.finished = None;
         }
     }
@@ -115,15 +115,15 @@ impl Entry {
         &mut self,
         wanted: ExportFreshness,
         now: Instant,
-        begin: impl FnOnce() -> Result<Next, Failure>,
+        begin: impl FnOnce() -> Result<JobReceiver, Failure>,
     ) -> Result<ExportLookup, Failure> {
-        let right = self.finished.as_ref().filter(|finished| finished.made.index >= wanted.index);
-        let young = right.filter(|finished| finished.age(now) < RENEWED_AFTER);
-        if let Some(finished) = young.filter(|finished| wanted.met_by(&finished.made)) {
-            return Ok(ExportLookup::Done(Arc::clone(&finished.made)));
+        let recent_enough = self.finished.as_ref().filter(|finished| finished.file.index >= wanted.index);
+        let young = recent_enough.filter(|finished| finished.age(now) < RENEWED_AFTER);
+        if let Some(finished) = young.filter(|finished| wanted.met_by(&finished.file)) {
+            return Ok(ExportLookup::Done(Arc::clone(&finished.file)));
         }
         let late = young.is_some_and(|finished| finished.late);
-        let older = right.map(|finished| Arc::clone(&finished.made));
+        let older = recent_enough.map(|finished| Arc::clone(&finished.file));
         let next = if let Some(next) = &self.next {
             next.clone()
         } else {
@@ -135,8 +135,8 @@ impl Entry {
         Ok(match older {
             // This export takes longer than a request waits. Serve the finished file, or the client would never get
             // one.
-            Some(made) if late => ExportLookup::Done(made),
-            older => ExportLookup::Coming { next, older },
+            Some(file) if late => ExportLookup::Done(file),
+            older => ExportLookup::Pending { next, older },
         })
     }
 }
@@ -173,9 +173,9 @@ impl ExportCache {
         self.settle(now);
         loop {
             let finished = self.entries.iter().filter_map(|entry| entry.finished.as_ref());
-            let sizes: Vec<u64> = finished.map(|finished| finished.made.size()).collect();
+            let sizes: Vec<u64> = finished.map(|finished| finished.file.size()).collect();
             let bytes = sizes.iter().fold(0_u64, |sum, size| sum.saturating_add(*size));
-            if sizes.len() < KEPT_MAX && bytes <= KEPT_BYTES_MAX {
+            if sizes.len() < FILES_MAX && bytes <= CACHE_BYTES_MAX {
                 return;
             }
             let finished = self.entries.iter_mut().filter(|entry| entry.finished.is_some());
@@ -188,7 +188,7 @@ impl ExportCache {
 /// The export cache of one node. Clones share it.
 #[derive(Clone)]
 pub struct Exports {
-    kept: Arc<Mutex<ExportCache>>,
+    cache: Arc<Mutex<ExportCache>>,
     generator: Arc<Semaphore>,
     /// Total size of all files, whether cached or only being downloaded.
     bytes: Arc<AtomicU64>,
@@ -196,7 +196,7 @@ pub struct Exports {
 
 impl Default for Exports {
     fn default() -> Self {
-        Self { kept: Arc::default(), generator: Arc::new(Semaphore::new(1)), bytes: Arc::default() }
+        Self { cache: Arc::default(), generator: Arc::new(Semaphore::new(1)), bytes: Arc::default() }
     }
 }
 
@@ -213,11 +213,11 @@ impl Exports {
         let until = now.checked_add(WAIT_MAX).unwrap_or(now);
         loop {
             let (next, older) = match self.find(requested, wanted, &begin)? {
-                ExportLookup::Done(made) => return Ok(made),
-                ExportLookup::Coming { next, older } => (next, older),
+                ExportLookup::Done(file) => return Ok(file),
+                ExportLookup::Pending { next, older } => (next, older),
             };
             match outcome_of(next, until).await {
-                Ok(made) if wanted.met_by(&made) => return Ok(made),
+                Ok(file) if wanted.met_by(&file) => return Ok(file),
                 // That generation started before the wanted state. Loop to start a newer one.
                 Ok(_) => {}
                 Err(failure) => return older.ok_or(failure),
@@ -225,9 +225,9 @@ impl Exports {
         }
     }
 
-    fn kept(&self) -> MutexGuard<'_, ExportCache> {
+    fn cache(&self) -> MutexGuard<'_, ExportCache> {
         // Ignore poisoning: a panic leaves the list consistent.
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn find(
@@ -237,51 +237,51 @@ impl Exports {
         begin: &impl Fn(ExportDiskUsage) -> Result<ExportJob, Failure>,
     ) -> Result<ExportLookup, Failure> {
         let now = Instant::now();
-        let mut kept = self.kept();
-        kept.settle(now);
-        let mut entry = kept.take(order, wanted.epoch);
-        let full = kept.running() >= UNDER_WAY_MAX;
+        let mut cache = self.cache();
+        cache.settle(now);
+        let mut entry = cache.take(order, wanted.epoch);
+        let full = cache.running() >= JOBS_MAX;
         let lookup = entry.find(wanted, now, || {
             if full {
                 return Err(Failure::Overloaded);
             }
-            Ok(self.spawn(begin(ExportDiskUsage::among(&self.bytes))?))
+            Ok(self.spawn(begin(ExportDiskUsage::new(&self.bytes))?))
         });
-        kept.entries.push(entry);
+        cache.entries.push(entry);
         lookup
     }
 
     /// Spawns a generation, which runs even if no request waits for it.
-    fn spawn(&self, job: ExportJob) -> Next {
+    fn spawn(&self, job: ExportJob) -> JobReceiver {
         let (sender, next) = watch::channel(None);
         let (own, began) = (self.clone(), Instant::now());
         tokio::spawn(async move {
             let outcome = own.generate_queued(job).await;
             let since = Instant::now();
             let late = since.saturating_duration_since(began) >= WAIT_MAX;
-            sender.send_replace(Some(outcome.map(|made| CachedExport { made, since, late })));
+            sender.send_replace(Some(outcome.map(|file| CachedExport { file, since, late })));
         });
         next
     }
 
     /// Waits in the queue, then generates the file. No view is pinned while it waits.
     async fn generate_queued(&self, job: ExportJob) -> Outcome {
-        let turn = tokio::time::timeout(TURN_MAX, self.generator.acquire()).await;
+        let turn = tokio::time::timeout(QUEUE_MAX, self.generator.acquire()).await;
         let Ok(Ok(_turn)) = turn else { return Err(Failure::Overloaded) };
-        self.kept().evict(Instant::now());
+        self.cache().evict(Instant::now());
         if self.bytes.load(Ordering::Relaxed) >= BYTES_MAX {
             return Err(Failure::Unread);
         }
-        let made = tokio::time::timeout(MAKING_MAX, job).await;
-        made.unwrap_or(Err(Failure::Overloaded))
+        let file = tokio::time::timeout(GENERATION_MAX, job).await;
+        file.unwrap_or(Err(Failure::Overloaded))
     }
 }
 
 /// Waits for a generation's outcome until the deadline.
-async fn outcome_of(mut next: Next, until: Instant) -> Outcome {
+async fn outcome_of(mut next: JobReceiver, until: Instant) -> Outcome {
     let ready = tokio::time::timeout_at(until, next.wait_for(Option::is_some)).await;
     match ready {
-        Ok(Ok(outcome)) => outcome.clone().unwrap_or(Err(Failure::Failed)).map(|finished| finished.made),
+        Ok(Ok(outcome)) => outcome.clone().unwrap_or(Err(Failure::Failed)).map(|finished| finished.file),
         Ok(Err(_)) => Err(Failure::Failed),
         Err(_) => Err(Failure::NotYet),
     }

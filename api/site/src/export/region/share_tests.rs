@@ -85,12 +85,12 @@ fn check(country: &Country, region: RegionCode) {
     let view = country.local().unwrap();
     let pairs = pairs(&*view, region);
     let (voted, registered) = pairs.iter().fold((0, 0), |sum, pair| (sum.0 + pair.0, sum.1 + pair.1));
-    let a_form_says_so = pairs.iter().any(|(voted, registered)| voted > registered);
+    let has_overfull_form = pairs.iter().any(|(voted, registered)| voted > registered);
     for prefix in ["", "/sisip"] {
         let target = Target::parse(&format!("{prefix}/ppwp/{region}")).unwrap();
         let body = render(&*view, target, Conditions::quiet(0)).unwrap().unwrap().body;
         let html = str::from_utf8(&body).unwrap();
-        assert!(a_form_says_so || shares(html).iter().all(|share| *share <= 10_000), "{html}");
+        assert!(has_overfull_form || shares(html).iter().all(|share| *share <= 10_000), "{html}");
         if let Some((_, rest)) = html.split_once("<dt>Pengguna hak pilih</dt>") {
             let expected = (voted * 20_000 + registered).checked_div(registered * 2);
             assert_eq!(shares(rest.split_once("</dd>").unwrap().0), Vec::from_iter(expected));
@@ -105,7 +105,7 @@ fn check(country: &Country, region: RegionCode) {
     );
     for unit in units {
         assert!(
-            a_form_says_so || unit["VotersParticipated"].as_u64() <= unit["VotersRegistered"].as_u64(),
+            has_overfull_form || unit["VotersParticipated"].as_u64() <= unit["VotersRegistered"].as_u64(),
             "{unit}"
         );
     }

@@ -14,20 +14,20 @@ use crate::web;
 /// Maximum options per sheet; more would be unreadable on A4.
 const OPTIONS_MAX: usize = 6;
 
-type OptionOf<'a> = Choice<'a, ContestOption>;
+type BallotOption<'a> = Choice<'a, ContestOption>;
 
 /// The sheets of a page: each has a row for every child and one for all of them.
 pub(super) fn parts(page: &ResultsPage, contest: &Contest, notes: &[String]) -> Vec<Sheet> {
     let choices = ballot(&contest.options);
     // Sheets of about the same width, and one for a contest without options.
     let sheets = choices.len().div_ceil(OPTIONS_MAX).max(1);
-    let mut parts: Vec<&[OptionOf<'_>]> = choices.chunks(choices.len().div_ceil(sheets).max(1)).collect();
+    let mut parts: Vec<&[BallotOption<'_>]> = choices.chunks(choices.len().div_ceil(sheets).max(1)).collect();
     if parts.is_empty() {
         parts.push(&[]);
     }
     let all = parts.len();
     let title = title(page, contest);
-    let titled = |(number, part): (usize, &[OptionOf<'_>])| {
+    let titled = |(number, part): (usize, &[BallotOption<'_>])| {
         let title = if all > 1 { format!("{title}, bagian {number} dari {all}") } else { title.clone() };
         let mut sheet = Sheet { title, ..sheet(page, contest, part) };
         sheet.notes.extend_from_slice(notes);
@@ -54,7 +54,7 @@ pub(super) fn source_line(page: &ResultsPage) -> String {
     )
 }
 
-fn sheet(page: &ResultsPage, contest: &Contest, choices: &[OptionOf<'_>]) -> Sheet {
+fn sheet(page: &ResultsPage, contest: &Contest, choices: &[BallotOption<'_>]) -> Sheet {
     let level = Level::ALL.into_iter().find(|level| level.name() == page.region.level);
     let column = |name: String, numeric| Column { name, numeric };
     let mut columns = vec![column(web::children_words(level.unwrap_or(Level::Nation)).to_owned(), false)];
@@ -74,7 +74,7 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[OptionOf<'_>]) -> She
     let all = (page.progress.reported, page.progress.stations);
     let rows = children.chain([row(choices, "Jumlah", Some(&page.totals), all)]).collect();
     let counted = page.totals.counted();
-    let note = |choice: &OptionOf<'_>| match counted.sum() {
+    let note = |choice: &BallotOption<'_>| match counted.sum() {
         0 => choice.line_with_party(),
         whole => {
             let share = web::percent(counted.at(choice.position), whole);
@@ -96,13 +96,13 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[OptionOf<'_>]) -> She
 }
 
 fn row(
-    choices: &[OptionOf<'_>],
+    choices: &[BallotOption<'_>],
     name: &str,
     totals: Option<&Totals>,
     (reported, stations): (u64, u64),
 ) -> Vec<Value> {
     let count = |count: Option<u64>| count.map_or(Value::Unknown, Value::Count);
-    let votes = |choice: &OptionOf<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
+    let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
     // Votes without totals mean that the source lacked the totals, so they are unknown rather than zero.
     let summed = totals.filter(|totals| {
         totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)

@@ -12,7 +12,7 @@ use serde_json::Value;
 use tally::contest::{Contest, ContestOption};
 use tally::region::RegionCode;
 
-use super::{Format, Order, Pieces, Source, document, sheet};
+use super::{Chunks, Format, Order, Source, pdf, sheet};
 
 fn country() -> Arc<Country> {
     let country = Country::new();
@@ -27,11 +27,11 @@ pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool
     let known = view.contest(&contest).unwrap().unwrap();
     let page = api_reads::results::read(&*view, &known, region).unwrap().unwrap();
     let order = Order { contest, region, format, packed };
-    let mut pieces = Pieces::of(Source { view, contest: known, page, region }, order).unwrap();
+    let mut chunks = Chunks::of(Source { view, contest: known, page, region }, order).unwrap();
     let mut bytes = Vec::new();
     loop {
-        let (piece, last) = pieces.next().unwrap();
-        bytes.extend(piece);
+        let (chunk, last) = chunks.next().unwrap();
+        bytes.extend(chunk);
         if last {
             return bytes;
         }
@@ -196,7 +196,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
             line.totals.votes = votes(12_345_000);
         }
     }
-    let document = document::bytes(&sheet::parts(&page, &contest, &[])).unwrap();
+    let document = pdf::bytes(&sheet::parts(&page, &contest, &[])).unwrap();
     let document = lopdf::Document::load_mem(&document).unwrap();
     let pages: Vec<u32> = document.get_pages().keys().copied().collect();
     assert_eq!(pages.len(), 6, "36 options, 6 on a sheet");

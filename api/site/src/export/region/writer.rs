@@ -17,13 +17,13 @@ use tally::region::Level;
 use tally::station::{CountKind, Station, Tally};
 
 use super::super::workbook::{Style, Workbook};
-use super::super::{ExportError, Value, comma};
+use super::super::{ExportError, Value, csv_file};
 use super::columns::{self, Columns};
 use super::sheet;
 use super::stations::{Village, Villages};
 
 /// Target chunk size before compression. A chunk may exceed it by one village.
-const PIECE_BYTES: usize = 512 * 1024;
+const CHUNK_BYTES: usize = 512 * 1024;
 
 /// A file of stations.
 #[derive(Clone, Copy, Debug)]
@@ -102,13 +102,13 @@ impl StationsWriter {
     }
 
     /// The next chunk, and whether it is the last.
-    pub(super) fn piece(&mut self) -> Result<(Vec<u8>, bool), ExportError> {
+    pub(super) fn chunk(&mut self) -> Result<(Vec<u8>, bool), ExportError> {
         let mut plain = Vec::new();
         if !std::mem::replace(&mut self.begun, true) {
             self.begin(&mut plain)?;
         }
         let mut ended = false;
-        while plain.len() < PIECE_BYTES && !ended {
+        while plain.len() < CHUNK_BYTES && !ended {
             match self.villages.next()? {
                 Some(village) => self.village(&village, &mut plain)?,
                 None => ended = true,
@@ -133,10 +133,10 @@ impl StationsWriter {
         match &mut self.body {
             Body::Csv(columns) => {
                 if *columns == Columns::People {
-                    out.extend_from_slice(comma::BYTE_ORDER_MARK);
+                    out.extend_from_slice(csv_file::BYTE_ORDER_MARK);
                 }
                 let mut records = records(*columns, out);
-                records.write_record(headings(*columns).iter().map(comma::cell)).map_err(failed)?;
+                records.write_record(headings(*columns).iter().map(csv_file::cell)).map_err(failed)?;
                 records.flush().map_err(failed)
             }
             Body::Json { head, .. } => {
@@ -164,7 +164,7 @@ impl StationsWriter {
                 let mut records = records(*columns, out);
                 for (station, tally) in rows {
                     records
-                        .write_record(row(*columns, station, tally).iter().map(comma::cell))
+                        .write_record(row(*columns, station, tally).iter().map(csv_file::cell))
                         .map_err(failed)?;
                 }
                 records.flush().map_err(failed)

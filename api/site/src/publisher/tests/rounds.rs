@@ -7,7 +7,7 @@ use crate::publisher::snapshot::shrink;
 const ABOVE: [&str; 5] = ["/", "/ppwp/0", "/ppwp/11", "/api/v1/results/ppwp/0", "/api/v1/results/ppwp/11"];
 const CHANGED: &str = "1101011001002";
 
-impl Stage {
+impl Fixture {
     /// Runs a round with time for `pages` pages.
     fn round_of(&self, pages: usize) {
         // The first page is always rendered.
@@ -19,7 +19,7 @@ impl Stage {
         self.country.report(station(CHANGED), form([90, 30, 20]));
     }
 
-    async fn pace_of(&self, path: &str) -> u64 {
+    async fn poll_ms_of(&self, path: &str) -> u64 {
         let page: Value = serde_json::from_slice(&self.get(path).await.body).unwrap();
         page["next_poll_ms"].as_u64().unwrap()
     }
@@ -28,38 +28,38 @@ impl Stage {
 #[tokio::test(start_paused = true)]
 async fn changed_results_render_before_poll_interval_updates() {
     const OTHER: &str = "/api/v1/results/ppwp/12";
-    let stage = rendered();
-    stage.publisher.round().unwrap();
-    stage.report();
+    let fixture = rendered();
+    fixture.publisher.round().unwrap();
+    fixture.report();
     // Simulate enough load to raise the poll interval.
-    stage.publisher.hits.fetch_add(1_000_000, Ordering::Relaxed);
-    stage.round_of(ABOVE.len());
-    let newest = stage.country.freshness().index.to_string();
-    assert!(stage.get("/").await.text().contains("25 dari 72 TPS masuk"));
-    assert_eq!(stage.pace_of(ABOVE[3]).await, 60_000);
+    fixture.publisher.hits.fetch_add(1_000_000, Ordering::Relaxed);
+    fixture.round_of(ABOVE.len());
+    let newest = fixture.country.freshness().index.to_string();
+    assert!(fixture.get("/").await.text().contains("25 dari 72 TPS masuk"));
+    assert_eq!(fixture.poll_ms_of(ABOVE[3]).await, 60_000);
     for path in ABOVE.into_iter().chain([OTHER]) {
-        assert_eq!(stage.get(path).await.header("rakit-index"), newest, "{path}");
+        assert_eq!(fixture.get(path).await.header("rakit-index"), newest, "{path}");
     }
-    assert_eq!(stage.pace_of(OTHER).await, 15_000, "there was time for what changed and no more");
-    for _ in 0..=stage.publisher.kept().0 / 10 {
-        stage.round_of(10);
+    assert_eq!(fixture.poll_ms_of(OTHER).await, 15_000, "there was time for what changed and no more");
+    for _ in 0..=fixture.publisher.kept().0 / 10 {
+        fixture.round_of(10);
     }
-    assert_eq!(stage.pace_of(OTHER).await, 60_000, "piece by piece");
+    assert_eq!(fixture.poll_ms_of(OTHER).await, 60_000, "piece by piece");
 }
 
 #[tokio::test]
 async fn deferred_page_reports_its_old_index_until_rendered() {
-    let stage = rendered();
-    stage.publisher.round().unwrap();
-    let before = stage.country.freshness().index.to_string();
-    stage.report();
-    let after = stage.country.freshness().index.to_string();
+    let fixture = rendered();
+    fixture.publisher.round().unwrap();
+    let before = fixture.country.freshness().index.to_string();
+    fixture.report();
+    let after = fixture.country.freshness().index.to_string();
     let figures = ["/ppwp/0", "/ppwp/11"];
     for round in 1..=ABOVE.len() {
-        stage.round_of(1);
+        fixture.round_of(1);
         let mut new = 0;
         for path in ABOVE {
-            let (page, mut head) = (stage.get(path).await, Vec::new());
+            let (page, mut head) = (fixture.get(path).await, Vec::new());
             let shown = page.header("rakit-index");
             assert!(shown == after || shown == before, "{path}: {shown}");
             new += usize::from(shown == after);
@@ -68,7 +68,7 @@ async fn deferred_page_reports_its_old_index_until_rendered() {
                 assert_eq!(shown == after, reported, "{path} is what it says");
             }
             let asked = ReadyRequest { head: false, path, query: None, headers: &[] };
-            stage.publisher.answer(&asked, &mut head).unwrap();
+            fixture.publisher.answer(&asked, &mut head).unwrap();
             assert!(String::from_utf8(head).unwrap().contains(&format!("\r\nrakit-index: {shown}\r\n")));
         }
         assert_eq!(new, round, "one page in each round, long after the marks are forgotten");
@@ -77,46 +77,50 @@ async fn deferred_page_reports_its_old_index_until_rendered() {
 
 #[tokio::test]
 async fn deferred_page_index_never_decreases() {
-    let stage = rendered();
-    stage.publisher.round().unwrap();
-    stage.country.report(station("1201011001002"), form([90, 30, 20]));
-    stage.publisher.round().unwrap();
-    let index = async || stage.get("/ppwp/11").await.header("rakit-index").to_owned();
+    let fixture = rendered();
+    fixture.publisher.round().unwrap();
+    fixture.country.report(station("1201011001002"), form([90, 30, 20]));
+    fixture.publisher.round().unwrap();
+    let index = async || fixture.get("/ppwp/11").await.header("rakit-index").to_owned();
     let shown = index().await;
-    assert_eq!(shown, stage.country.freshness().index.to_string(), "nothing changed there, so it is of now");
-    stage.report();
-    stage.round_of(1);
+    assert_eq!(
+        shown,
+        fixture.country.freshness().index.to_string(),
+        "nothing changed there, so it is of now"
+    );
+    fixture.report();
+    fixture.round_of(1);
     assert_eq!(index().await, shown);
 }
 
 #[tokio::test]
 async fn change_evicts_unread_pages_except_top_pages() {
-    let stage = rendered();
-    let top = stage.publisher.kept().0;
+    let fixture = rendered();
+    let top = fixture.publisher.kept().0;
     let form_page = format!("/tps/{CHANGED}");
-    stage.get(&form_page).await;
+    fixture.get(&form_page).await;
     for _ in 0..300 {
-        stage.publisher.round().unwrap();
+        fixture.publisher.round().unwrap();
     }
-    assert_eq!(stage.publisher.kept().0, top + 1, "nothing changed, nothing left");
-    stage.report();
-    stage.publisher.round().unwrap();
-    assert_eq!(stage.publisher.kept().0, top);
-    let views = stage.country.views();
+    assert_eq!(fixture.publisher.kept().0, top + 1, "nothing changed, nothing left");
+    fixture.report();
+    fixture.publisher.round().unwrap();
+    assert_eq!(fixture.publisher.kept().0, top);
+    let views = fixture.country.views();
     for path in ABOVE {
-        assert_eq!(stage.get(path).await.status, StatusCode::OK);
+        assert_eq!(fixture.get(path).await.status, StatusCode::OK);
     }
-    assert!(stage.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
-    assert_eq!(stage.country.views(), views, "the top is there, and of now");
-    assert!(stage.get(&form_page).await.text().contains("Formulir dikirim"), "made again on demand");
+    assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
+    assert_eq!(fixture.country.views(), views, "the top is there, and of now");
+    assert!(fixture.get(&form_page).await.text().contains("Formulir dikirim"), "made again on demand");
 }
 
 #[tokio::test]
 async fn shrink_evicts_least_recently_read_pages_first() {
-    let stage = rendered();
-    stage.publisher.round().unwrap();
-    stage.get("/ppwp/73").await;
-    let snapshot = stage.publisher.snapshot.load_full();
+    let fixture = rendered();
+    fixture.publisher.round().unwrap();
+    fixture.get("/ppwp/73").await;
+    let snapshot = fixture.publisher.snapshot.load_full();
     let mut pages = (*snapshot.pages).clone();
     let bytes_max = snapshot.bytes / 5;
     let bytes = shrink(&mut pages, |path| path == "/ppwp/12", bytes_max);

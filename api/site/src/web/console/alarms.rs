@@ -3,9 +3,9 @@
 use api_contract::advice::{self, CERTIFICATE_DAYS_MIN};
 use api_contract::dto::roles::DiskState;
 
+use super::locale::say;
 use super::situation::{Situation, Tone};
 use super::standing::lag;
-use super::words::say;
 
 /// A member that lacks more entries raises an alarm, as in `rakit status`.
 pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
@@ -36,29 +36,29 @@ pub(super) fn alarms(situation: &Situation) -> Vec<Alarm> {
     alarms
 }
 
-fn of_members(Situation { words, now, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
+fn of_members(Situation { locale, now, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     for member in &cluster.nodes {
         let is_planned = memory.is_planned(member.id, *now);
         let (id, mut raise) = (member.id, |tone, text: String| alarms.push(Alarm::new(tone, &text)));
         if !member.reachable {
             if !is_planned {
-                raise(Tone::Bad, advice::unreachable(member, cluster).text(words.0));
+                raise(Tone::Bad, advice::unreachable(member, cluster).text(locale.0));
             }
             continue;
         }
         if member.disk > DiskState::Plenty {
             let tone = if member.disk > DiskState::NoUploads { Tone::Bad } else { Tone::Warning };
-            raise(tone, advice::disk(id, member.disk).text(words.0));
+            raise(tone, advice::disk(id, member.disk).text(locale.0));
         }
         if let Some(entries) =
             lag(member, cluster).filter(|entries| *entries > LAG_ENTRIES_MAX && !is_planned)
         {
-            raise(Tone::Warning, texts::node_behind(id, words.count(entries)).text(words.0));
+            raise(Tone::Warning, texts::node_behind(id, locale.count(entries)).text(locale.0));
         }
         if member.draining && !is_planned {
             let text = say!(
-                words,
+                locale,
                 "simpul {id} diistirahatkan; pakai lagi dengan `rakit node resume {id}`",
                 "node {id} is drained; use it again with `rakit node resume {id}`"
             );
@@ -68,11 +68,11 @@ fn of_members(Situation { words, now, cluster, memory, .. }: &Situation) -> Vec<
     alarms
 }
 
-fn of_state(Situation { words, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
+fn of_state(Situation { locale, cluster, memory, .. }: &Situation) -> Vec<Alarm> {
     let mut alarms = Vec::new();
-    if let Some(index) = cluster.equality.split.map(|index| words.count(index)) {
+    if let Some(index) = cluster.equality.split.map(|index| locale.count(index)) {
         let text = say!(
-            words,
+            locale,
             "data simpul berbeda pada indeks {index}, tanpa mayoritas; bandingkan dengan `rakit state-hash`",
             "the states differ at index {index}, and none has a majority; compare them with `rakit state-hash`"
         );
@@ -80,7 +80,7 @@ fn of_state(Situation { words, cluster, memory, .. }: &Situation) -> Vec<Alarm> 
     }
     for id in &cluster.equality.differing {
         let text = say!(
-            words,
+            locale,
             "data simpul {id} berbeda dari mayoritas; periksa dengan `rakit state-hash`, lalu ganti simpul itu",
             "the state of node {id} differs from the majority; check with `rakit state-hash`, then replace the node"
         );
@@ -88,7 +88,7 @@ fn of_state(Situation { words, cluster, memory, .. }: &Situation) -> Vec<Alarm> 
     }
     let open = memory.rollout.as_ref().filter(|rollout| !rollout.has_ended);
     if let Some(reason) = open.and_then(|rollout| rollout.report.halted.clone()) {
-        let text = words.pick(
+        let text = locale.pick(
             "pergantian berhenti; atasi sebabnya, lalu jalankan `rakit rollout` yang sama, atau kembali dengan `--back`",
             "the rollout has stopped; remove the cause, then run the same `rakit rollout`, or return with `--back`",
         );
@@ -97,7 +97,7 @@ fn of_state(Situation { words, cluster, memory, .. }: &Situation) -> Vec<Alarm> 
     alarms
 }
 
-fn of_this_node(Situation { words, now, cluster, summary, memory }: &Situation) -> Vec<Alarm> {
+fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation) -> Vec<Alarm> {
     let (id, mut alarms) = (cluster.node, Vec::new());
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
@@ -109,12 +109,12 @@ fn of_this_node(Situation { words, now, cluster, summary, memory }: &Situation) 
             continue;
         }
         let why = cause.as_ref().map_or_else(
-            || words.pick("lihat lognya", "see its log").to_owned(),
-            |cause| cause.text(words.0),
+            || locale.pick("lihat lognya", "see its log").to_owned(),
+            |cause| cause.text(locale.0),
         );
         let alarm = Alarm::new(
             Tone::Bad,
-            &say!(words, "simpul {id} belum siap: {why}", "node {id} is not ready: {why}"),
+            &say!(locale, "simpul {id} belum siap: {why}", "node {id} is not ready: {why}"),
         );
         alarms.push(Alarm { quoted: cause.is_none().then(|| line.clone()), ..alarm });
     }
@@ -122,30 +122,30 @@ fn of_this_node(Situation { words, now, cluster, summary, memory }: &Situation) 
         let tone = if one.days < 0 { Tone::Bad } else { Tone::Warning };
         alarms.push(Alarm::new(
             tone,
-            &advice::certificate(id, &format!("`{}`", one.name), one.days).text(words.0),
+            &advice::certificate(id, &format!("`{}`", one.name), one.days).text(locale.0),
         ));
     }
     alarms.extend(
-        cluster.log_key_damaged.then(|| Alarm::new(Tone::Bad, &texts::log_key_damaged(id).text(words.0))),
+        cluster.log_key_damaged.then(|| Alarm::new(Tone::Bad, &texts::log_key_damaged(id).text(locale.0))),
     );
     if let Some(cause) = &summary.scanner_failure {
-        let text = words.pick(
+        let text = locale.pick(
             "pemeriksa virus tidak menjawab, jadi foto tertahan di HP petugas; periksa `clamd` dan `scanner.address`",
             "the virus scanner does not answer, so photos wait on the phones; check `clamd` and `scanner.address`",
         );
         alarms.push(Alarm { quoted: Some(cause.clone()), ..Alarm::new(Tone::Bad, text) });
     }
     if let Some(cause) = &summary.bucket_failure {
-        let text = words.pick(
+        let text = locale.pick(
             "bucket foto bermasalah, jadi foto dapat tertahan di HP petugas; lihat `rakit attachments status`",
             "the bucket of photos has a fault, so photos may wait on the phones; see `rakit attachments status`",
         );
         alarms.push(Alarm { quoted: Some(cause.clone()), ..Alarm::new(Tone::Bad, text) });
     }
     if summary.attachments_lost > 0 {
-        let lost = words.count(summary.attachments_lost);
+        let lost = locale.count(summary.attachments_lost);
         let text = say!(
-            words,
+            locale,
             "{lost} foto hilang dari semua simpul; lihat dengan `rakit attachments lost`",
             "{lost} photos are lost on all nodes; list them with `rakit attachments lost`"
         );

@@ -5,10 +5,10 @@
 mod alarms;
 mod cards;
 mod history;
+mod locale;
 mod situation;
 mod standing;
 mod timeline;
-mod words;
 
 use alarms::Alarm;
 use api_contract::dto::cluster::Cluster;
@@ -17,12 +17,12 @@ use api_reads::ports::{Freshness, NodeSummary};
 use askama::Template;
 use cards::{Card, Progress, UNKNOWN};
 pub use history::{Counters, History};
+use locale::{Locale, say};
 use situation::{Situation, Tone};
 use standing::Standing;
 use tally::ids::LogTime;
 use tally::units;
 use timeline::Chart;
-use words::{Words, say};
 
 use super::assets;
 use super::frame::{Conditions, Frame};
@@ -53,7 +53,7 @@ pub struct ConsoleInput<'a> {
 #[template(path = "console.html")]
 struct Console {
     frame: Frame,
-    words: Words,
+    locale: Locale,
     name: String,
     here: String,
     time: String,
@@ -72,17 +72,17 @@ struct Console {
 /// Renders the page.
 pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let ConsoleInput { languages, now, cluster, summary, freshness, history, listeners, .. } = input;
-    let words = Words::asked_by(languages);
-    let situation = Situation { words, now, cluster, summary, memory: history.memory() };
+    let locale = Locale::from_accept_language(languages);
+    let situation = Situation { locale, now, cluster, summary, memory: history.memory() };
     let Situation { cluster, memory, .. } = &situation;
     let listener = |(name, of): (&'static str, Counts)| {
         (
             name,
             [of.open, of.requests, of.shed, of.handshakes_failed, of.requests_late]
-                .map(|count| words.count(count)),
+                .map(|count| locale.count(count)),
         )
     };
-    let (name, here) = (cluster.name.clone(), words.node(cluster.node));
+    let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
         (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
     // A calm colour above a red alarm would hide it.
@@ -90,11 +90,11 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
     Console {
         frame: Frame::new(
-            say!(words, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}"),
+            say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}"),
             Conditions::of(freshness),
         ),
-        words,
-        time: words.time(now, now),
+        locale,
+        time: locale.time(now, now),
         is_planned: memory.is_due(cluster.node, now),
         verdict: (tone, sentence),
         alarms,
@@ -111,9 +111,9 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
 }
 
 /// One sentence: whether forms are accepted, and how many more nodes may fail.
-fn verdict(Situation { words, now, cluster, memory, .. }: &Situation, leader_age_ms: i64) -> (Tone, String) {
+fn verdict(Situation { locale, now, cluster, memory, .. }: &Situation, leader_age_ms: i64) -> (Tone, String) {
     let refused = |why: String| {
-        (Tone::Bad, say!(words, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))
+        (Tone::Bad, say!(locale, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))
     };
     match Standing::of(cluster, leader_age_ms) {
         Standing::Accepting { spare: 0 } => {
@@ -121,7 +121,7 @@ fn verdict(Situation { words, now, cluster, memory, .. }: &Situation, leader_age
             let is_planned =
                 missing.peek().is_some() && missing.all(|member| memory.is_planned(member.id, *now));
             let text = say!(
-                words,
+                locale,
                 "Formulir diterima, tetapi tidak boleh ada simpul lain yang gagal.",
                 "Forms are accepted, but no more nodes may fail."
             );
@@ -130,72 +130,74 @@ fn verdict(Situation { words, now, cluster, memory, .. }: &Situation, leader_age
         Standing::Accepting { spare } => {
             let nodes = if spare == 1 { "node" } else { "nodes" };
             let text = say!(
-                words,
+                locale,
                 "Formulir diterima, dan masih boleh {spare} simpul gagal.",
                 "Forms are accepted, and {spare} more {nodes} may fail."
             );
             (Tone::Good, text)
         }
         Standing::NoMajority { reached, voters } => refused(say!(
-            words,
+            locale,
             "dari sini hanya {reached} dari {voters} pemilik suara yang terjangkau",
             "only {reached} of {voters} voters can be reached from here"
         )),
-        Standing::NoLeader => {
-            refused(say!(words, "simpul ini tidak mendapat kabar dari pemimpin", "this node hears no leader"))
-        }
+        Standing::NoLeader => refused(say!(
+            locale,
+            "simpul ini tidak mendapat kabar dari pemimpin",
+            "this node hears no leader"
+        )),
         Standing::DisksFull => {
-            refused(say!(words, "diska mayoritas simpul hampir penuh", "most disks are nearly full"))
+            refused(say!(locale, "diska mayoritas simpul hampir penuh", "most disks are nearly full"))
         }
     }
 }
 
 fn facts(
-    Situation { words, cluster, summary, .. }: &Situation,
+    Situation { locale, cluster, summary, .. }: &Situation,
     (pages, bytes): (usize, usize),
     next_poll_ms: u32,
 ) -> Vec<(&'static str, String)> {
-    let (count, unknown) = (|number: usize| words.count(units::to_u64(number)), || UNKNOWN.to_owned());
+    let (count, unknown) = (|number: usize| locale.count(units::to_u64(number)), || UNKNOWN.to_owned());
     let (level, newest) = (cluster.level, summary.level_newest);
     let level = if newest > level {
-        say!(words, "{level} dari {newest}", "{level} of {newest}")
+        say!(locale, "{level} dari {newest}", "{level} of {newest}")
     } else {
         level.to_string()
     };
     let free = match summary.free_bytes / 1_000_000 {
-        megabytes @ ..10_000 => format!("{} MB", words.count(megabytes)),
-        megabytes => format!("{} GB", words.count(megabytes / 1_000)),
+        megabytes @ ..10_000 => format!("{} MB", locale.count(megabytes)),
+        megabytes => format!("{} GB", locale.count(megabytes / 1_000)),
     };
     let days = cluster.certificates.iter().map(|one| one.days).min();
     vec![
-        (words.pick("Formulir seluruhnya", "Forms in all"), words.count(summary.forms)),
-        (words.pick("Indeks", "Index"), words.count(cluster.index)),
-        (words.pick("Periode", "Term"), words.count(cluster.term)),
-        (words.pick("Pergantian pemimpin", "Leader changes"), words.count(summary.leader_changes)),
-        (words.pick("Tingkat fitur", "Feature level"), level),
-        (words.pick("Antrean tulis", "Writes in flight"), count(summary.proposals_in_flight)),
-        (words.pick("Ditolak karena penuh", "Writes shed"), words.count(summary.proposals_refused)),
-        (words.pick("Ruang diska", "Free disk space"), free),
+        (locale.pick("Formulir seluruhnya", "Forms in all"), locale.count(summary.forms)),
+        (locale.pick("Indeks", "Index"), locale.count(cluster.index)),
+        (locale.pick("Periode", "Term"), locale.count(cluster.term)),
+        (locale.pick("Pergantian pemimpin", "Leader changes"), locale.count(summary.leader_changes)),
+        (locale.pick("Tingkat fitur", "Feature level"), level),
+        (locale.pick("Antrean tulis", "Writes in flight"), count(summary.proposals_in_flight)),
+        (locale.pick("Ditolak karena penuh", "Writes shed"), locale.count(summary.proposals_refused)),
+        (locale.pick("Ruang diska", "Free disk space"), free),
         (
-            words.pick("Sekali simpan", "Mean flush"),
-            summary.flush_mean_us.map_or_else(unknown, |us| format!("{} \u{b5}s", words.count(us))),
+            locale.pick("Sekali simpan", "Mean flush"),
+            summary.flush_mean_us.map_or_else(unknown, |us| format!("{} \u{b5}s", locale.count(us))),
         ),
         (
-            words.pick("Selisih jam", "Clock offset"),
+            locale.pick("Selisih jam", "Clock offset"),
             summary.clock_deviation_ms.map_or_else(unknown, |ms| format!("{ms} ms")),
         ),
         (
-            words.pick("Sisa masa sertifikat", "Certificates last"),
-            days.map_or_else(unknown, |days| say!(words, "{days} hari", "{days} days")),
+            locale.pick("Sisa masa sertifikat", "Certificates last"),
+            days.map_or_else(unknown, |days| say!(locale, "{days} hari", "{days} days")),
         ),
         (
-            words.pick("Foto belum tersalin", "Photos to fetch"),
-            words.count(summary.attachments_missing.saturating_sub(summary.attachments_lost)),
+            locale.pick("Foto belum tersalin", "Photos to fetch"),
+            locale.count(summary.attachments_missing.saturating_sub(summary.attachments_lost)),
         ),
         (
-            words.pick("Halaman siap kirim", "Cached pages"),
+            locale.pick("Halaman siap kirim", "Cached pages"),
             format!("{} ({} KiB)", count(pages), count(bytes / 1024)),
         ),
-        (words.pick("Jeda muat ulang publik", "Readers poll every"), format!("{} s", next_poll_ms / 1_000)),
+        (locale.pick("Jeda muat ulang publik", "Readers poll every"), format!("{} s", next_poll_ms / 1_000)),
     ]
 }

@@ -5,11 +5,11 @@ use api_reads::ports::NodeSummary;
 use tally::ids::LogTime;
 
 use super::history::Memory;
-use super::words::Words;
+use super::locale::Locale;
 
 /// What this node knows now.
 pub(super) struct Situation {
-    pub(super) words: Words,
+    pub(super) locale: Locale,
     pub(super) now: LogTime,
     pub(super) cluster: Cluster,
     pub(super) summary: NodeSummary,

@@ -5,9 +5,9 @@ use tally::ids::LogTime;
 
 use super::cards::UNKNOWN;
 use super::history::{Event, Sample, WINDOW_MS};
+use super::locale::{Locale, say};
 use super::situation::{Situation, Tone};
-use super::words::{Words, say};
-use crate::web::moment;
+use crate::web::datetime;
 
 /// Side of the square that lines are drawn in.
 const SIDE: u64 = 1_000;
@@ -27,24 +27,24 @@ pub(super) struct Chart {
 }
 
 pub(super) fn charts(situation: &Situation) -> [Chart; 3] {
-    let words = situation.words;
+    let locale = situation.locale;
     [
-        chart(situation, words.pick("Formulir per menit", "Forms a minute"), |sample| {
+        chart(situation, locale.pick("Formulir per menit", "Forms a minute"), |sample| {
             Some(sample.forms_per_minute)
         }),
         chart(
             situation,
-            words.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)"),
+            locale.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)"),
             |sample| sample.write_ms,
         ),
-        chart(situation, words.pick("Tertinggal terjauh (entri)", "Largest lag (entries)"), |sample| {
+        chart(situation, locale.pick("Tertinggal terjauh (entri)", "Largest lag (entries)"), |sample| {
             Some(sample.lag)
         }),
     ]
 }
 
 fn chart(
-    Situation { words, now, memory, .. }: &Situation,
+    Situation { locale, now, memory, .. }: &Situation,
     heading: &'static str,
     value: fn(&Sample) -> Option<u64>,
 ) -> Chart {
@@ -59,11 +59,11 @@ fn chart(
         // A line of no length shows a single value as a dot.
         Some(format!("{verb}{} {}h0", x(sample.at, SIDE), SIDE - value(sample)? * SIDE / top))
     });
-    let ticks = moment::ticks(
+    let ticks = datetime::ticks(
         (begin, LogTime(now.0.saturating_sub(1_000))),
         Zone::West,
         TICKS_MAX,
-        words.clock_separator(),
+        locale.clock_separator(),
     );
     Chart {
         heading,
@@ -71,8 +71,8 @@ fn chart(
             .samples
             .back()
             .and_then(value)
-            .map_or_else(|| UNKNOWN.to_owned(), |newest| words.count(newest)),
-        grid: [(0, top), (50, top / 2), (100, 0)].map(|(y, value)| (y, words.count(value))),
+            .map_or_else(|| UNKNOWN.to_owned(), |newest| locale.count(newest)),
+        grid: [(0, top), (50, top / 2), (100, 0)].map(|(y, value)| (y, locale.count(value))),
         ticks: ticks.into_iter().map(|(at, label)| (x(at, 100), label)).collect(),
         path: steps.collect(),
     }
@@ -80,44 +80,45 @@ fn chart(
 
 /// The time, tone and words of each recent event, the newest first.
 pub(super) fn events(
-    Situation { words, now, summary, memory, .. }: &Situation,
+    Situation { locale, now, summary, memory, .. }: &Situation,
 ) -> Vec<(String, Tone, String)> {
     let leaders = summary.leaderships.iter().map(|one| (one.at, Event::Leader(one.leader.0)));
     let mut events: Vec<(LogTime, Event)> = memory.events.iter().copied().chain(leaders).collect();
     events.sort_by_key(|(at, _)| *at);
     let line = |(at, event)| {
-        let (tone, text) = worded(event, *words);
-        (words.time(at, *now), tone, text)
+        let (tone, text) = describe(event, *locale);
+        (locale.time(at, *now), tone, text)
     };
     events.into_iter().rev().take(EVENTS_SHOWN_MAX).map(line).collect()
 }
 
-fn worded(event: Event, words: Words) -> (Tone, String) {
+fn describe(event: Event, locale: Locale) -> (Tone, String) {
     match event {
-        Event::Started => (Tone::Planned, say!(words, "Simpul ini menyala", "This node started")),
-        Event::Leader(id) => (Tone::Planned, say!(words, "Simpul {id} memimpin", "Node {id} leads")),
+        Event::Started => (Tone::Planned, say!(locale, "Simpul ini menyala", "This node started")),
+        Event::Leader(id) => (Tone::Planned, say!(locale, "Simpul {id} memimpin", "Node {id} leads")),
         Event::Lost { node, is_planned: true } => (
             Tone::Planned,
-            say!(words, "Simpul {node} berhenti, terencana", "Node {node} stopped as planned"),
+            say!(locale, "Simpul {node} berhenti, terencana", "Node {node} stopped as planned"),
         ),
         Event::Lost { node, .. } => {
-            (Tone::Bad, say!(words, "Simpul {node} tidak terjangkau", "Node {node} became unreachable"))
+            (Tone::Bad, say!(locale, "Simpul {node} tidak terjangkau", "Node {node} became unreachable"))
         }
-        Event::Reached(id) => (Tone::Good, say!(words, "Simpul {id} terjangkau", "Node {id} is reachable")),
+        Event::Reached(id) => (Tone::Good, say!(locale, "Simpul {id} terjangkau", "Node {id} is reachable")),
         Event::Drained(id) => {
-            (Tone::Planned, say!(words, "Simpul {id} diistirahatkan", "Node {id} was drained"))
+            (Tone::Planned, say!(locale, "Simpul {id} diistirahatkan", "Node {id} was drained"))
         }
-        Event::Joined(id) => (Tone::Planned, say!(words, "Simpul {id} bergabung", "Node {id} joined")),
-        Event::Left(id) => (Tone::Planned, say!(words, "Simpul {id} dikeluarkan", "Node {id} was removed")),
-        Event::Level(level) => {
-            (Tone::Planned, say!(words, "Tingkat fitur menjadi {level}", "The feature level rose to {level}"))
-        }
-        Event::Accepting(true) => (Tone::Good, say!(words, "Formulir diterima", "Forms are accepted")),
+        Event::Joined(id) => (Tone::Planned, say!(locale, "Simpul {id} bergabung", "Node {id} joined")),
+        Event::Left(id) => (Tone::Planned, say!(locale, "Simpul {id} dikeluarkan", "Node {id} was removed")),
+        Event::Level(level) => (
+            Tone::Planned,
+            say!(locale, "Tingkat fitur menjadi {level}", "The feature level rose to {level}"),
+        ),
+        Event::Accepting(true) => (Tone::Good, say!(locale, "Formulir diterima", "Forms are accepted")),
         Event::Accepting(false) => {
-            (Tone::Bad, say!(words, "Formulir tidak lagi diterima", "Forms are no longer accepted"))
+            (Tone::Bad, say!(locale, "Formulir tidak lagi diterima", "Forms are no longer accepted"))
         }
-        Event::RolloutBegan => (Tone::Planned, say!(words, "Pergantian berjalan", "A rollout is running")),
-        Event::RolloutHalted => (Tone::Bad, say!(words, "Pergantian berhenti", "The rollout stopped")),
-        Event::RolloutEnded => (Tone::Good, say!(words, "Pergantian selesai", "The rollout finished")),
+        Event::RolloutBegan => (Tone::Planned, say!(locale, "Pergantian berjalan", "A rollout is running")),
+        Event::RolloutHalted => (Tone::Bad, say!(locale, "Pergantian berhenti", "The rollout stopped")),
+        Event::RolloutEnded => (Tone::Good, say!(locale, "Pergantian selesai", "The rollout finished")),
     }
 }

@@ -96,7 +96,7 @@ impl EntryBundle {
     }
 }
 
-static SHIPPED: LazyLock<Arc<EntryBundle>> = LazyLock::new(|| Arc::new(ship()));
+static BUNDLE: LazyLock<Arc<EntryBundle>> = LazyLock::new(|| Arc::new(build_bundle()));
 
 /// The URL segment that changes whenever any file does.
 fn version() -> String {
@@ -133,7 +133,7 @@ fn loads_first(source: &Source) -> bool {
     source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
 }
 
-fn ship() -> EntryBundle {
+fn build_bundle() -> EntryBundle {
     let version = version();
     let address = |source: &Source| format!("/entri/{version}/{}", source.name);
     let scripts = SOURCES.iter().filter(|source| source.media_type == SCRIPT && loads_first(source));
@@ -159,12 +159,12 @@ fn ship() -> EntryBundle {
 
 /// Whether a URL is immutable.
 #[derive(Clone, Copy, Eq, PartialEq)]
-enum Lasting {
-    Versioned,
-    AskAgain,
+enum Caching {
+    Immutable,
+    Revalidate,
 }
 
-fn answer(page: &Page, request: &Request, lasting: Lasting) -> Response {
+fn answer(page: &Page, request: &Request, caching: Caching) -> Response {
     let mut response = page.respond(request.method(), request.headers()).map(Body::new);
     let headers = response.headers_mut();
     let mut set = |name: header::HeaderName, value: &'static str| {
@@ -174,7 +174,7 @@ fn answer(page: &Page, request: &Request, lasting: Lasting) -> Response {
     set(header::HeaderName::from_static("permissions-policy"), PERMISSIONS);
     set(header::HeaderName::from_static("cross-origin-opener-policy"), "same-origin");
     set(header::HeaderName::from_static("cross-origin-resource-policy"), "same-origin");
-    if lasting == Lasting::AskAgain {
+    if caching == Caching::Revalidate {
         set(header::CACHE_CONTROL, "no-cache");
     }
     response
@@ -182,31 +182,30 @@ fn answer(page: &Page, request: &Request, lasting: Lasting) -> Response {
 
 /// Prepares the app's files with gzip. It blocks for some milliseconds, and only the first call does the work.
 pub fn prepare() {
-    LazyLock::force(&SHIPPED);
+    LazyLock::force(&BUNDLE);
 }
 
 /// The app's responses. The first call starts Brotli in the background: it takes a second of processor time, which a
 /// node should spend only if it has visitors. Responses use gzip in the meantime.
-fn shipped() -> &'static EntryBundle {
+fn bundle() -> &'static EntryBundle {
     static BROTLI: Once = Once::new();
     // If the thread cannot start, responses keep using gzip.
-    BROTLI
-        .call_once(|| drop(thread::Builder::new().name("rakit-brotli".into()).spawn(|| SHIPPED.compress())));
-    &SHIPPED
+    BROTLI.call_once(|| drop(thread::Builder::new().name("rakit-brotli".into()).spawn(|| BUNDLE.compress())));
+    &BUNDLE
 }
 
 async fn page(request: Request) -> Response {
-    answer(&shipped().page, &request, Lasting::AskAgain)
+    answer(&bundle().page, &request, Caching::Revalidate)
 }
 
 async fn worker(request: Request) -> Response {
-    answer(&shipped().worker, &request, Lasting::AskAgain)
+    answer(&bundle().worker, &request, Caching::Revalidate)
 }
 
 async fn file(Path((version, name)): Path<(String, String)>, request: Request) -> Response {
-    let shipped = shipped();
-    let asset = shipped.files.iter().find(|(known, _)| version == shipped.version && *known == name);
-    asset.map_or_else(not_found, |(_, page)| answer(page, &request, Lasting::Versioned))
+    let bundle = bundle();
+    let asset = bundle.files.iter().find(|(known, _)| version == bundle.version && *known == name);
+    asset.map_or_else(not_found, |(_, page)| answer(page, &request, Caching::Immutable))
 }
 
 /// The files of the entry app, GET and HEAD. It waits for [`prepare`], so that no request has to.

@@ -7,13 +7,13 @@ use http::{HeaderMap, HeaderValue, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use tower::ServiceExt as _;
 
-use super::{SHIPPED, SOURCES, loads_first, routes, ship, without_comment_lines};
+use super::{BUNDLE, SOURCES, build_bundle, loads_first, routes, without_comment_lines};
 use crate::page::Page;
 
 /// Size budget for a first visit, in compressed bytes.
 const FIRST_VISIT_BYTES_MAX: usize = 60 * 1024;
 
-async fn ask(path: &str, header: (&str, &str)) -> (StatusCode, HeaderMap, Vec<u8>) {
+async fn get(path: &str, header: (&str, &str)) -> (StatusCode, HeaderMap, Vec<u8>) {
     let request = Request::get(path).header(header.0, header.1).body(Body::empty()).unwrap();
     let (parts, body) = routes().oneshot(request).await.unwrap().into_parts();
     (parts.status, parts.headers, body.collect().await.unwrap().to_bytes().to_vec())
@@ -21,7 +21,7 @@ async fn ask(path: &str, header: (&str, &str)) -> (StatusCode, HeaderMap, Vec<u8
 
 #[tokio::test]
 async fn entry_page_references_only_served_files() {
-    let (status, headers, body) = ask("/entri/", ("accept", "*/*")).await;
+    let (status, headers, body) = get("/entri/", ("accept", "*/*")).await;
     assert_eq!((status, &headers["cache-control"]), (StatusCode::OK, &"no-cache".parse().unwrap()));
     let policy = headers["content-security-policy"].to_str().unwrap();
     assert!(!policy.contains("unsafe") && policy.contains("require-trusted-types-for"), "{policy}");
@@ -30,7 +30,7 @@ async fn entry_page_references_only_served_files() {
     let named: Vec<&str> = page.split('"').filter(|text| text.starts_with("/entri/")).collect();
     assert!(named.len() > 20, "{named:?}");
     for path in named {
-        let (status, headers, body) = ask(path, ("accept", "*/*")).await;
+        let (status, headers, body) = get(path, ("accept", "*/*")).await;
         assert!(status == StatusCode::OK && !body.is_empty(), "{path}");
         assert!(headers["cache-control"].to_str().unwrap().contains("immutable"), "{path}");
     }
@@ -38,45 +38,45 @@ async fn entry_page_references_only_served_files() {
 
 #[tokio::test]
 async fn service_worker_lists_first_load_files_and_is_revalidated() {
-    let (_, headers, body) = ask("/entri/sw.js", ("accept", "*/*")).await;
+    let (_, headers, body) = get("/entri/sw.js", ("accept", "*/*")).await;
     assert_eq!(headers["cache-control"], "no-cache");
     let worker = String::from_utf8(body).unwrap();
     assert!(!worker.contains("{{"), "{worker}");
     let files = worker.lines().find(|line| line.starts_with("const FILES")).unwrap();
     for source in SOURCES {
-        let address = format!("\"/entri/{}/{}\"", SHIPPED.version, source.name);
+        let address = format!("\"/entri/{}/{}\"", BUNDLE.version, source.name);
         assert_eq!(files.contains(&address), loads_first(source), "{address}");
     }
 }
 
 #[tokio::test]
 async fn entry_page_returns_304_for_a_matching_etag() {
-    SHIPPED.compress();
-    let (_, headers, _) = ask("/entri/", ("accept-encoding", "br")).await;
+    BUNDLE.compress();
+    let (_, headers, _) = get("/entri/", ("accept-encoding", "br")).await;
     assert_eq!(headers["content-encoding"], "br");
     let tag = headers["etag"].to_str().unwrap().replace("-br", "");
-    assert_eq!(ask("/entri/", ("if-none-match", &tag)).await.0, StatusCode::NOT_MODIFIED);
+    assert_eq!(get("/entri/", ("if-none-match", &tag)).await.0, StatusCode::NOT_MODIFIED);
 }
 
 #[tokio::test]
 async fn files_of_another_release_and_other_paths_are_not_found() {
-    let other = format!("/entri/{}/rahasia.js", SHIPPED.version);
+    let other = format!("/entri/{}/rahasia.js", BUNDLE.version);
     for path in ["/entri/000000000000/app.js", other.as_str()] {
-        assert_eq!(ask(path, ("accept", "*/*")).await.0, StatusCode::NOT_FOUND, "{path}");
+        assert_eq!(get(path, ("accept", "*/*")).await.0, StatusCode::NOT_FOUND, "{path}");
     }
-    let (status, headers, _) = ask("/entri", ("accept", "*/*")).await;
+    let (status, headers, _) = get("/entri", ("accept", "*/*")).await;
     assert_eq!((status, &headers["location"]), (StatusCode::PERMANENT_REDIRECT, &"/entri/".parse().unwrap()));
 }
 
 #[tokio::test]
 async fn first_visit_fits_the_size_budget() {
-    SHIPPED.compress();
+    BUNDLE.compress();
     let mut paths = vec!["/entri/".to_owned(), "/entri/sw.js".to_owned()];
     let first = SOURCES.iter().filter(|source| loads_first(source));
-    paths.extend(first.map(|source| format!("/entri/{}/{}", SHIPPED.version, source.name)));
+    paths.extend(first.map(|source| format!("/entri/{}/{}", BUNDLE.version, source.name)));
     let mut bytes = 0;
     for path in &paths {
-        bytes += ask(path, ("accept-encoding", "gzip, br")).await.2.len();
+        bytes += get(path, ("accept-encoding", "gzip, br")).await.2.len();
     }
     assert!(bytes < FIRST_VISIT_BYTES_MAX, "{bytes} bytes");
 }
@@ -84,9 +84,9 @@ async fn first_visit_fits_the_size_budget() {
 #[test]
 fn building_the_routes_compresses_the_app() {
     drop(routes());
-    let shipped = LazyLock::get(&SHIPPED).unwrap();
-    assert!(shipped.page.is_compressed() && shipped.worker.is_compressed());
-    assert!(shipped.files.iter().all(|(_, file)| file.is_compressed()));
+    let bundle = LazyLock::get(&BUNDLE).unwrap();
+    assert!(bundle.page.is_compressed() && bundle.worker.is_compressed());
+    assert!(bundle.files.iter().all(|(_, file)| file.is_compressed()));
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn request_gets_gzip_instead_of_waiting_for_brotli() {
     let mut request = HeaderMap::new();
     request.insert("accept-encoding", HeaderValue::from_static("gzip, br"));
     let encoding = |page: &Page| page.respond(&Method::GET, &request).headers()["content-encoding"].clone();
-    let page = ship().page;
+    let page = build_bundle().page;
     assert_eq!(encoding(&page), "gzip");
     page.compress();
     assert_eq!(encoding(&page), "br");

@@ -57,7 +57,7 @@ struct KioskBundle {
     files: Vec<(&'static str, Page)>,
 }
 
-static SHIPPED: LazyLock<Arc<KioskBundle>> = LazyLock::new(|| Arc::new(ship()));
+static BUNDLE: LazyLock<Arc<KioskBundle>> = LazyLock::new(|| Arc::new(build_bundle()));
 
 /// Name, media type and bytes of every file but the page and the worker.
 fn files() -> Vec<(&'static str, &'static str, Bytes)> {
@@ -67,7 +67,7 @@ fn files() -> Vec<(&'static str, &'static str, Bytes)> {
     own.chain(shared).chain([style]).collect()
 }
 
-fn ship() -> KioskBundle {
+fn build_bundle() -> KioskBundle {
     let files = files();
     let fixed = [("index.html", PAGE.as_bytes()), ("sw.js", WORKER.as_bytes())];
     let all = fixed.into_iter().chain(files.iter().map(|(name, _, bytes)| (*name, bytes.as_ref())));
@@ -101,14 +101,14 @@ fn answer(page: &Page, request: &Request) -> Response {
 }
 
 async fn page(request: Request) -> Response {
-    answer(&SHIPPED.page, &request)
+    answer(&BUNDLE.page, &request)
 }
 
 async fn file(Path(name): Path<String>, request: Request) -> Response {
     if name == "sw.js" {
-        return answer(&SHIPPED.worker, &request);
+        return answer(&BUNDLE.worker, &request);
     }
-    let asset = SHIPPED.files.iter().find(|(known, _)| *known == name);
+    let asset = BUNDLE.files.iter().find(|(known, _)| *known == name);
     asset.map_or_else(not_found, |(_, page)| answer(page, &request))
 }
 
@@ -126,14 +126,14 @@ mod tests {
 
     #[test]
     fn kiosk_worker_lists_every_file_with_its_digest() {
-        let shipped = ship();
-        let worker = String::from_utf8(shipped.worker.body().to_vec()).unwrap();
+        let bundle = build_bundle();
+        let worker = String::from_utf8(bundle.worker.body().to_vec()).unwrap();
         assert!(!worker.contains("{{"), "{worker}");
-        for (name, page) in &shipped.files {
+        for (name, page) in &bundle.files {
             let digest = STANDARD.encode(Sha256::digest(page.body()));
             assert!(worker.contains(&format!("\"/kios/{name}\": \"sha256-{digest}\"")), "{name}");
         }
-        let digest = STANDARD.encode(Sha256::digest(shipped.page.body()));
+        let digest = STANDARD.encode(Sha256::digest(bundle.page.body()));
         assert!(worker.contains(&format!("\"/kios\": \"sha256-{digest}\"")));
     }
 

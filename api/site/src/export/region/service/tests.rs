@@ -19,15 +19,15 @@ struct Node {
     forms: Arc<AtomicU64>,
 }
 
-struct Nothing;
+struct EmptyFile;
 
-impl Content for Nothing {
+impl Content for EmptyFile {
     fn read(&self, _: u64, _: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
         async { Ok(Bytes::new()) }.boxed()
     }
 }
 
-impl ScratchFile for Nothing {
+impl ScratchFile for EmptyFile {
     fn write(&mut self, _: Bytes) -> BoxFuture<'_, Result<(), AttachmentError>> {
         async { Ok(()) }.boxed()
     }
@@ -40,8 +40,8 @@ async fn make(
     mut disk_usage: ExportDiskUsage,
 ) -> Outcome {
     tokio::time::sleep(takes).await;
-    disk_usage.take(bytes);
-    let (content, confirmed) = (Box::new(Nothing), ConfirmationTime::default());
+    disk_usage.add(bytes);
+    let (content, confirmed) = (Box::new(EmptyFile), ConfirmationTime::default());
     Ok(Arc::new(ExportFile { content, disk_usage, tag: String::new(), version, index, confirmed }))
 }
 
@@ -77,29 +77,29 @@ impl Node {
     }
 
     /// The index of that file.
-    async fn ask(&self, index: u64) -> Result<u64, Failure> {
-        self.file(index).await.map(|made| made.index)
+    async fn file_index(&self, index: u64) -> Result<u64, Failure> {
+        self.file(index).await.map(|file| file.index)
     }
 }
 
-async fn pass(seconds: u64) {
+async fn sleep_s(seconds: u64) {
     tokio::time::sleep(Duration::from_secs(seconds)).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn slow_export_is_served_while_forms_keep_arriving() {
     let node = Node::new(40, 1);
-    assert_eq!(node.ask(0).await, Err(Failure::NotYet));
-    pass(20).await;
+    assert_eq!(node.file_index(0).await, Err(Failure::NotYet));
+    sleep_s(20).await;
     // The first file is ready now; its successor takes just as long.
     for _ in 0..3 {
         node.form();
         let asked = Instant::now();
-        assert_eq!((node.ask(0).await, asked.elapsed()), (Ok(0), Duration::ZERO));
-        pass(10).await;
+        assert_eq!((node.file_index(0).await, asked.elapsed()), (Ok(0), Duration::ZERO));
+        sleep_s(10).await;
     }
-    pass(20).await;
-    assert_eq!(node.ask(0).await, Ok(1), "its successor, begun when somebody came again");
+    sleep_s(20).await;
+    assert_eq!(node.file_index(0).await, Ok(1), "the successor, started by a later request");
 }
 
 #[tokio::test(start_paused = true)]
@@ -107,12 +107,12 @@ async fn fast_export_is_regenerated_after_a_form_or_expiry() {
     let node = Node::new(1, 1);
     for index in 1..4 {
         node.form();
-        assert_eq!(node.ask(0).await, Ok(index));
+        assert_eq!(node.file_index(0).await, Ok(index));
     }
     node.entry();
-    assert_eq!(node.ask(0).await, Ok(3), "no form has come in");
-    pass(300).await;
-    assert_eq!(node.ask(0).await, Ok(4), "names may have changed");
+    assert_eq!(node.file_index(0).await, Ok(3), "no form has come in");
+    sleep_s(300).await;
+    assert_eq!(node.file_index(0).await, Ok(4), "names may have changed");
 }
 
 #[tokio::test(start_paused = true)]
@@ -120,44 +120,44 @@ async fn export_is_never_older_than_the_requested_index() {
     for takes_s in [1, 40] {
         let node = Node::new(takes_s, 1);
         drop(node.file(0).await);
-        pass(60).await;
-        assert_eq!(node.ask(0).await, Ok(0));
+        sleep_s(60).await;
+        assert_eq!(node.file_index(0).await, Ok(0));
         // An entry that leaves the region's sums unchanged, such as a new station.
         node.entry();
-        assert_eq!(node.ask(0).await, Ok(0));
-        let first = node.ask(1).await;
+        assert_eq!(node.file_index(0).await, Ok(0));
+        let first = node.file_index(1).await;
         assert_eq!(first, if takes_s == 1 { Ok(1) } else { Err(Failure::NotYet) });
-        pass(60).await;
+        sleep_s(60).await;
         node.form();
         let expected = if takes_s == 1 { 2 } else { 1 };
-        assert_eq!(node.ask(1).await, Ok(expected), "whoever comes again with that index");
+        assert_eq!(node.file_index(1).await, Ok(expected), "a retry with that index");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn open_downloads_count_against_the_disk_budget() {
-    let node = Node::new(1, KEPT_BYTES_MAX);
+    let node = Node::new(1, CACHE_BYTES_MAX);
     let first = node.file(0).await.unwrap();
     node.form();
     let second = node.file(0).await.unwrap();
     node.form();
-    assert_eq!(node.ask(2).await, Err(Failure::Unread));
-    assert_eq!(node.ask(0).await, Ok(1), "the newest that there is");
+    assert_eq!(node.file_index(2).await, Err(Failure::Unread));
+    assert_eq!(node.file_index(0).await, Ok(1), "the newest finished file");
     drop(first);
-    assert_eq!(node.ask(2).await, Ok(2));
+    assert_eq!(node.file_index(2).await, Ok(2));
     drop(second);
-    node.exports.kept().entries.clear();
+    node.exports.cache().entries.clear();
     assert_eq!(node.exports.bytes.load(Ordering::Relaxed), 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn busy_generator_falls_back_to_the_previous_file() {
     let node = Node::new(1, 1);
-    assert_eq!(node.ask(0).await, Ok(0));
+    assert_eq!(node.file_index(0).await, Ok(0));
     node.form();
     let turn = node.exports.generator.acquire().await.unwrap();
-    assert_eq!(node.ask(0).await, Ok(0), "nobody waits longer than a while");
-    assert_eq!(node.ask(1).await, Err(Failure::NotYet));
+    assert_eq!(node.file_index(0).await, Ok(0), "the previous file after the timeout");
+    assert_eq!(node.file_index(1).await, Err(Failure::NotYet));
     drop(turn);
-    assert_eq!(node.ask(1).await, Ok(1));
+    assert_eq!(node.file_index(1).await, Ok(1));
 }

@@ -23,12 +23,12 @@ const MONTHS: [&str; 12] = [
 ];
 
 /// Formats a log time, or a dash if it is unset.
-pub(super) fn written(time: LogTime, zone: Zone) -> String {
+pub(super) fn format(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M.%S")
 }
 
 /// The same without seconds.
-pub(super) fn minute(time: LogTime, zone: Zone) -> String {
+pub(super) fn format_minute(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M")
 }
 
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn time_is_formatted_in_the_zone_of_its_region() {
-        let at = |code: &str| written(ELECTION_NIGHT, Zone::of(RegionCode::parse(code).unwrap()));
+        let at = |code: &str| format(ELECTION_NIGHT, Zone::of(RegionCode::parse(code).unwrap()));
         assert_eq!(at("0"), "14 Februari 2024 15.50.03 WIB");
         assert_eq!(at("3175"), "14 Februari 2024 15.50.03 WIB");
         assert_eq!(at("99"), "14 Februari 2024 15.50.03 WIB");
@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn unset_or_invalid_time_is_shown_as_a_dash() {
-        assert_eq!(written(LogTime(0), Zone::West), "\u{2013}");
-        assert_eq!(written(LogTime(u64::MAX), Zone::West), "\u{2013}");
+        assert_eq!(format(LogTime(0), Zone::West), "\u{2013}");
+        assert_eq!(format(LogTime(u64::MAX), Zone::West), "\u{2013}");
     }
 }

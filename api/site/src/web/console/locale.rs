@@ -5,23 +5,23 @@ use tally::calendar::Zone;
 use tally::ids::LogTime;
 use texts::Language;
 
-use crate::web::moment;
+use crate::web::datetime;
 
-/// Formats one sentence: `say!(words, "kalimat {x}", "sentence {x}")`.
+/// Formats one sentence: `say!(locale, "kalimat {x}", "sentence {x}")`.
 macro_rules! say {
-    ($words:expr, $indonesian:literal, $english:literal $(,)?) => {
-        if $words.is_english() { format!($english) } else { format!($indonesian) }
+    ($locale:expr, $indonesian:literal, $english:literal $(,)?) => {
+        if $locale.is_english() { format!($english) } else { format!($indonesian) }
     };
 }
 pub(super) use say;
 
 /// The language of one request.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) struct Words(pub(super) Language);
+pub(super) struct Locale(pub(super) Language);
 
-impl Words {
+impl Locale {
     /// The language that an `Accept-Language` value prefers. English if it names only others, Indonesian without one.
-    pub(super) fn asked_by(header: &str) -> Self {
+    pub(super) fn from_accept_language(header: &str) -> Self {
         let choice = |range: &str| {
             let (tag, weight) = range.split_once(';').unwrap_or((range, "q=1"));
             let language = match tag.trim().split('-').next()?.to_ascii_lowercase().as_str() {
@@ -57,7 +57,7 @@ impl Words {
     /// The time of day, with the date unless it is of the last twelve hours.
     pub(super) fn time(self, at: LogTime, now: LogTime) -> String {
         let date = if now.0.saturating_sub(at.0) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
-        moment::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))
+        datetime::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))
     }
 
     pub(super) fn node(self, id: u64) -> String {
@@ -80,7 +80,7 @@ mod tests {
             ("en,id", true),
             ("id;q=0, de", true),
         ] {
-            assert_eq!(Words::asked_by(header).is_english(), is_english, "{header}");
+            assert_eq!(Locale::from_accept_language(header).is_english(), is_english, "{header}");
         }
     }
 }

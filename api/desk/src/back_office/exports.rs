@@ -13,10 +13,10 @@ use axum::response::Response;
 use serde::de::DeserializeOwned;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::address;
 use super::blocks::{Block, Link, Table, columns};
 use super::frame::Failure;
 use super::session::Visitor;
+use super::urls;
 
 /// Maximum rows per file, and maximum calls to fetch them, since pages may be short.
 const ROWS_MAX: usize = 10_000;
@@ -44,27 +44,28 @@ pub(super) struct File {
     shape: Shape,
     is_rehearsal: bool,
     is_demo: bool,
-    _place: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 /// Download links for the current list.
 pub(super) fn links(visitor: &Visitor) -> Block {
     let link = |(_, name): (Shape, &str)| {
-        Link::new(address::with(visitor, "berkas", name), format!("Unduh {}", name.to_uppercase()))
+        Link::new(urls::with_parameter(visitor, "berkas", name), format!("Unduh {}", name.to_uppercase()))
     };
     Block::Links(Shape::ALL.into_iter().map(link).collect())
 }
 
 /// The export that the query requests, if any.
-pub(super) async fn requested_format(visitor: &Visitor) -> Result<Option<File>, Failure> {
+pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure> {
     let text = visitor.query_value("berkas");
     if text.is_empty() {
         return Ok(None);
     }
-    let shape = Shape::parse(text).ok_or_else(|| Failure::wrong("Bentuk berkas: csv, xlsx, atau pdf."))?;
-    let place = visitor.files.take()?;
+    let shape =
+        Shape::parse(text).ok_or_else(|| Failure::bad_request("Bentuk berkas: csv, xlsx, atau pdf."))?;
+    let slot = visitor.export_slots.take()?;
     let is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
-    Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, _place: place }))
+    Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, _slot: slot }))
 }
 
 /// One page of an API list.
@@ -73,13 +74,13 @@ pub(super) trait Page: DeserializeOwned {
     type Entry;
 
     /// Its entries and the cursor for the next page.
-    fn taken(self) -> (Vec<Self::Entry>, Option<String>);
+    fn into_parts(self) -> (Vec<Self::Entry>, Option<String>);
 }
 
 impl Page for Forms {
     type Entry = FormEntry;
 
-    fn taken(self) -> (Vec<FormEntry>, Option<String>) {
+    fn into_parts(self) -> (Vec<FormEntry>, Option<String>) {
         (self.forms, self.next)
     }
 }
@@ -87,7 +88,7 @@ impl Page for Forms {
 impl Page for Accounts {
     type Entry = AccountEntry;
 
-    fn taken(self) -> (Vec<AccountEntry>, Option<String>) {
+    fn into_parts(self) -> (Vec<AccountEntry>, Option<String>) {
         (self.accounts, self.next)
     }
 }
@@ -95,7 +96,7 @@ impl Page for Accounts {
 impl Page for Sessions {
     type Entry = SessionEntry;
 
-    fn taken(self) -> (Vec<SessionEntry>, Option<String>) {
+    fn into_parts(self) -> (Vec<SessionEntry>, Option<String>) {
         (self.sessions, self.next)
     }
 }
@@ -119,7 +120,7 @@ pub(super) async fn read_all<P: Page>(
     for _ in 0..CALLS_MAX {
         let answer = visitor.client.read::<P>(path(LIST_MAX, next.as_deref())).await?;
         export.index = answer.index.unwrap_or(export.index);
-        let (rows, more) = answer.value.taken();
+        let (rows, more) = answer.value.into_parts();
         export.rows.extend(rows);
         next = more;
         if next.is_none() || export.rows.len() >= ROWS_MAX {
@@ -132,7 +133,7 @@ pub(super) async fn read_all<P: Page>(
 
 impl File {
     /// Writes a table as this file, with a line that states its source.
-    pub(super) async fn of(
+    pub(super) async fn write(
         self,
         table: &Table,
         name: &str,

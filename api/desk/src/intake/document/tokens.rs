@@ -4,7 +4,7 @@
 
 /// A token.
 #[derive(Debug, Eq, PartialEq)]
-pub(super) enum Word {
+pub(super) enum Token {
     /// A name without its slash.
     Name(Vec<u8>),
     /// The start of an object.
@@ -16,9 +16,9 @@ pub(super) enum Word {
 }
 
 /// An iterator over the tokens of a PDF.
-pub(super) struct Words<'a> {
+pub(super) struct Tokens<'a> {
     bytes: &'a [u8],
-    place: usize,
+    offset: usize,
 }
 
 const fn is_space(byte: u8) -> bool {
@@ -37,41 +37,41 @@ fn digit(byte: Option<&u8>) -> Option<u8> {
 /// Decodes the name that starts at offset `first`. Returns it and its end offset.
 pub(super) fn name_at(bytes: &[u8], first: usize) -> (Vec<u8>, usize) {
     let mut name = Vec::new();
-    let mut place = first;
-    while let Some(byte) = bytes.get(place).filter(|byte| !is_space(**byte) && !is_delimiter(**byte)) {
+    let mut offset = first;
+    while let Some(byte) = bytes.get(offset).filter(|byte| !is_space(**byte) && !is_delimiter(**byte)) {
         let escaped = (*byte == b'#').then(|| {
-            let high = digit(bytes.get(place.saturating_add(1)))?;
-            let low = digit(bytes.get(place.saturating_add(2)))?;
+            let high = digit(bytes.get(offset.saturating_add(1)))?;
+            let low = digit(bytes.get(offset.saturating_add(2)))?;
             Some(high.wrapping_shl(4) | low)
         });
         if let Some(letter) = escaped.flatten() {
             name.push(letter);
-            place = place.saturating_add(3);
+            offset = offset.saturating_add(3);
         } else {
             name.push(*byte);
-            place = place.saturating_add(1);
+            offset = offset.saturating_add(1);
         }
     }
-    (name, place)
+    (name, offset)
 }
 
-impl<'a> Words<'a> {
+impl<'a> Tokens<'a> {
     /// Starts at the first byte.
     pub(super) const fn of(bytes: &'a [u8]) -> Self {
-        Self { bytes, place: 0 }
+        Self { bytes, offset: 0 }
     }
 
-    /// Skips forward to offset `place`; never moves back.
-    pub(super) fn skip_to(&mut self, place: usize) {
-        self.place = self.place.max(place);
+    /// Skips forward to offset `offset`; never moves back.
+    pub(super) fn skip_to(&mut self, offset: usize) {
+        self.offset = self.offset.max(offset);
     }
 
     fn at(&self, more: usize) -> Option<u8> {
-        self.bytes.get(self.place.saturating_add(more)).copied()
+        self.bytes.get(self.offset.saturating_add(more)).copied()
     }
 
     fn advance(&mut self) {
-        self.place = self.place.saturating_add(1);
+        self.offset = self.offset.saturating_add(1);
     }
 
     fn skip_spaces_and_comments(&mut self) {
@@ -103,13 +103,13 @@ impl<'a> Words<'a> {
         }
     }
 
-    fn keyword(&mut self) -> Word {
-        let first = self.place;
+    fn keyword(&mut self) -> Token {
+        let first = self.offset;
         while self.at(0).is_some_and(|byte| !is_space(byte) && !is_delimiter(byte)) {
             self.advance();
         }
-        match self.bytes.get(first..self.place) {
-            Some(b"obj") => Word::Object,
+        match self.bytes.get(first..self.offset) {
+            Some(b"obj") => Token::Object,
             Some(b"stream") => {
                 if self.at(0) == Some(b'\r') {
                     self.advance();
@@ -117,43 +117,43 @@ impl<'a> Words<'a> {
                 if self.at(0) == Some(b'\n') {
                     self.advance();
                 }
-                Word::Stream(self.place)
+                Token::Stream(self.offset)
             }
-            Some(_) | None => Word::Other,
+            Some(_) | None => Token::Other,
         }
     }
 }
 
-impl Iterator for Words<'_> {
-    type Item = Word;
+impl Iterator for Tokens<'_> {
+    type Item = Token;
 
-    fn next(&mut self) -> Option<Word> {
+    fn next(&mut self) -> Option<Token> {
         self.skip_spaces_and_comments();
         match self.at(0)? {
             b'/' => {
-                let (name, end) = name_at(self.bytes, self.place.saturating_add(1));
-                self.place = end;
-                Some(Word::Name(name))
+                let (name, end) = name_at(self.bytes, self.offset.saturating_add(1));
+                self.offset = end;
+                Some(Token::Name(name))
             }
             b'(' => {
                 self.skip_string();
-                Some(Word::Other)
+                Some(Token::Other)
             }
             b'<' if self.at(1) == Some(b'<') => {
                 self.advance();
                 self.advance();
-                Some(Word::Other)
+                Some(Token::Other)
             }
             b'<' => {
                 while self.at(0).is_some_and(|byte| byte != b'>') {
                     self.advance();
                 }
                 self.advance();
-                Some(Word::Other)
+                Some(Token::Other)
             }
             byte if is_delimiter(byte) => {
                 self.advance();
-                Some(Word::Other)
+                Some(Token::Other)
             }
             _ => Some(self.keyword()),
         }
@@ -165,9 +165,9 @@ mod tests {
     use super::*;
 
     fn names(bytes: &[u8]) -> Vec<String> {
-        let names = Words::of(bytes).filter_map(|word| match word {
-            Word::Name(name) => Some(String::from_utf8_lossy(&name).into_owned()),
-            Word::Object | Word::Stream(_) | Word::Other => None,
+        let names = Tokens::of(bytes).filter_map(|token| match token {
+            Token::Name(name) => Some(String::from_utf8_lossy(&name).into_owned()),
+            Token::Object | Token::Stream(_) | Token::Other => None,
         });
         names.collect()
     }
@@ -186,14 +186,14 @@ mod tests {
     #[test]
     fn stream_data_starts_after_the_line_break() {
         let bytes = b"1 0 obj <</L 3>> stream\r\nabc endstream";
-        let places: Vec<Word> = Words::of(bytes).collect();
-        assert!(places.contains(&Word::Object) && places.contains(&Word::Stream(25)), "{places:?}");
+        let offsets: Vec<Token> = Tokens::of(bytes).collect();
+        assert!(offsets.contains(&Token::Object) && offsets.contains(&Token::Stream(25)), "{offsets:?}");
     }
 
     #[test]
     fn tokenizer_terminates_on_truncated_input() {
         for bytes in [&b"((((("[..], b"<", b"/", b"%", b"\\", b")", b"stream", b"<<<<>>", b"(\\"] {
-            assert!(Words::of(bytes).count() <= bytes.len());
+            assert!(Tokens::of(bytes).count() <= bytes.len());
         }
     }
 }

@@ -11,11 +11,11 @@ use api_site::export::Value;
 use api_site::web::{event_words, when};
 use axum::response::Response;
 
-use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::session::Visitor;
-use super::{audit_words, files};
+use super::urls::{self, escaped, parameter};
+use super::{audit_labels, exports};
 
 /// Lines on one page.
 const SHOWN: usize = 100;
@@ -30,10 +30,11 @@ const PAGE: usize = 1_000;
 
 /// The matching lines in the index range `(after, upto]`, and whether the result was truncated.
 async fn lines(visitor: &Visitor, (after, upto): (u64, u64)) -> Result<(Vec<AuditLine>, bool), Failure> {
-    let (who, what) = (visitor.query_value("akun").to_owned(), visitor.query_value("kejadian").to_owned());
+    let (account, event) =
+        (visitor.query_value("akun").to_owned(), visitor.query_value("kejadian").to_owned());
     let fits = |line: &AuditLine| {
-        let about = line.actor == who || line.subject.as_deref() == Some(who.as_str());
-        (who.is_empty() || about) && (what.is_empty() || line.event == what)
+        let about = line.actor == account || line.subject.as_deref() == Some(account.as_str());
+        (account.is_empty() || about) && (event.is_empty() || line.event == event)
     };
     let mut next = Some(AuditPosition { index: after, item: u16::MAX, number: u32::MAX }.to_string());
     let (mut records, mut read) = (Vec::new(), 0_usize);
@@ -79,7 +80,9 @@ async fn newest_lines(
 fn index_parameter(visitor: &Visitor, name: &str) -> Result<Option<u64>, Failure> {
     match visitor.query_value(name).replace('.', "").as_str() {
         "" => Ok(None),
-        text => text.parse().map(Some).map_err(|_| Failure::wrong("Nomor indeks terdiri dari angka saja.")),
+        text => {
+            text.parse().map(Some).map_err(|_| Failure::bad_request("Nomor indeks terdiri dari angka saja."))
+        }
     }
 }
 
@@ -89,10 +92,12 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let newest = me.index.unwrap_or_default();
     let upto = index_parameter(&visitor, "sampai")?.unwrap_or(newest).min(newest);
     let floor = index_parameter(&visitor, "dari")?.map(|from| from.saturating_sub(1));
-    if let Some(file) = files::requested_format(&visitor).await? {
+    if let Some(file) = exports::requested(&visitor).await? {
         let window = (floor.unwrap_or(upto.saturating_sub(WINDOW)), upto);
         let (records, cut) = lines(&visitor, window).await?;
-        return file.of(&table(records.iter().rev().map(file_row), window), "log-audit", (newest, cut)).await;
+        return file
+            .write(&table(records.iter().rev().map(file_row), window), "log-audit", (newest, cut))
+            .await;
     }
     // The cursor is an index, and the number of its lines that earlier pages have shown.
     let cursor = visitor.query_value("lanjut").split_once('-');
@@ -108,12 +113,14 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         }
         None => (after, (after > floor).then(|| format!("{after}-0"))),
     };
-    let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_words::EVENTS).collect();
+    let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_labels::EVENTS).collect();
     let fields = vec![
-        Field::new("akun", "Akun", Kind::Text).optional().holding(visitor.query_value("akun")),
+        Field::new("akun", "Akun", Kind::Text).optional().with_value(visitor.query_value("akun")),
         Field::choice("kejadian", "Kejadian", &events, visitor.query_value("kejadian")),
-        Field::new("dari", "Dari indeks", Kind::Text).optional().holding(visitor.query_value("dari")),
-        Field::new("sampai", "Sampai indeks", Kind::Text).optional().holding(visitor.query_value("sampai")),
+        Field::new("dari", "Dari indeks", Kind::Text).optional().with_value(visitor.query_value("dari")),
+        Field::new("sampai", "Sampai indeks", Kind::Text)
+            .optional()
+            .with_value(visitor.query_value("sampai")),
     ];
     let mut blocks = vec![Block::Form(Form::query("/meja/catatan", fields))];
     if cut {
@@ -122,11 +129,11 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     }
     blocks.push(Block::Table(table(records.iter().take(wanted).skip(skipped).map(page_row), (after, upto))));
     if let Some(next) = next {
-        let address = address::with(&visitor, "lanjut", &next);
+        let address = urls::with_parameter(&visitor, "lanjut", &next);
         blocks.push(Block::Links(vec![Link::new(address, "Yang lebih lama")]));
     }
-    blocks.push(files::links(&visitor));
-    let frame = Frame::inside("Log audit", &visitor).of(me.node, me.index);
+    blocks.push(exports::links(&visitor));
+    let frame = Frame::signed_in("Log audit", &visitor).read_at(me.node, me.index);
     Ok(frame::page(frame, "Log audit", vec![Section::new("", blocks)]))
 }
 
@@ -149,7 +156,7 @@ fn file_row(line: &AuditLine) -> Row {
 }
 
 fn page_row(line: &AuditLine) -> Row {
-    row(line, (audit_words::actor(&line.actor), audit_words::event(&line.event)), audit_words::detail)
+    row(line, (audit_labels::actor(&line.actor), audit_labels::event(&line.event)), audit_labels::detail)
 }
 
 fn table(rows: impl Iterator<Item = Row>, (after, upto): (u64, u64)) -> Table {
@@ -165,14 +172,14 @@ fn table(rows: impl Iterator<Item = Row>, (after, upto): (u64, u64)) -> Table {
 pub(super) async fn transaction(visitor: Visitor) -> Result<Response, Failure> {
     let by_index = vec![
         Field::new("indeks", "Nomor indeks pada tanda terima", Kind::Text)
-            .holding(visitor.query_value("indeks")),
+            .with_value(visitor.query_value("indeks")),
     ];
     let by_key = vec![
         Field::new("kunci-lama", "Kunci permintaan (UUID)", Kind::Text)
-            .holding(visitor.query_value("kunci-lama")),
+            .with_value(visitor.query_value("kunci-lama")),
         Field::new("akun", "Akun", Kind::Text)
             .optional()
-            .holding(visitor.query_value("akun"))
+            .with_value(visitor.query_value("akun"))
             .with_hint("kosong = akun ini"),
     ];
     let forms = vec![
@@ -181,15 +188,15 @@ pub(super) async fn transaction(visitor: Visitor) -> Result<Response, Failure> {
     ];
     let mut sections = vec![Section::new("Cari", forms)];
     if let Some(index) = index_parameter(&visitor, "indeks")? {
-        sections.push(at_index(&visitor, index).await?);
+        sections.push(by_index_section(&visitor, index).await?);
     }
     if !visitor.query_value("kunci-lama").is_empty() {
-        sections.push(under_key(&visitor).await?);
+        sections.push(by_key_section(&visitor).await?);
     }
-    Ok(frame::page(Frame::inside("Cek kiriman", &visitor), "Cek kiriman", sections))
+    Ok(frame::page(Frame::signed_in("Cek kiriman", &visitor), "Cek kiriman", sections))
 }
 
-async fn at_index(visitor: &Visitor, index: u64) -> Result<Section, Failure> {
+async fn by_index_section(visitor: &Visitor, index: u64) -> Result<Section, Failure> {
     let path = format!("/api/v1/changes?after={}&limit=1", index.saturating_sub(1));
     let changes = visitor.client.read::<Changes>(path).await?.value.changes;
     let rows = changes.iter().filter(|change| change.index == index).map(|change| Row {
@@ -213,7 +220,7 @@ async fn at_index(visitor: &Visitor, index: u64) -> Result<Section, Failure> {
     Ok(Section::new("Hasil", vec![Block::Table(table)]))
 }
 
-async fn under_key(visitor: &Visitor) -> Result<Section, Failure> {
+async fn by_key_section(visitor: &Visitor) -> Result<Section, Failure> {
     let account = parameter("account", visitor.query_value("akun"));
     let path = format!("/api/v1/requests/{}?{account}", escaped(visitor.query_value("kunci-lama")));
     let request = visitor.client.read::<RequestFound>(path).await?.value;

@@ -9,7 +9,7 @@ use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::words;
+use super::labels;
 
 /// One breadcrumb.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -31,7 +31,7 @@ pub(super) fn steps(
     let mut steps = Vec::new();
     for code in region.ancestry() {
         steps.push(Step {
-            level: words::level(code.level()),
+            level: labels::level(code.level()),
             name: view.region(code)?.map_or_else(|| code.to_string(), |region| region.name),
             address: region_address(elections::covering(view, contest, code), code),
         });

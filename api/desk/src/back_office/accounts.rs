@@ -14,11 +14,11 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::account::Role;
 
-use super::address::{self, escaped, parameter};
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::session::{FormPost, Visitor};
-use super::{card, files, places};
+use super::urls::{self, escaped, parameter};
+use super::{card, exports, places};
 
 /// Accounts, or sessions, on one page.
 const PAGE: usize = 100;
@@ -37,7 +37,7 @@ const ROLES: [(&str, &str); 7] = [
 const SCOPE_HINT: &str = "nama atau kode wilayah atau TPS; 0 = seluruh negeri";
 
 /// The roles whose accounts the visitor may create and change.
-fn governed(visitor: &Visitor) -> Vec<(&'static str, &'static str)> {
+fn manageable_roles(visitor: &Visitor) -> Vec<(&'static str, &'static str)> {
     let governs = |role: &str| {
         Role::parse(&visitor.account.role).zip(Role::parse(role)).is_some_and(|(own, role)| own.governs(role))
     };
@@ -65,17 +65,17 @@ fn path(visitor: &Visitor, limit: usize, next: Option<&str>) -> String {
 
 /// `GET /meja/akun`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
-    if let Some(file) = files::requested_format(&visitor).await? {
+    if let Some(file) = exports::requested(&visitor).await? {
         let entries =
-            files::read_all::<Accounts>(&visitor, |limit, next| path(&visitor, limit, next)).await?;
-        return file.of(&table(&entries.rows), "akun", (entries.index, entries.cut)).await;
+            exports::read_all::<Accounts>(&visitor, |limit, next| path(&visitor, limit, next)).await?;
+        return file.write(&table(&entries.rows), "akun", (entries.index, entries.cut)).await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Accounts>(path(&visitor, PAGE, next)).await?;
     let mut roles = vec![("", "Semua peran")];
     roles.extend(ROLES);
     let fields = vec![
-        Field::new("nama", "Awal nama", Kind::Text).optional().holding(visitor.query_value("nama")),
+        Field::new("nama", "Awal nama", Kind::Text).optional().with_value(visitor.query_value("nama")),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
     let mut blocks = vec![
@@ -83,23 +83,25 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         with_names(&visitor, table(&answer.value.accounts)).await,
     ];
     if let Some(next) = &answer.value.next {
-        blocks
-            .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
+        blocks.push(Block::Links(vec![Link::new(
+            urls::with_parameter(&visitor, "lanjut", next),
+            "Lanjutkan daftar",
+        )]));
     }
-    blocks.push(files::links(&visitor));
+    blocks.push(exports::links(&visitor));
     let mut sections = vec![Section::new("", blocks)];
     if visitor.is(&["super_admin", "admin"]) {
         let fields = vec![
             Field::new("akun", "Nama akun baru", Kind::Text).with_hint("a-z, 0-9, titik, - dan _"),
-            Field::choice("peran", "Peran", &governed(&visitor), "officer"),
+            Field::choice("peran", "Peran", &manageable_roles(&visitor), "officer"),
             Field::new("lingkup", "Lingkup", Kind::Text).with_hint(SCOPE_HINT),
         ];
         let text = "Akun baru mendapat kartu siap cetak dengan kode aktivasi sekali pakai. Untuk banyak akun \
                     sekaligus: perintah rakit import accounts.";
-        let form = Form { inline: true, ..Form::posting("/meja/akun", "Buat akun", fields) };
+        let form = Form { inline: true, ..Form::post("/meja/akun", "Buat akun", fields) };
         sections.push(Section::new("Buat akun", vec![Block::Text(text.to_owned()), Block::Form(form)]));
     }
-    let frame = Frame::inside("Akun", &visitor).of(answer.node, answer.index);
+    let frame = Frame::signed_in("Akun", &visitor).read_at(answer.node, answer.index);
     Ok(frame::page(frame, "Akun", sections))
 }
 
@@ -165,19 +167,19 @@ async fn choose_scope(posted: &FormPost, kept: &[&str]) -> Result<Option<Respons
     let mut found = places::search(visitor, text).await?;
     found.retain(|(code, _)| visitor.covers(code));
     if found.is_empty() {
-        return Err(Failure::wrong("Tidak ada wilayah atau TPS dengan nama itu dalam lingkup Anda."));
+        return Err(Failure::bad_request("Tidak ada wilayah atau TPS dengan nama itu dalam lingkup Anda."));
     }
     let mut fields: Vec<Field> = kept.iter().map(|name| Field::hidden(name, posted.text(name))).collect();
     fields.push(Field::new("lingkup", "Lingkup", Kind::Choice(found)));
-    let form = Block::Form(Form::under(posted.key()?, visitor.here.clone(), "Lanjutkan", fields));
+    let form = Block::Form(Form::with_key(posted.key()?, visitor.here.clone(), "Lanjutkan", fields));
     let title = "Pilih lingkup akun";
-    Ok(Some(frame::page(Frame::inside(title, visitor), title, vec![Section::new("", vec![form])])))
+    Ok(Some(frame::page(Frame::signed_in(title, visitor), title, vec![Section::new("", vec![form])])))
 }
 
 pub(super) async fn named(visitor: &Visitor, name: &str) -> Result<AccountEntry, Failure> {
     let path = format!("/api/v1/accounts?q={}&limit=1", escaped(name));
     let entries = visitor.client.read::<Accounts>(path).await?.value.accounts;
-    entries.into_iter().find(|account| account.username == name).ok_or_else(Failure::absent)
+    entries.into_iter().find(|account| account.username == name).ok_or_else(Failure::not_found)
 }
 
 /// `GET /meja/akun/{name}`.
@@ -186,24 +188,24 @@ pub(super) async fn one(Path(name): Path<String>, visitor: Visitor) -> Result<Re
     let heading = format!("Akun {name}");
     let mut sections =
         vec![Section::new("", vec![with_names(&visitor, table(std::slice::from_ref(&account))).await])];
-    let roles = governed(&visitor);
+    let roles = manageable_roles(&visitor);
     if roles.iter().any(|(role, _)| *role == account.role) && visitor.covers(&account.scope) {
         sections.extend(changes(&account, &roles));
     }
-    Ok(frame::page(Frame::inside(&heading, &visitor), &heading, sections))
+    Ok(frame::page(Frame::signed_in(&heading, &visitor), &heading, sections))
 }
 
 fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
     const ACTIVE: [(&str, &str); 2] = [("true", "aktif"), ("false", "tidak aktif")];
     let address = format!("/meja/akun/{}", escaped(&account.username));
-    let step_form = |what: &str, button: &str, fields: Vec<Field>, grave: bool| {
+    let step_form = |what: &str, button: &str, fields: Vec<Field>, is_dangerous: bool| {
         let fields = fields.into_iter().chain([Field::hidden("langkah", what)]).collect();
-        Block::Form(Form { inline: true, grave, ..Form::posting(address.clone(), button, fields) })
+        Block::Form(Form { inline: true, is_dangerous, ..Form::post(address.clone(), button, fields) })
     };
     let active = if account.active { "true" } else { "false" };
     let fields = vec![
         Field::choice("peran", "Peran", roles, &account.role),
-        Field::new("lingkup", "Lingkup", Kind::Text).holding(&account.scope).with_hint(SCOPE_HINT),
+        Field::new("lingkup", "Lingkup", Kind::Text).with_value(&account.scope).with_hint(SCOPE_HINT),
         Field::choice("aktif", "Status", &ACTIVE, active),
         Field::hidden("peran-tampil", &account.role),
         Field::hidden("lingkup-tampil", &account.scope),
@@ -277,19 +279,23 @@ pub(super) async fn sessions(visitor: Visitor) -> Result<Response, Failure> {
     let path = |limit: usize, next: Option<&str>| {
         format!("/api/v1/accounts/sessions?limit={limit}{}", parameter("next", next.unwrap_or_default()))
     };
-    if let Some(file) = files::requested_format(&visitor).await? {
-        let entries = files::read_all::<Sessions>(&visitor, path).await?;
-        return file.of(&session_table(&entries.rows), "pengguna-aktif", (entries.index, entries.cut)).await;
+    if let Some(file) = exports::requested(&visitor).await? {
+        let entries = exports::read_all::<Sessions>(&visitor, path).await?;
+        return file
+            .write(&session_table(&entries.rows), "pengguna-aktif", (entries.index, entries.cut))
+            .await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Sessions>(path(PAGE, next)).await?;
     let mut blocks = vec![with_names(&visitor, session_table(&answer.value.sessions)).await];
     if let Some(next) = &answer.value.next {
-        blocks
-            .push(Block::Links(vec![Link::new(address::with(&visitor, "lanjut", next), "Lanjutkan daftar")]));
+        blocks.push(Block::Links(vec![Link::new(
+            urls::with_parameter(&visitor, "lanjut", next),
+            "Lanjutkan daftar",
+        )]));
     }
-    blocks.push(files::links(&visitor));
-    let frame = Frame::inside("Pengguna aktif", &visitor).of(answer.node, answer.index);
+    blocks.push(exports::links(&visitor));
+    let frame = Frame::signed_in("Pengguna aktif", &visitor).read_at(answer.node, answer.index);
     Ok(frame::page(frame, "Pengguna aktif", vec![Section::new("", blocks)]))
 }
 

@@ -20,7 +20,7 @@ pub(super) fn parameter(name: &str, value: &str) -> String {
 }
 
 /// The current page's URL with one parameter changed.
-pub(super) fn with(visitor: &Visitor, name: &str, value: &str) -> String {
+pub(super) fn with_parameter(visitor: &Visitor, name: &str, value: &str) -> String {
     let kept = visitor.query.iter().filter(|(key, _)| key != name && key != "pesan");
     let pairs = kept.map(|(key, value)| format!("{}={}", escaped(key), escaped(value)));
     let all: Vec<String> = pairs.chain([format!("{name}={}", escaped(value))]).collect();

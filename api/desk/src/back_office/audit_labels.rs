@@ -67,7 +67,7 @@ const DETAILS: [(&str, &str); 28] = [
 ];
 
 fn translated<'a>(table: &[(&str, &'static str)], name: &'a str) -> &'a str {
-    table.iter().find(|(known, _)| *known == name).map_or(name, |(_, words)| words)
+    table.iter().find(|(known, _)| *known == name).map_or(name, |(_, label)| label)
 }
 
 pub(super) fn event(name: &str) -> &str {
@@ -80,7 +80,7 @@ pub(super) fn actor(name: &str) -> &str {
 
 /// One detail. Values that people typed stay as they are.
 pub(super) fn detail(name: &str, value: &str) -> String {
-    let words = match name {
+    let label = match name {
         "role" => api_contract::words::role_words(value),
         "kind" => api_site::web::complaint_words(value),
         "verdict" => return format!("jawaban: {}", api_site::web::verdict_words(value)),
@@ -88,5 +88,5 @@ pub(super) fn detail(name: &str, value: &str) -> String {
         _ => value,
     };
     let name: Vec<&str> = name.split('.').map(|part| translated(&DETAILS, part)).collect();
-    format!("{}: {words}", name.join(" "))
+    format!("{}: {label}", name.join(" "))
 }

@@ -12,11 +12,11 @@ use api_site::web::when;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 
-use super::address;
 use super::blocks::{Block, Field, Form, Link, Row, Section, Table, columns};
 use super::frame::{self, Failure, Frame};
 use super::places::Place;
 use super::session::{FormPost, Visitor};
+use super::urls;
 
 /// Contests on one page.
 const CONTESTS_MAX: usize = 50;
@@ -41,18 +41,18 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         ],
     ));
     sections.push(rescan_section(node, &rescanned.value));
-    let frame = Frame::inside(title, &visitor).of(rescanned.node, rescanned.index);
+    let frame = Frame::signed_in(title, &visitor).read_at(rescanned.node, rescanned.index);
     Ok(frame::page(frame, title, sections))
 }
 
 fn step_form(what: &str, button: &str) -> Block {
-    Block::Form(Form::posting("/meja/perawatan", button, vec![Field::hidden("langkah", what)]))
+    Block::Form(Form::post("/meja/perawatan", button, vec![Field::hidden("langkah", what)]))
 }
 
 async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
     let path = format!(
         "/api/v1/catalog/0?limit={CONTESTS_MAX}{}",
-        address::parameter("next", visitor.query_value("lanjut"))
+        urls::parameter("next", visitor.query_value("lanjut"))
     );
     let CatalogPage { contests, next } = visitor.client.read(path).await?.value;
     let rows = contests.iter().map(|contest| Row {
@@ -74,7 +74,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
         empty: "Belum ada pemilihan.".to_owned(),
     };
     let more = next.map(|next| {
-        Block::Links(vec![Link::new(address::with(visitor, "lanjut", &next), "Lanjutkan daftar")])
+        Block::Links(vec![Link::new(urls::with_parameter(visitor, "lanjut", &next), "Lanjutkan daftar")])
     });
     Ok(Section::new("Pemilihan", [Block::Table(table)].into_iter().chain(more).collect()))
 }
@@ -82,7 +82,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
 async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
     let place = Place::read(visitor).await?;
     let mut blocks = vec![Block::Form(Form::query("/meja/perawatan", place.fields().into()))];
-    let path = format!("/api/v1/regions/{}", address::escaped(&place.code));
+    let path = format!("/api/v1/regions/{}", urls::escaped(&place.code));
     let page = match visitor.client.read::<RegionPage>(path).await {
         Ok(answer) => answer.value,
         // Nothing is loaded yet, or nothing under that code.

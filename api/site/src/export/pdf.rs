@@ -25,7 +25,7 @@ const GAP: f32 = 8.0;
 /// Maximum column width.
 const COLUMN_MAX: f32 = 210.0;
 /// The minimum fraction of their width that text columns keep when counts need the space.
-const WORDS_MIN: f32 = 0.3;
+const TEXT_SHRINK_MIN: f32 = 0.3;
 /// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Other glyphs are estimated.
 const WIDTHS: [u16; 95] = [
     278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556, 556, 556,
@@ -86,9 +86,9 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
             written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(content);
             written.resources().fonts().pair(PLAIN, plain).pair(BOLD, bold);
         }
-        let drawn = drawn(shown, (position.saturating_add(1), pages.len()));
+        let drawing = draw_page(shown, (position.saturating_add(1), pages.len()));
         let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
-        let compressed = encoder.write_all(&drawn).and_then(|()| encoder.finish());
+        let compressed = encoder.write_all(&drawing).and_then(|()| encoder.finish());
         let compressed = compressed.map_err(|error| ExportError(error.to_string()))?;
         pdf.stream(content, &compressed).filter(Filter::FlateDecode);
     }
@@ -112,7 +112,7 @@ impl ColumnLayout {
             widest.min(COLUMN_MAX) + GAP
         });
         let natural_widths: Vec<f32> = natural_widths.collect();
-        let (words, counts) = squeezed(sheet, &natural_widths);
+        let (words, counts) = shrink_factors(sheet, &natural_widths);
         let mut left = MARGIN;
         let mut columns = Vec::with_capacity(natural_widths.len());
         for (column, wide) in sheet.columns.iter().zip(natural_widths) {
@@ -125,7 +125,7 @@ impl ColumnLayout {
 }
 
 /// The factors by which text and count columns shrink to fit. Text shrinks first, because a count cannot be truncated.
-fn squeezed(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
+fn shrink_factors(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
     let all = |numeric: bool| -> f32 {
         let columns =
             sheet.columns.iter().zip(natural_widths).filter(|(column, _)| column.numeric == numeric);
@@ -133,14 +133,14 @@ fn squeezed(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
     };
     let (words, counts, available) = (all(false), all(true), PAGE_WIDTH - 2.0 * MARGIN);
     let left = (available - counts) / words.max(1.0);
-    if left >= WORDS_MIN {
+    if left >= TEXT_SHRINK_MIN {
         return (left.min(1.0), 1.0);
     }
     let even = (available / (words + counts).max(1.0)).min(1.0);
     (even, even)
 }
 
-fn drawn(shown: &Page<'_>, (page, pages): (usize, usize)) -> Vec<u8> {
+fn draw_page(shown: &Page<'_>, (page, pages): (usize, usize)) -> Vec<u8> {
     let Page { sheet, layout, rows, last } = shown;
     let mut content = Content::new();
     let mut line = PAGE_HEIGHT - MARGIN - TITLE_SIZE;
