@@ -14,7 +14,7 @@ pub enum MediaType {
 }
 
 impl MediaType {
-    const ALL: [(Self, &'static str, &'static str); 4] = [
+    pub(crate) const ALL: [(Self, &'static str, &'static str); 4] = [
         (Self::Jpeg, "image/jpeg", "jpg"),
         (Self::Png, "image/png", "png"),
         (Self::Webp, "image/webp", "webp"),

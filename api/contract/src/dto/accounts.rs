@@ -5,6 +5,7 @@ use tally::account::{self, Role, Scope};
 use utoipa::ToSchema;
 
 use super::description::body;
+use super::sets;
 use super::text::time;
 use crate::limits::PASSWORD_BYTES_MAX;
 
@@ -18,6 +19,7 @@ pub struct AccountEntry {
     /// Its name.
     pub username: String,
     /// Its role.
+    #[schema(value_type = sets::Role)]
     pub role: String,
     /// Its scope.
     pub scope: String,
@@ -26,6 +28,7 @@ pub struct AccountEntry {
     /// Whether its owner has set a password.
     pub password: bool,
     /// Its one-time code: `none`, `unused` or `used`.
+    #[schema(value_type = sets::CodeState)]
     pub code: String,
     /// Whether it has a second factor.
     pub second_factor: bool,
@@ -52,6 +55,7 @@ body! {
         /// Its name.
         pub username: String => username(),
         /// Its role.
+        #[schema(value_type = sets::Role)]
         pub role: String => role(),
         /// Its scope.
         pub scope: String => scope(),
@@ -69,6 +73,7 @@ body! {
     pub struct AccountPatch {
         /// Its role.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<sets::Role>)]
         pub role: Option<String> => optional().role(),
         /// Its scope.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -112,6 +117,7 @@ pub struct SessionEntry {
     /// Account name.
     pub username: String,
     /// Its role.
+    #[schema(value_type = sets::Role)]
     pub role: String,
     /// Its scope.
     pub scope: String,

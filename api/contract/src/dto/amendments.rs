@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use super::contests;
 use super::description::{BodyField, body};
+use super::sets;
 pub use crate::error::withdrawal_message;
 
 /// Limit on amendments per request: enough for all stations of a village.
@@ -142,6 +143,7 @@ pub struct ChangedValue {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Closure {
     /// `not_held`, `merged` or `moved` for a station; `dissolved` for a region.
+    #[schema(value_type = sets::ClosureCause)]
     pub cause: String,
     /// The code that replaces it.
     #[schema(required)]

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::flags::Flag;
+use super::sets;
 
 /// Response of `/anomalies/{contest}/{region}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -21,6 +22,7 @@ pub struct Anomaly {
     /// Code of the station.
     pub station: String,
     /// State of the form.
+    #[schema(value_type = sets::FormState)]
     pub state: String,
     /// Broken rules; empty for a manual hold.
     pub flags: Vec<Flag>,

@@ -3,16 +3,20 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::sets;
+
 /// Response of `POST /attachments`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Uploaded {
     /// SHA-256 of the stored file, hexadecimal. Forms refer to it by this.
     pub sha256: String,
     /// Its media type.
+    #[schema(value_type = sets::MediaType)]
     pub media_type: String,
     /// Its size in bytes.
     pub size: u64,
     /// `clean`.
+    #[schema(value_type = sets::ScanResult)]
     pub scan: String,
 }
 
@@ -20,6 +24,7 @@ pub struct Uploaded {
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Rescanned {
     /// `never`, `running`, `done` or `failed`.
+    #[schema(value_type = sets::RescanState)]
     pub state: String,
     /// The node.
     pub node: u64,

@@ -13,6 +13,7 @@ use super::description::{self, BodyField, body};
 use super::flags::Flag;
 use super::form::Form;
 use super::receipt::Receipt;
+use super::sets;
 use super::submission::TallyBody;
 use crate::error::{Problem, ProblemBody};
 use crate::limits::BATCH_ITEMS_MAX;
@@ -60,6 +61,7 @@ body! {
         pub observed_at: Option<String>,
         /// Kind of count.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<sets::CountKind>)]
         pub count_kind: Option<String>,
     }
 
@@ -91,6 +93,7 @@ pub struct BatchResult {
     pub receipt: Option<Receipt>,
     /// Current form state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::FormState>)]
     pub state: Option<String>,
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -7,6 +7,7 @@ use tally::region::{Level, RegionCode};
 use utoipa::ToSchema;
 
 use super::contests::{Contest, DisqualifiedOption};
+use super::sets;
 use super::text::day;
 use crate::labels::OptionLabel;
 
@@ -32,7 +33,7 @@ pub struct BallotChoice {
     /// A short name for a menu.
     pub label: String,
     /// The election, unless the contest stands alone.
-    #[schema(required)]
+    #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
 }
 
@@ -58,7 +59,7 @@ pub struct CatalogEntry {
     /// Smallest region that contains it.
     pub region: String,
     /// The election, unless the contest stands alone.
-    #[schema(required)]
+    #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
     /// Number of options.
     pub option_count: usize,
@@ -74,7 +75,7 @@ pub struct ContestPage {
     #[serde(flatten)]
     pub contest: Contest,
     /// The election, unless the contest stands alone.
-    #[schema(required)]
+    #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
     /// Most photos of one form at the cluster's feature level.
     pub photos_max: usize,

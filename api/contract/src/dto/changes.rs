@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::form::Form;
+use super::sets;
 
 /// Response of `/changes`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -33,6 +34,7 @@ pub struct Change {
     /// Revision after it.
     pub revision: u32,
     /// Kind of event.
+    #[schema(value_type = sets::EventKind)]
     pub kind: String,
     /// The form at that revision.
     pub form: Form,

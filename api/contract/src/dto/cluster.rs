@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::description::{self, body};
 use super::roles::{DiskState, NodeRole};
 use super::rollout::Rollout;
+use super::sets;
 use crate::error::Cause;
 use crate::error::Problem;
 
@@ -78,7 +79,8 @@ pub struct Equality {
 /// Validity of a node's certificate.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct CertificateLife {
-    /// `authority`, `peer` or `server`.
+    /// `authority`, `peer`, `server` or `common`.
+    #[schema(value_type = sets::CertificateName)]
     pub name: String,
     /// Whole days left; negative once expired.
     pub days: i64,
@@ -103,7 +105,6 @@ pub struct Member {
     /// Incarnation of its log, 32 hexadecimal digits.
     pub incarnation: String,
     /// `voter`, `learner` or `edge`.
-    #[schema(value_type = String)]
     pub role: NodeRole,
     /// Whether it responded recently.
     pub reachable: bool,
@@ -122,7 +123,6 @@ pub struct Member {
     /// Whether an operator drained it.
     pub draining: bool,
     /// Free disk space: `plenty`, `no-uploads`, `scarce` or `critical`.
-    #[schema(value_type = String)]
     pub disk: DiskState,
     /// Address for peers.
     pub peer_address: String,
@@ -142,7 +142,6 @@ body! {
         /// Incarnation of its log, 32 hexadecimal digits.
         pub incarnation: String => incarnation(),
         /// `voter`, `learner` or `edge`.
-        #[schema(value_type = String)]
         pub role: NodeRole => one_of(NodeRole::ALL, NodeRole::name, texts::node_role_unknown()),
         /// Address for peers.
         pub peer_address: String => text(),

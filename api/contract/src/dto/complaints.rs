@@ -16,14 +16,12 @@ use utoipa::ToSchema;
 use super::description::body;
 use super::flags::pointer;
 use super::outcome::unexpected;
+use super::sets;
 use super::text::time;
 use crate::error::Problem;
 
 /// Largest number that a box of any station can hold.
 const COUNT_MAX: u32 = StationKind::Pos.count_max();
-
-/// The state of an unanswered complaint.
-const OPEN: &str = "open";
 
 body! {
     /// Body of a complaint.
@@ -35,6 +33,7 @@ body! {
         /// Revision the reporter saw.
         pub revision: u32 => count(u32::MAX),
         /// `wrong_number`, `unreadable_photo`, `wrong_station` or `other`.
+        #[schema(value_type = sets::ComplaintKind)]
         pub kind: String =>
             parsed(ComplaintKind::parse, texts::complaint_kind_unknown()),
         /// JSON pointer of the wrong box, if any.
@@ -71,6 +70,7 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct ComplaintAnswerBody {
         /// `accepted`, `declined` or `duplicate`.
+        #[schema(value_type = sets::ComplaintVerdict)]
         pub verdict: String => parsed(ComplaintVerdict::parse, texts::verdict_unknown()),
         /// Public reason, one line of at most 1,000 bytes.
         pub text: String => text_if(
@@ -94,6 +94,7 @@ pub struct ComplaintTaken {
     /// Number of the complaint among those about this form, from 1.
     pub number: u32,
     /// `open`, `accepted`, `declined` or `duplicate`.
+    #[schema(value_type = sets::ComplaintState)]
     pub state: String,
     /// Log index.
     pub index: u64,
@@ -148,6 +149,7 @@ pub struct ComplaintEntry {
     /// Revision of the form that it is about.
     pub revision: u32,
     /// `wrong_number`, `unreadable_photo`, `wrong_station` or `other`.
+    #[schema(value_type = sets::ComplaintKind)]
     pub kind: String,
     /// JSON pointer of the disputed box.
     #[schema(required)]
@@ -170,10 +172,12 @@ pub struct ComplaintEntry {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ComplaintAnswered {
     /// `accepted`, `declined` or `duplicate`.
+    #[schema(value_type = sets::ComplaintVerdict)]
     pub verdict: String,
     /// Reason.
     pub text: String,
     /// Role of the deciding account.
+    #[schema(value_type = sets::AnsweringRole)]
     pub role: String,
     /// Log time.
     pub at: String,
@@ -221,7 +225,7 @@ impl From<&ComplaintReceipt> for ComplaintTaken {
             contest: receipt.contest.to_string(),
             station: receipt.station.to_string(),
             number: receipt.number,
-            state: receipt.verdict.map_or(OPEN, ComplaintVerdict::name).to_owned(),
+            state: receipt.verdict.map_or(sets::COMPLAINT_OPEN, ComplaintVerdict::name).to_owned(),
             index: receipt.index,
             term: receipt.term,
             at: time(receipt.at),

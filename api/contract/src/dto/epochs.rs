@@ -5,6 +5,7 @@ use tally::epoch::EpochRecord;
 use tally::ids::hex;
 use utoipa::ToSchema;
 
+use super::sets;
 use super::text::time;
 
 /// Response of `GET /cluster/epochs`.
@@ -20,6 +21,7 @@ pub struct Epoch {
     /// Its number.
     pub epoch: u64,
     /// `restored` from a backup, or `recovered` from one node after quorum loss.
+    #[schema(value_type = sets::EpochCause)]
     pub cause: String,
     /// Time, by the clock of the machine that did it.
     pub at: String,

@@ -7,6 +7,7 @@ use tally::rules;
 use utoipa::ToSchema;
 
 use super::messages;
+use super::sets;
 pub use super::subject::{Subject, pointer};
 
 /// One broken rule, with an explanation.
@@ -15,6 +16,7 @@ pub struct Flag {
     /// The rule, such as `R07`.
     pub rule: String,
     /// `confirm`, `hold` or `note`.
+    #[schema(value_type = sets::Severity)]
     pub severity: String,
     /// What is wrong, in Indonesian, with the numbers in it.
     pub message: String,

@@ -5,6 +5,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::sets;
+
 /// Response of `/tallies/{contest}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Forms {
@@ -29,6 +31,7 @@ pub struct FormEntry {
     /// Name of its village.
     pub village: String,
     /// State of the form, `absent` if none.
+    #[schema(value_type = sets::StationState)]
     pub state: String,
     /// Revision of the form, 0 if none.
     pub revision: u32,
@@ -37,7 +40,7 @@ pub struct FormEntry {
     /// Whether a large correction waits for a second person's approval (R27).
     pub approval_pending: bool,
     /// The highest level that certified it, if one did.
-    #[schema(required)]
+    #[schema(required, value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
     /// When it last changed, log time; null if none.
     #[schema(required)]

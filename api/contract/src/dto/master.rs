@@ -9,6 +9,7 @@ use tally::units;
 use utoipa::ToSchema;
 
 use super::description::{BodyField, body};
+use super::sets;
 use super::text::{grouped, parse_hex};
 use crate::credentials::password::hash_allowed;
 use crate::limits::{PASSWORD_BYTES_MAX, PASSWORDS_PER_CALL_MAX};
@@ -58,6 +59,7 @@ body! {
         /// Code.
         pub code: String => station(),
         /// `home`, `special`, `tpsln`, `ksk` or `pos`.
+        #[schema(value_type = sets::StationKind)]
         pub kind: String =>
             one_of(StationKind::ALL, StationKind::name, texts::station_kind_unknown()),
         /// Custom name, if any.
@@ -117,6 +119,7 @@ body! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub code_digest: Option<String>,
         /// Its role.
+        #[schema(value_type = sets::Role)]
         pub role: String => role(),
         /// A region code, `0` for everywhere, or a station code.
         pub scope: String => scope(),

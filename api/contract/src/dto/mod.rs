@@ -38,6 +38,7 @@ pub mod rollout;
 pub mod search;
 pub mod seats;
 pub mod session;
+pub(crate) mod sets;
 pub mod sms;
 pub mod stations;
 pub mod status;

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::flags::{Flag, Subject, pointer};
 use super::proposals::proposals;
 use super::receipt::Receipt;
+use super::sets;
 use super::text::grouped;
 use crate::error::{Code, FieldError, Problem};
 
@@ -17,6 +18,7 @@ pub struct Accepted {
     /// The receipt.
     pub receipt: Receipt,
     /// Current form state.
+    #[schema(value_type = sets::FormState)]
     pub state: String,
     /// Broken rules.
     pub flags: Vec<Flag>,
@@ -28,6 +30,7 @@ pub struct Moved {
     /// The receipt.
     pub receipt: Receipt,
     /// Current form state.
+    #[schema(value_type = sets::FormState)]
     pub state: String,
 }
 

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::amendments::Closure;
+use super::sets;
 
 /// One step of a path.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -22,6 +23,7 @@ pub struct RegionPage {
     /// Name.
     pub name: String,
     /// `nation`, `province`, `regency`, `district` or `village`.
+    #[schema(value_type = sets::RegionLevel)]
     pub level: String,
     /// Ancestors, from the nation down.
     pub path: Vec<PathStep>,
@@ -79,6 +81,7 @@ pub struct StationLine {
     /// Name.
     pub name: String,
     /// `home`, `special`, `tpsln`, `ksk` or `pos`.
+    #[schema(value_type = sets::StationKind)]
     pub kind: String,
     /// Voters in the register, if known.
     #[schema(required)]

@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::sets;
+use crate::error::ProblemCode;
+
 /// Response of `/requests/{key}`: a request's stored outcome.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct RequestFound {
@@ -11,9 +14,10 @@ pub struct RequestFound {
     /// Its key.
     pub key: String,
     /// `tallied`, `done`, `defined`, or `refused`.
+    #[schema(value_type = sets::RequestOutcome)]
     pub outcome: String,
     /// Code of the refusal, if it was refused.
-    #[schema(required)]
+    #[schema(required, value_type = Option<ProblemCode>)]
     pub code: Option<String>,
     /// The contest, if it changed a form.
     #[schema(required)]

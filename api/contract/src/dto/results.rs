@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 
 use super::form::Votes;
 use super::regions::PathStep;
+use super::sets;
 use super::text::time;
 
 /// Sums over the counted forms.
@@ -66,6 +67,7 @@ pub struct ResultRegion {
     /// Name.
     pub name: String,
     /// Level.
+    #[schema(value_type = sets::RegionLevel)]
     pub level: String,
     /// Ancestors, from the nation down.
     pub path: Vec<PathStep>,
@@ -141,6 +143,7 @@ pub struct ResultStationLine {
     /// Name.
     pub name: String,
     /// State of its form, `absent` if none.
+    #[schema(value_type = sets::StationState)]
     pub state: String,
     /// Revision of its form, 0 if none.
     pub revision: u32,
@@ -151,6 +154,7 @@ pub struct ResultStationLine {
     pub totals: Option<Totals>,
     /// The kind of its last irregular count, such as `revote`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::IrregularCountKind>)]
     pub count_kind: Option<String>,
 }
 

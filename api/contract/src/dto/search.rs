@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::regions::PathStep;
+use super::sets;
 
 /// Response of `/search`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -19,6 +20,7 @@ pub struct SearchPage {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct OptionResult {
     /// `party` or `candidate`.
+    #[schema(value_type = sets::OptionKind)]
     pub kind: String,
     /// Its key in `votes`.
     pub id: String,
@@ -41,6 +43,7 @@ pub struct OptionResult {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SearchResult {
     /// `region` or `station`.
+    #[schema(value_type = sets::PlaceKind)]
     pub kind: String,
     /// Its code.
     pub code: String,

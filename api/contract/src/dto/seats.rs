@@ -12,12 +12,14 @@ use utoipa::ToSchema;
 
 use super::description::{BodyField, body};
 use super::results::{AsOf, Progress, ResultRegion};
+use super::sets;
 
 body! {
     /// Body of `POST /master/seats`.
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct SeatsBody {
         /// `pdpr`, `pdprdp` or `pdprdk`.
+        #[schema(value_type = sets::CouncilElectionId)]
         pub election: String =>
             parsed(|id| council(catalog, id), texts::council_unknown()),
         /// The share of a council's votes that a party needs, in hundredths of a percent.
@@ -36,6 +38,7 @@ body! {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SeatsPage {
     /// The election.
+    #[schema(value_type = sets::CouncilElectionId)]
     pub election: String,
     /// Always true: the result is unofficial.
     pub estimate: bool,

@@ -5,6 +5,7 @@ use tally::account;
 use utoipa::ToSchema;
 
 use super::description::body;
+use super::sets;
 use crate::limits::PASSWORD_BYTES_MAX;
 
 body! {
@@ -53,6 +54,7 @@ pub struct Account {
     /// Its name.
     pub username: String,
     /// Its role.
+    #[schema(value_type = sets::Role)]
     pub role: String,
     /// Its scope.
     pub scope: String,
@@ -89,6 +91,7 @@ pub struct OwnStation {
     #[serde(default)]
     pub district: String,
     /// State of its form, `absent` if none.
+    #[schema(value_type = sets::StationState)]
     pub state: String,
     /// Revision of its form, 0 if none.
     pub revision: u32,

@@ -7,6 +7,7 @@ use super::amendments::Closure;
 use super::flags::Flag;
 use super::form::{Form, Votes};
 use super::regions::PathStep;
+use super::sets;
 
 /// Response of `/stations/{station}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -18,6 +19,7 @@ pub struct StationPage {
     /// Name.
     pub name: String,
     /// `home`, `special`, `tpsln`, `ksk` or `pos`.
+    #[schema(value_type = sets::StationKind)]
     pub kind: String,
     /// The regions it lies in, from the nation down to its village.
     pub path: Vec<PathStep>,
@@ -49,6 +51,7 @@ pub struct TallyPage {
     /// The contest.
     pub contest: String,
     /// State of the form, `absent` if none. `withdrawn` when the station is: its form is in `history`.
+    #[schema(value_type = sets::TallyPageState)]
     pub state: String,
     /// Revision of the form, 0 if none.
     pub revision: u32,
@@ -63,6 +66,7 @@ pub struct TallyPage {
     pub attachments: Vec<Attachment>,
     /// The highest level that certified it: `district`, `regency`, `province` or `nation`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
     /// Whether a large correction waits for a second person's approval (R27); false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -75,6 +79,7 @@ pub struct TallyPage {
     pub demo: Option<String>,
     /// The kind of its last irregular count, such as `revote`. Corrections keep it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::IrregularCountKind>)]
     pub count_kind: Option<String>,
     /// The form's votes that count. Present only where an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -91,8 +96,10 @@ pub struct HistoryEntry {
     pub at: String,
     /// `report`, `correction`, `review`, `hold`, `release`, `certification` or `approval`. After a change of master
     /// data `withdrawal`, `restoration`, `move` or `reevaluation`. `photos` when photos followed their form.
+    #[schema(value_type = sets::EventKind)]
     pub kind: String,
     /// The actor's role.
+    #[schema(value_type = sets::Role)]
     pub role: String,
     /// Reason.
     #[schema(required)]
@@ -106,6 +113,7 @@ pub struct HistoryEntry {
     pub index: u64,
     /// Kind of an irregular count, such as `recount` or `revote`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::EventCountKind>)]
     pub count_kind: Option<String>,
     /// The values of a second reading.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -115,6 +123,7 @@ pub struct HistoryEntry {
     pub differences: Vec<String>,
     /// The level of a certification.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::CertificationLevel>)]
     pub level: Option<String>,
 }
 
@@ -124,7 +133,7 @@ pub struct Attachment {
     /// SHA-256, hexadecimal.
     pub sha256: String,
     /// Media type, if known.
-    #[schema(required)]
+    #[schema(required, value_type = Option<sets::MediaType>)]
     pub media_type: Option<String>,
     /// Size in bytes, if known.
     #[schema(required)]

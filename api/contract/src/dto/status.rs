@@ -47,7 +47,6 @@ pub struct Node {
     /// Its number.
     pub id: u64,
     /// `voter`, `learner` or `edge`.
-    #[schema(value_type = String)]
     pub role: NodeRole,
     /// Whether it responded recently.
     pub reachable: bool,

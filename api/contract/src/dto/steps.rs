@@ -13,10 +13,8 @@ use super::flags::{Subject, pointer};
 use super::form::{self, Form};
 use super::outcome::{refused, unexpected};
 use super::receipt::Receipt;
+use super::sets;
 use crate::error::Problem;
-
-/// The levels at which a form is certified.
-const LEVELS: [Level; 4] = [Level::District, Level::Regency, Level::Province, Level::Nation];
 
 body! {
     /// Body of a hold, a release, a certification or an approval.
@@ -28,8 +26,9 @@ body! {
         /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to that of the account's
         /// scope. Other steps ignore it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<sets::CertificationLevel>)]
         pub level: Option<String> =>
-            optional().one_of(LEVELS, Level::name, texts::certification_level_unknown()),
+            optional().one_of(sets::CERTIFICATION_LEVELS, Level::name, texts::certification_level_unknown()),
     }
 
     fn build(body) -> Option<StepRequest> {
@@ -74,6 +73,7 @@ pub struct Reviewed {
     /// The receipt.
     pub receipt: Receipt,
     /// `reviewed`, `disputed`, or `held` while the form is on hold.
+    #[schema(value_type = sets::ReviewState)]
     pub state: String,
     /// JSON pointers of the boxes in which the readings differ.
     pub differences: Vec<String>,

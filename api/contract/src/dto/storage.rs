@@ -5,6 +5,7 @@ use tally::storage::Storage;
 use utoipa::ToSchema;
 
 use super::description::body;
+use super::sets::closed_sets;
 
 /// The name of a storage in JSON.
 pub const fn storage_name(storage: Storage) -> &'static str {
@@ -18,11 +19,17 @@ pub const fn storage_name(storage: Storage) -> &'static str {
 
 const ALL: [Storage; 4] = [Storage::Nodes, Storage::MovingToBucket, Storage::Bucket, Storage::MovingToNodes];
 
+closed_sets! {
+    /// Where attachments are stored.
+    AttachmentStorage = ALL.map(storage_name);
+}
+
 body! {
     /// Body of `PUT /attachments/storage`.
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct StorageBody {
         /// `moving-to-bucket` or `moving-to-nodes` begins a move; `bucket` or `nodes` ends it without a check.
+        #[schema(value_type = AttachmentStorage)]
         pub storage: String => one_of(ALL, storage_name, texts::storage_unknown()),
         /// Whether to claim a bucket of another cluster or epoch, or a copy of this cluster's bucket.
         #[serde(default)]
@@ -40,6 +47,7 @@ pub struct StorageStatus {
     /// The node.
     pub node: u64,
     /// `nodes`, `moving-to-bucket`, `bucket` or `moving-to-nodes`.
+    #[schema(value_type = AttachmentStorage)]
     pub storage: String,
     /// Log index at which that was chosen.
     pub index: u64,

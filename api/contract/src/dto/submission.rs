@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 
 use super::description::body;
 use super::form::{self, Form};
+use super::sets;
 use super::text::parse_time;
 
 body! {
@@ -32,6 +33,7 @@ body! {
         pub observed_at: Option<String> => optional().parsed(parse_time, texts::not_a_time()),
         /// Kind of count.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<sets::CountKind>)]
         pub count_kind: Option<String> =>
             optional().one_of(CountKind::ALL, CountKind::name, texts::count_kind_unknown()),
     }

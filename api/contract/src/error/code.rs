@@ -4,6 +4,13 @@
 
 use http::StatusCode;
 
+use crate::dto::sets::closed_sets;
+
+closed_sets! {
+    /// The stable code of a problem.
+    ProblemCode = Code::ALL.map(Code::name);
+}
+
 /// The stable error codes of `docs/using/api.md`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Code {

@@ -17,9 +17,11 @@ use texts::Message;
 use utoipa::ToSchema;
 
 use crate::dto::flags::{Flag, Proposal};
+use crate::dto::sets;
 
 pub use cause::Cause;
 pub use code::Code;
+pub(crate) use code::ProblemCode;
 pub use obstacle::withdrawal_message;
 
 /// An error in one field of a request.
@@ -73,6 +75,7 @@ pub struct Extra {
     pub proposals: Option<Vec<Proposal>>,
     /// State the form is in, with `invalid-state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::FormState>)]
     pub state: Option<String>,
     /// Revision the form has, with `stale-revision` and `invalid-state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -101,6 +104,7 @@ pub struct ProblemBody {
     /// Request id.
     pub instance: String,
     /// Stable code.
+    #[schema(value_type = ProblemCode)]
     pub code: String,
     /// Whether the same request may succeed later.
     pub retryable: bool,

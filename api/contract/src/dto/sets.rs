@@ -1,0 +1,116 @@
+//! Closed sets of words, which are enums in the OpenAPI document.
+//!
+//! A field names its set with `#[schema(value_type = ..)]`. In Rust it stays a `String`, because the command must read
+//! the words of later releases.
+
+use tally::election::KINDS;
+use tally::region::Level;
+use tally::{account, complaint, epoch, rules, station};
+
+use crate::media;
+
+/// Declares each set as a type that has only a schema. The comment becomes its description.
+macro_rules! closed_sets {
+    ($(#[doc = $description:literal] $name:ident = $words:expr;)*) => {$(
+        #[doc = $description]
+        pub(crate) enum $name {}
+
+        impl utoipa::PartialSchema for $name {
+            fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+                let text = utoipa::openapi::ObjectBuilder::new().schema_type(utoipa::openapi::Type::String);
+                text.description(Some($description.trim())).enum_values(Some($words)).into()
+            }
+        }
+
+        impl utoipa::ToSchema for $name {}
+    )*};
+}
+pub(crate) use closed_sets;
+
+/// The levels at which a form is certified.
+pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
+    [Level::District, Level::Regency, Level::Province, Level::Nation];
+
+/// The state of an unanswered complaint.
+pub(super) const COMPLAINT_OPEN: &str = "open";
+
+closed_sets! {
+    /// The state of a form.
+    FormState = form_states();
+    /// The state of a station's form; `absent` without a form.
+    StationState = form_states().chain(["absent"]);
+    /// The state of a station's form; without a form `absent`, or `withdrawn` if the station is.
+    TallyPageState = form_states().chain(["absent", "withdrawn"]);
+    /// The state of a form after a second reading.
+    ReviewState = [station::TallyState::Reviewed, station::TallyState::Disputed, station::TallyState::Held]
+        .map(station::TallyState::name);
+    /// The kind of an event in a form's history.
+    EventKind = station::EventKind::ALL.map(station::EventKind::name);
+    /// The kind of a count.
+    CountKind = count_kinds(|_| true);
+    /// The kind of a count that is not regular.
+    EventCountKind = count_kinds(|kind| *kind != station::CountKind::Regular);
+    /// The kind of a count that came with a new paper form.
+    IrregularCountKind = count_kinds(|kind| kind.is_irregular());
+    /// The effect of a broken rule.
+    Severity = rules::Severity::ALL.map(rules::Severity::name);
+    /// The level of a certification.
+    CertificationLevel = CERTIFICATION_LEVELS.map(Level::name);
+
+    /// The level of a region.
+    RegionLevel = Level::ALL.map(Level::name);
+    /// The kind of a station.
+    StationKind = station::StationKind::ALL.map(station::StationKind::name);
+    /// Why a station or region is out of the count.
+    ClosureCause = ["not_held", "merged", "moved", "dissolved"];
+    /// An election that has many contests.
+    ElectionId = KINDS.iter().map(|kind| kind.id);
+    /// An election that fills councils.
+    CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);
+    /// The kind of a place in search results.
+    PlaceKind = ["region", "station"];
+    /// The kind of an option in search results.
+    OptionKind = ["party", "candidate"];
+
+    /// The role of an account.
+    Role = account::Role::ALL.map(account::Role::name);
+    /// A role that answers complaints.
+    AnsweringRole = account::Role::ALL.into_iter().filter(|role| role.answers()).map(account::Role::name);
+    /// The state of an account's one-time code.
+    CodeState = ["none", "unused", "used"];
+    /// The stored outcome of a request.
+    RequestOutcome = ["tallied", "done", "defined", "refused"];
+
+    /// The kind of a complaint.
+    ComplaintKind = complaint::ComplaintKind::ALL.map(complaint::ComplaintKind::name);
+    /// The answer to a complaint.
+    ComplaintVerdict = verdicts();
+    /// The state of a complaint: `open`, or its verdict.
+    ComplaintState = [COMPLAINT_OPEN].into_iter().chain(verdicts());
+
+    /// The media type of an attachment.
+    MediaType = media::MediaType::ALL.map(|(_, name, _)| name);
+    /// The virus scanner's result for a stored upload.
+    ScanResult = ["clean"];
+    /// The state of a node's attachment rescan.
+    RescanState = ["never", "running", "done", "failed"];
+
+    /// The purpose of a node's certificate.
+    CertificateName = ["authority", "peer", "server", "common"];
+    /// How an epoch began.
+    EpochCause = [epoch::EpochCause::Restored, epoch::EpochCause::Recovered].map(epoch::EpochCause::name);
+    /// The format of a node's log.
+    LogFormat = ["text", "json"];
+}
+
+fn form_states() -> impl Iterator<Item = &'static str> {
+    station::TallyState::ALL.into_iter().map(station::TallyState::name)
+}
+
+fn count_kinds(keep: fn(&station::CountKind) -> bool) -> impl Iterator<Item = &'static str> {
+    station::CountKind::ALL.into_iter().filter(keep).map(station::CountKind::name)
+}
+
+fn verdicts() -> [&'static str; 3] {
+    complaint::ComplaintVerdict::ALL.map(complaint::ComplaintVerdict::name)
+}
