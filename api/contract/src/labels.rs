@@ -107,9 +107,8 @@ fn color(option: &ContestOption) -> String {
             .is_some_and(|hex| hex.len() == 6 && hex.bytes().all(|d| d.is_ascii_hexdigit()))
     };
     let of_party = || option.is_party().then(|| known_party(&option.name))?.map(|(_, color)| color);
-    let by_number = || {
-        COLORS.get(usize::try_from(option.order).ok()?.saturating_sub(1).checked_rem(COLORS.len())?).copied()
-    };
+    let by_number =
+        || COLORS.get(usize::try_from(option.order).ok()?.saturating_sub(1) % COLORS.len()).copied();
     option
         .color
         .as_deref()
@@ -148,7 +147,7 @@ fn first_name(person: &str) -> String {
     let words =
         || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(OPENINGS, word));
     let openings = words().take_while(|word| is_among(OPENINGS, word)).count();
-    words().take(openings.saturating_add(1)).collect::<Vec<_>>().join(" ")
+    words().take(openings + 1).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -58,7 +58,7 @@ fn put(
 
 fn part(bytes: &[u8], offset: u64, length: usize) -> Bytes {
     let first = usize::try_from(offset).unwrap().min(bytes.len());
-    Bytes::copy_from_slice(&bytes[first..first.saturating_add(length).min(bytes.len())])
+    Bytes::copy_from_slice(&bytes[first..first + length.min(bytes.len() - first)])
 }
 
 struct Reader(AttachmentInfo, Bytes);

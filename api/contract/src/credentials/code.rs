@@ -45,15 +45,15 @@ fn printed(bytes: [u8; CODE_BYTES]) -> String {
     let (mut pending, mut bits, mut written) = (0_u32, 0_u32, 0_usize);
     for byte in bytes {
         pending = (pending << 8) | u32::from(byte);
-        bits = bits.saturating_add(8);
+        bits += 8;
         while bits >= 5 {
-            bits = bits.saturating_sub(5);
+            bits -= 5;
             let digit = usize::try_from((pending >> bits) & 31).unwrap_or_default();
             if written > 0 && written.is_multiple_of(GROUP) {
                 text.push('-');
             }
             text.push(ALPHABET.get(digit).copied().map_or('0', char::from));
-            written = written.saturating_add(1);
+            written += 1;
         }
     }
     text

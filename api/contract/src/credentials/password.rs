@@ -39,7 +39,7 @@ pub fn matches(password: &str, hash: &str) -> bool {
 pub fn is_weak(hash: &str) -> bool {
     let params = PasswordHash::new(hash).ok().and_then(|hash| Params::try_from(&hash).ok());
     params.is_none_or(|params| {
-        params.m_cost() < 7_168 || params.m_cost().saturating_mul(params.t_cost()) < 7_168 * 5
+        params.m_cost() < 7_168 || u64::from(params.m_cost()) * u64::from(params.t_cost()) < 7_168 * 5
     })
 }
 

@@ -13,6 +13,7 @@ use crate::labels::OptionLabel;
 
 /// Limit on ballots listed for one place. A general election has five.
 pub const BALLOTS_MAX: usize = 12;
+const _: () = assert!(KINDS.len() <= BALLOTS_MAX);
 /// The kind of the presidential contest.
 const PRESIDENT: &str = "ppwp";
 
@@ -132,7 +133,7 @@ pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
         .collect();
     let mut singles: Vec<_> = catalog.singles().filter(|contest| contest.held_in(region)).collect();
     singles.sort_by_cached_key(|contest| default_rank(contest.region(), &contest.kind));
-    singles.truncate(BALLOTS_MAX.saturating_sub(ballots.len()));
+    singles.truncate(BALLOTS_MAX - ballots.len());
     // Two rounds need their own names.
     let one_round = singles.iter().filter(|contest| contest.kind == PRESIDENT).count() == 1;
     ballots.extend(singles.into_iter().map(|contest| {
@@ -159,5 +160,5 @@ impl BallotChoices {
 /// The sort key for choosing the default contest, from its region and kind. The lowest key wins: the widest region,
 /// then the presidential contest. Callers break ties by contest ID.
 pub fn default_rank(region: RegionCode, kind: &str) -> (Level, bool) {
-    (region.level(), kind != "ppwp")
+    (region.level(), kind != PRESIDENT)
 }

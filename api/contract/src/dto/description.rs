@@ -5,6 +5,7 @@
 //!
 //! A JSON Schema checker cannot do this job: limits are in bytes, messages name the field's domain, and the result is
 //! typed. Forms are the hot path, so reading a valid field builds no pointer and no message.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::cell::RefCell;
 use std::fmt::{self, Display};

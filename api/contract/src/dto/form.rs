@@ -98,7 +98,7 @@ impl Votes {
 
     /// The sum of all counts.
     pub fn sum(&self) -> u64 {
-        self.counts().fold(0, u64::saturating_add)
+        self.counts().sum()
     }
 
     /// Pairs counts with the contest's options, in order. Options without a count get 0.

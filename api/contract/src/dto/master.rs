@@ -1,4 +1,5 @@
 //! Master data on the wire: regions with stations, and accounts.
+#![warn(clippy::arithmetic_side_effects)]
 
 use serde::{Deserialize, Serialize};
 use tally::account::{Role, Scope};

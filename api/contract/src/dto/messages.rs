@@ -70,7 +70,7 @@ fn number(count: Option<u32>) -> String {
 }
 
 fn sum(counts: &[Option<u32>]) -> u64 {
-    counts.iter().flatten().fold(0, |sum, count| sum.saturating_add(u64::from(*count)))
+    counts.iter().flatten().copied().map(u64::from).sum()
 }
 
 /// The columns of a row with their labels.
@@ -168,8 +168,8 @@ fn beyond_ballots(form: &Form) -> String {
         return format!("Jumlah suara {total} melebihi surat suara diterima {received}.");
     }
     let on_list = form.registered.map_or(0, |registered| u64::from(registered.total));
-    let spare = on_list.saturating_mul(2).div_ceil(100);
-    let limit = grouped(on_list.saturating_add(spare));
+    let spare = (on_list * 2).div_ceil(100);
+    let limit = grouped(on_list + spare);
     format!("Jumlah suara {total} melebihi DPT beserta cadangan 2 persen, yaitu {limit}.")
 }
 
@@ -208,13 +208,13 @@ fn turnout(form: &Form) -> String {
 fn invalid_or_special(form: &Form) -> String {
     let mut parts = Vec::new();
     if let (Some(invalid), Some(total)) = (form.invalid, form.total)
-        && u64::from(invalid).saturating_mul(10) > u64::from(total)
+        && u64::from(invalid) * 10 > u64::from(total)
     {
         let (invalid, total) = (grouped(u64::from(invalid)), grouped(u64::from(total)));
         parts.push(format!("suara tidak sah {invalid} dari {total}"));
     }
     if let (Some(turnout), Some(registered)) = (form.turnout, form.registered)
-        && u64::from(turnout.dpk.total).saturating_mul(10) > u64::from(registered.total)
+        && u64::from(turnout.dpk.total) * 10 > u64::from(registered.total)
     {
         let (special, on_list) =
             (grouped(u64::from(turnout.dpk.total)), grouped(u64::from(registered.total)));

@@ -276,7 +276,7 @@ impl<'a> PlainBody<'a> {
 
     /// Writes the other members around the text of the form, in key order.
     fn canonical(&self, form: &str) -> String {
-        let mut text = String::with_capacity(form.len().saturating_add(256));
+        let mut text = String::with_capacity(form.len() + 256);
         text.push('{');
         self.attachments.write(&mut text, "attachments", |text, values| write_list(text, values));
         self.confirm.write(&mut text, "confirm", |text, values| write_list(text, values));

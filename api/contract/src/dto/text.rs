@@ -39,22 +39,17 @@ pub fn parse_day(text: &str) -> Option<Day> {
 
 /// Reads hexadecimal digits of exactly `N` bytes, lower case.
 pub fn parse_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let digits = text.as_bytes();
-    if digits.len() != N.checked_mul(2)? {
+    if text.len() != 2 * N {
         return None;
     }
+    let nibble = |digit: &u8| match digit {
+        b'0'..=b'9' => Some(digit - b'0'),
+        b'a'..=b'f' => Some(digit - b'a' + 10),
+        _ => None,
+    };
     let mut bytes = [0; N];
-    for (byte, pair) in bytes.iter_mut().zip(digits.chunks_exact(2)) {
-        let mut number = 0_u8;
-        for digit in pair {
-            let nibble = match digit {
-                b'0'..=b'9' => digit.checked_sub(b'0')?,
-                b'a'..=b'f' => digit.checked_sub(b'a')?.checked_add(10)?,
-                _ => return None,
-            };
-            number = number.checked_mul(16)?.checked_add(nibble)?;
-        }
-        *byte = number;
+    for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
+        *byte = nibble(pair.first()?)? * 16 + nibble(pair.last()?)?;
     }
     Some(bytes)
 }
@@ -78,9 +73,9 @@ pub(crate) fn numbered_name(kind: StationKind, code: StationCode) -> String {
 /// A number with a dot between thousands, as Indonesians write it.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
-    let mut text = String::with_capacity(digits.len().saturating_add(digits.len() / 3));
+    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (position, digit) in digits.chars().enumerate() {
-        let left = digits.len().saturating_sub(position);
+        let left = digits.len() - position;
         if position > 0 && left.is_multiple_of(3) {
             text.push('.');
         }

@@ -9,6 +9,7 @@ use serde::Serialize;
 use table::{Cause, cause};
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
+use tally::units;
 
 use super::register::{Register, StationRow, usual_kind};
 use crate::dto::master::{Defined, RegionEntry, RegionsBody, StationEntry};
@@ -80,7 +81,7 @@ impl Comparison {
         }
         comparison.remove_orphans();
         let (regions, stations) = comparison.register.size();
-        let differing = u64::try_from(regions.saturating_add(stations)).unwrap_or(u64::MAX);
+        let differing = units::to_u64(regions + stations);
         comparison.counts.created = differing.saturating_sub(comparison.counts.changed);
         Ok(comparison)
     }
@@ -107,7 +108,7 @@ impl Comparison {
 
     fn count(&mut self, changed: bool) {
         let count = if changed { &mut self.counts.changed } else { &mut self.counts.unchanged };
-        *count = count.saturating_add(1);
+        *count += 1;
     }
 
     fn region(&mut self, text: &str, stored_name: &str) {
@@ -176,8 +177,7 @@ impl Comparison {
         let mut stations = stations.into_iter().map(|(code, row)| entry(code, &row));
         std::iter::from_fn(move || {
             let regions: Vec<RegionEntry> = regions.by_ref().take(ENTRIES_MAX).collect();
-            let stations: Vec<StationEntry> =
-                stations.by_ref().take(ENTRIES_MAX.saturating_sub(regions.len())).collect();
+            let stations: Vec<StationEntry> = stations.by_ref().take(ENTRIES_MAX - regions.len()).collect();
             (!regions.is_empty() || !stations.is_empty()).then_some(RegionsBody { regions, stations })
         })
     }

@@ -193,7 +193,7 @@ pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault>
         let code = row.code("kode").ok().and_then(|code| RegionCode::parse(&code));
         if let Some(village) = code.filter(|code| code.level() == Level::Village && villages.insert(*code)) {
             check_size(stations, &row)?;
-            stations = stations.saturating_add(stations_of(&row, village).map_or(0, |codes| codes.len()));
+            stations += stations_of(&row, village).map_or(0, |codes| codes.len());
         }
     }
     Ok(())
@@ -225,11 +225,8 @@ fn stations_of(row: &Row, village: RegionCode) -> Result<Vec<StationCode>, Fault
     }
     numbers.sort_unstable();
     numbers.dedup();
-    let first = village.number().saturating_mul(1_000);
-    Ok(numbers
-        .into_iter()
-        .filter_map(|number| StationCode::new(first.saturating_add(number.into())))
-        .collect())
+    let first = village.number() * 1_000;
+    Ok(numbers.into_iter().filter_map(|number| StationCode::new(first + u64::from(number))).collect())
 }
 
 fn kind(row: &Row, code: StationCode) -> Result<Option<StationKind>, Fault> {
