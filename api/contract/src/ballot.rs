@@ -13,9 +13,7 @@ use crate::dto::contests;
 pub trait BallotOption {
     /// Its number within its party, or on the whole ballot.
     fn order(&self) -> u32;
-    /// The name of the candidate or party.
     fn name(&self) -> &str;
-    /// The party.
     fn party(&self) -> Option<&str>;
 }
 
@@ -49,7 +47,6 @@ impl BallotOption for contests::ContestOption {
 
 /// An option with its number.
 pub struct Choice<'a, O> {
-    /// The option.
     pub option: &'a O,
     /// Its index in the contest's options.
     pub position: usize,

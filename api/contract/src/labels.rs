@@ -41,13 +41,14 @@ const COLORS: [&str; 12] = [
     "#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483", "#5B7FA6", "#C98B9B", "#5F8F7B",
     "#8A7B9E", "#9A9A5A", "#7D8B94",
 ];
-/// What stands between the two people of a pair.
-const JOINERS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
+/// Separators between the two people of a pair.
+const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
 /// Titles and ranks that are written without a dot.
 const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \
     letnan marsekal mayjen mayor pol polisi prof purn tni";
 /// First words that many people share. A short name has the next word too.
-const OPENINGS: &str = "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
+const COMMON_PREFIXES: &str =
+    "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
 
 /// How pages show an option.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -120,7 +121,7 @@ fn color(option: &ContestOption) -> String {
 }
 
 fn people_name(name: &str) -> String {
-    match JOINERS.iter().find_map(|joiner| name.split_once(joiner)) {
+    match SEPARATORS.iter().find_map(|separator| name.split_once(separator)) {
         Some((head, deputy)) => match (first_name(head), first_name(deputy)) {
             (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
             (head, deputy) => format!("{head}\u{2013}{deputy}"),
@@ -145,9 +146,9 @@ fn first_name(person: &str) -> String {
     // A title may have no space after its dot, and an initial no dot.
     let person = person.replace('.', ". ");
     let words =
-        || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(OPENINGS, word));
-    let openings = words().take_while(|word| is_among(OPENINGS, word)).count();
-    words().take(openings + 1).collect::<Vec<_>>().join(" ")
+        || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(COMMON_PREFIXES, word));
+    let prefixes = words().take_while(|word| is_among(COMMON_PREFIXES, word)).count();
+    words().take(prefixes + 1).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ pub const BULK_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const COMPLAINT_BODY_BYTES_MAX: usize = 8 * 1024;
 /// Longest time a body may take to arrive, in milliseconds.
 pub const BODY_MS_MAX: u64 = 20_000;
-/// Most items of a batch.
 pub const BATCH_ITEMS_MAX: usize = 500;
 /// Longest wait of the change feed, in milliseconds.
 pub const CHANGES_WAIT_MS_MAX: u64 = 30_000;
@@ -36,7 +35,6 @@ pub const NEXT_POLL_MS: u32 = 15_000;
 pub const SEARCH_LETTERS_MAX: usize = 100;
 /// Longest search query, in UTF-8 bytes.
 pub const SEARCH_BYTES_MAX: usize = SEARCH_LETTERS_MAX * 4;
-/// Default number of search results.
 pub const SEARCH_DEFAULT: usize = 20;
 /// Maximum queued and running searches, public and officer together. Each takes milliseconds of CPU.
 pub const SEARCHES_MAX: usize = 64;
@@ -134,7 +132,6 @@ pub struct AddressLimits {
     pub failures_per_account: u32,
     /// Failed sign-ins for all accounts.
     pub failures: u32,
-    /// Complaints.
     pub complaints: u32,
 }
 

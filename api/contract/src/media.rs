@@ -3,13 +3,9 @@
 /// An attachment's type, detected from its bytes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum MediaType {
-    /// `image/jpeg`.
     Jpeg,
-    /// `image/png`.
     Png,
-    /// `image/webp`.
     Webp,
-    /// `application/pdf`.
     Pdf,
 }
 
@@ -26,12 +22,10 @@ impl MediaType {
         row.map_or(("application/octet-stream", "bin"), |(_, name, extension)| (name, extension))
     }
 
-    /// The media type string.
     pub fn name(self) -> &'static str {
         self.row().0
     }
 
-    /// The file extension.
     pub fn extension(self) -> &'static str {
         self.row().1
     }

@@ -20,12 +20,10 @@ pub enum OperatorRole {
 pub struct OperatorAccount {
     /// Its name, for the log.
     pub name: String,
-    /// Its role.
     pub role: OperatorRole,
 }
 
 impl OperatorRole {
-    /// All roles.
     pub const ALL: [Self; 3] = [Self::Viewer, Self::Backup, Self::Admin];
 
     /// Its name in certificates and on the command line.
@@ -37,7 +35,6 @@ impl OperatorRole {
         }
     }
 
-    /// The role of that name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }

@@ -5,9 +5,7 @@ use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use argon2::{Algorithm, Argon2, Params, Version};
 
 const MEMORY_KIB: u32 = 19_456;
-
 const PASSES: u32 = 2;
-
 const LANES: u32 = 1;
 
 /// Longest hash in PHC form, in bytes.

@@ -175,7 +175,6 @@ body! {
 }
 
 impl AccountEntry {
-    /// The wire shape of an account.
     pub fn of(account: &account::Account) -> Self {
         let code = match &account.code {
             None => "none",
@@ -196,7 +195,6 @@ impl AccountEntry {
 }
 
 impl SessionEntry {
-    /// The wire shape of a session.
     pub fn of(session: &account::Session, account: &account::Account) -> Self {
         let address = session.address.map(|bytes| std::net::Ipv6Addr::from(bytes).to_canonical().to_string());
         Self {
@@ -213,11 +211,8 @@ impl SessionEntry {
 /// The requested changes to an account.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AccountChange {
-    /// New role.
     pub role: Option<Role>,
-    /// New scope.
     pub scope: Option<Scope>,
-    /// Whether it may sign in.
     pub active: Option<bool>,
 }
 

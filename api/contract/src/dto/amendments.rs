@@ -20,7 +20,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct AmendmentsBody {
         /// Public reason, at most 2,000 bytes.
-        pub reason: String => filled(REASON_BYTES_MAX, texts::amendment_reason_wrong()),
+        pub reason: String => not_blank(REASON_BYTES_MAX, texts::amendment_reason_wrong()),
         /// At most 1,000. Each is applied or refused separately, in order.
         pub amendments: Vec<AmendmentEntry> =>
             optional().list_of(1..=AMENDMENTS_MAX, amendment, texts::amendment_count_wrong()),
@@ -151,7 +151,6 @@ pub struct Closure {
 }
 
 impl Closure {
-    /// Why a station is closed.
     pub fn of_station(withdrawal: Withdrawal) -> Self {
         Self {
             cause: withdrawal.name().to_owned(),
@@ -202,7 +201,7 @@ fn contest_id(entry: &BodyField<'_>) -> Option<ContestId> {
 }
 
 fn set_disqualified(entry: &BodyField<'_>, disqualified: bool) -> Option<Amendment> {
-    let option = entry.get("option").filled(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX));
+    let option = entry.get("option").not_blank(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX));
     Some(Amendment::SetDisqualified { contest: contest_id(entry)?, option: option?, disqualified })
 }
 

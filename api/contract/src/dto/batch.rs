@@ -110,9 +110,7 @@ pub struct BatchResult {
 pub struct RawItem<'v> {
     /// Its key as sent.
     pub key_text: String,
-    /// Its key.
     pub key: RequestKey,
-    /// The item itself.
     pub value: &'v Value,
     /// JSON pointer of the item.
     pub pointer: String,

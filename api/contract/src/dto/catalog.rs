@@ -95,7 +95,6 @@ pub struct ContestPage {
 }
 
 impl CatalogEntry {
-    /// Describes a contest of the catalog.
     pub fn of(catalog: &Catalog, contest: &contest::Contest) -> Self {
         Self {
             id: contest.id.to_string(),
@@ -113,7 +112,6 @@ impl CatalogEntry {
 pub struct Ballot<'c> {
     /// The only contest here, or else the summary of the election.
     pub contest: &'c contest::Contest,
-    /// The election that the contest belongs to.
     pub election: Option<&'c Election>,
     /// The name on tabs and menus.
     pub label: &'c str,
@@ -145,7 +143,6 @@ pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
 }
 
 impl BallotChoices {
-    /// Lists the ballots of a region.
     pub fn of(catalog: &Catalog, region: RegionCode) -> Self {
         let choice = |ballot: Ballot<'_>| BallotChoice {
             id: ballot.contest.id.to_string(),

@@ -9,8 +9,7 @@ use super::description::{self, body};
 use super::roles::{DiskState, NodeRole};
 use super::rollout::Rollout;
 use super::sets;
-use crate::error::Cause;
-use crate::error::Problem;
+use crate::error::{Cause, Problem};
 
 /// Response of `GET /cluster`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]

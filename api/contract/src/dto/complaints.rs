@@ -235,7 +235,6 @@ impl From<&ComplaintReceipt> for ComplaintTaken {
 }
 
 impl ComplaintEntry {
-    /// A complaint about a form of a contest.
     pub fn of(number: u32, complaint: &Complaint, contest: &Contest) -> Self {
         Self {
             contest: contest.id.to_string(),

@@ -138,7 +138,6 @@ pub struct DisqualifiedOption {
 }
 
 impl DisqualifiedOption {
-    /// The disqualified options of a contest.
     pub fn all(contest: &contest::Contest) -> Vec<Self> {
         let wire = |mark: &Disqualification| Self {
             contest: contest.id.to_string(),
@@ -148,14 +147,12 @@ impl DisqualifiedOption {
         contest.status.disqualified.iter().map(wire).collect()
     }
 
-    /// The mark in its contest.
     pub fn into_mark(self) -> Disqualification {
         Disqualification { option: self.option, reason: self.reason }
     }
 }
 
 impl Contest {
-    /// The wire shape of a contest.
     pub fn of(contest: &contest::Contest) -> Self {
         Self {
             id: contest.id.to_string(),

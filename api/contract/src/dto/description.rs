@@ -17,7 +17,6 @@ use texts::Message;
 use super::subject::escape;
 use crate::error::{FieldError, Problem};
 
-/// Limit on field errors per response.
 const ERRORS_MAX: usize = 100;
 
 /// Defines a struct, and `parse` for the same JSON object.

@@ -86,7 +86,6 @@ pub struct StoredEarlier {
 }
 
 impl StoredEarlier {
-    /// The wire shape of a result.
     pub fn of(result: EarlierResult) -> Self {
         let contestant =
             |Contestant { name, votes, number_now }| EarlierContestant { name, votes, number_now };

@@ -44,7 +44,6 @@ pub struct Epoch {
 }
 
 impl Epochs {
-    /// Converts epoch records to the wire type.
     pub fn of(records: Vec<(u64, EpochRecord)>) -> Self {
         let epoch = |(epoch, record): (u64, EpochRecord)| Epoch {
             epoch,

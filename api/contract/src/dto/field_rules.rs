@@ -11,7 +11,7 @@ use super::text::parse_hex;
 
 impl BodyField<'_> {
     /// A text that is not blank and has at most `bytes_max` bytes.
-    pub(super) fn filled(&self, bytes_max: usize, detail: Message) -> Option<String> {
+    pub(super) fn not_blank(&self, bytes_max: usize, detail: Message) -> Option<String> {
         self.text_if(|text| !text.trim().is_empty() && text.len() <= bytes_max, detail)
     }
 

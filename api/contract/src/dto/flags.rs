@@ -36,7 +36,6 @@ pub struct Proposal {
 }
 
 impl Flag {
-    /// Converts a flag to its wire type, with its message.
     pub fn of(flag: &rules::Flag, subject: Subject<'_>) -> Self {
         Self {
             rule: flag.rule.to_string(),
@@ -46,7 +45,6 @@ impl Flag {
         }
     }
 
-    /// Converts all flags of a form.
     pub fn all(flags: &[rules::Flag], subject: Subject<'_>) -> Vec<Self> {
         flags.iter().map(|flag| Self::of(flag, subject)).collect()
     }

@@ -81,7 +81,6 @@ body! {
 pub struct Votes(pub Vec<(String, u64)>);
 
 impl Votes {
-    /// The count of an option.
     pub fn of(&self, option: &str) -> Option<u64> {
         self.0.iter().find(|(id, _)| id == option).map(|(_, votes)| *votes)
     }
@@ -91,12 +90,10 @@ impl Votes {
         self.0.get(position).map_or(0, |(_, votes)| *votes)
     }
 
-    /// The counts, in order.
     pub fn counts(&self) -> impl Iterator<Item = u64> {
         self.0.iter().map(|(_, votes)| *votes)
     }
 
-    /// The sum of all counts.
     pub fn sum(&self) -> u64 {
         self.counts().sum()
     }
@@ -184,7 +181,6 @@ impl From<form::People> for People {
 }
 
 impl Form {
-    /// The wire shape of a stored form.
     pub fn of(form: &form::Form, contest: &Contest) -> Self {
         Self {
             registered: form.registered.map(People::from),

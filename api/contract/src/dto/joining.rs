@@ -8,7 +8,6 @@ use super::text::parse_hex;
 
 /// Size limit in bytes for a certificate, certificate request, address or URL.
 const TEXT_BYTES_MAX: usize = 4 * 1024;
-/// Limit on host names per node.
 const HOSTS_MAX: usize = 16;
 /// Longest validity of an invitation, in seconds.
 pub const VALID_S_MAX: u32 = 24 * 60 * 60;
@@ -104,7 +103,6 @@ pub enum JoinStep {
 }
 
 impl JoinStep {
-    /// Name of the header.
     pub const HEADER: &str = "rakit-join";
 
     /// Value of the header.
@@ -115,7 +113,6 @@ impl JoinStep {
         }
     }
 
-    /// The step of that name.
     pub fn parse(name: &str) -> Option<Self> {
         [Self::Asking, Self::Installed].into_iter().find(|step| step.name() == name)
     }

@@ -165,13 +165,9 @@ impl Defined {
 
 /// A parsed account definition.
 pub struct AccountRequest {
-    /// Its name.
     pub username: String,
-    /// How its password is given.
     pub secret: Secret,
-    /// Its role.
     pub role: Role,
-    /// Its scope.
     pub scope: Scope,
     /// Whether it may sign in. `None` keeps an existing account's setting and enables a new account.
     pub active: Option<bool>,
@@ -183,9 +179,7 @@ pub struct AccountRequest {
 pub enum Secret {
     /// A plain password that this node hashes.
     Password(String),
-    /// A password hash.
     Hash(String),
-    /// Digest of a one-time code.
     CodeDigest([u8; 32]),
 }
 

@@ -39,7 +39,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         12 => row_sums(form),
         13 => ballot_sums(form),
         14 => turnout_above_register(form),
-        15 => beyond_ballots(form),
+        15 => votes_above_ballots(form),
         // Omit the number: the register may have changed since the form was checked.
         16 => format!(
             "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
@@ -47,12 +47,12 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         ),
         17 => station_too_large(subject),
         18 => "Dua pembacaan formulir ini tidak sama; pembacaan ketiga menentukan.".to_owned(),
-        21 => empty(form),
+        21 => empty_form(form),
         22 => format!("Satu pilihan mendapat semua {} suara.", grouped(form.votes_sum())),
-        23 => turnout(form),
+        23 => unusual_turnout(form),
         24 => invalid_or_special(form),
-        25 => unlike_village(flag, subject),
-        26 => same_elsewhere(flag),
+        25 => village_outlier(flag, subject),
+        26 => duplicate(flag),
         27 => "Koreksi ini mengubah banyak, atau datang setelah pengesahan; perlu persetujuan orang kedua."
             .to_owned(),
         28 => "Formulir diterima sebelum pukul 13.00 hari pemungutan suara, atau dibaca sebelum hari itu."
@@ -161,7 +161,7 @@ fn turnout_above_register(form: &Form) -> String {
     sentence("Pengguna hak pilih dalam DPT melebihi DPT", &parts)
 }
 
-fn beyond_ballots(form: &Form) -> String {
+fn votes_above_ballots(form: &Form) -> String {
     let total = number(form.total);
     if let Some(ballots) = form.ballots {
         let received = grouped(u64::from(ballots.received));
@@ -189,7 +189,7 @@ fn station_too_large(subject: Subject<'_>) -> String {
     sentence("Angka terlalu besar untuk satu TPS", &parts)
 }
 
-fn empty(form: &Form) -> String {
+fn empty_form(form: &Form) -> String {
     let users = form.turnout.map_or(0, |turnout| turnout.total.total);
     if users > 0 {
         let users = grouped(u64::from(users));
@@ -198,7 +198,7 @@ fn empty(form: &Form) -> String {
     "Semua isian formulir adalah 0.".to_owned()
 }
 
-fn turnout(form: &Form) -> String {
+fn unusual_turnout(form: &Form) -> String {
     let on_list = form.registered.map_or(0, |registered| registered.total);
     let voted = form.turnout.map_or(0, |turnout| turnout.total.total);
     let words = if voted >= on_list { "tidak kurang dari DPT" } else { "kurang dari 30 persen DPT" };
@@ -223,7 +223,7 @@ fn invalid_or_special(form: &Form) -> String {
     sentence("Lebih dari 10 persen", &parts)
 }
 
-fn unlike_village(flag: &rules::Flag, subject: Subject<'_>) -> String {
+fn village_outlier(flag: &rules::Flag, subject: Subject<'_>) -> String {
     let named = |position: usize| {
         let option = subject.contest.options.get(position)?;
         let votes = subject.form.votes.get(position)?;
@@ -234,7 +234,7 @@ fn unlike_village(flag: &rules::Flag, subject: Subject<'_>) -> String {
     sentence("Bagian suara jauh berbeda dari TPS lain di kelurahan ini", &parts)
 }
 
-fn same_elsewhere(flag: &rules::Flag) -> String {
+fn duplicate(flag: &rules::Flag) -> String {
     match flag.severity {
         rules::Severity::Hold => "Foto yang sama sudah dipakai untuk TPS lain.".to_owned(),
         rules::Severity::Note | rules::Severity::Confirm => {

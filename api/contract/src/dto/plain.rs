@@ -141,18 +141,18 @@ enum Member<T> {
     #[default]
     Missing,
     Null,
-    Is(T),
+    Value(T),
 }
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Member<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Option::deserialize(deserializer)?.map_or(Self::Null, Self::Is))
+        Ok(Option::deserialize(deserializer)?.map_or(Self::Null, Self::Value))
     }
 }
 
 impl<T> Member<T> {
     const fn value(&self) -> Option<&T> {
-        if let Self::Is(value) = self { Some(value) } else { None }
+        if let Self::Value(value) = self { Some(value) } else { None }
     }
 
     /// Adds the member to the text of an object, with a comma after it.
@@ -214,9 +214,7 @@ pub struct PlainBody<'a> {
 pub struct PlainTarget<'a> {
     /// Its idempotency key.
     pub key: &'a str,
-    /// The contest.
     pub contest: &'a str,
-    /// The station.
     pub station: &'a str,
     /// Revision the caller saw.
     pub if_revision: u32,

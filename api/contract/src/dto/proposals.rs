@@ -11,12 +11,12 @@ use super::text::grouped;
 /// All repairs of a form, the likeliest first.
 pub(crate) fn proposals(subject: Subject<'_>) -> Vec<Proposal> {
     let Subject { form, contest, station } = subject;
-    let worded = |repair: Repair| Proposal {
+    let proposal = |repair: Repair| Proposal {
         reason: reason(&repair, form),
         repairs: repair.rules.iter().map(ToString::to_string).collect(),
         fields: repair.boxes.iter().map(|(field, count)| (pointer(*field, contest), *count)).collect(),
     };
-    repair::repairs(form, contest, station).into_iter().map(worded).collect()
+    repair::repairs(form, contest, station).into_iter().map(proposal).collect()
 }
 
 fn reason(repair: &Repair, form: &Form) -> String {
@@ -40,16 +40,16 @@ mod tests {
     #[test]
     fn repair_reason_names_the_slip_and_changed_counts() {
         let form = Form { votes: vec![897, 106, 27], invalid: Some(6), ..Form::default() };
-        let worded = |slip, boxes: &[(Field, u32)]| {
+        let explain = |slip, boxes: &[(Field, u32)]| {
             reason(&Repair { boxes: boxes.to_vec(), slip, rules: Vec::new() }, &form)
         };
         let first = Field::votes(0).unwrap();
         assert_eq!(
-            worded(Slip::ExtraDigit, &[(first, 97)]),
+            explain(Slip::ExtraDigit, &[(first, 97)]),
             "Mungkin ada satu angka yang berlebih: 897 menjadi 97."
         );
         assert_eq!(
-            worded(Slip::Swapped, &[(first, 6), (Field::INVALID, 897)]),
+            explain(Slip::Swapped, &[(first, 6), (Field::INVALID, 897)]),
             "Mungkin tertukar: 897 menjadi 6, 6 menjadi 897."
         );
     }

@@ -219,14 +219,14 @@ impl Progress {
     /// Compares the forms received with the stations that take part.
     pub fn of(coverage: &Coverage, aggregate: Option<&Aggregate>) -> Self {
         let empty = Aggregate::default();
-        let kept = aggregate.unwrap_or(&empty);
+        let counts = aggregate.unwrap_or(&empty);
         Self {
             stations: coverage.stations,
-            reported: kept.reported,
-            held: kept.held,
-            flagged: kept.flagged,
-            partial: kept.partial,
-            certified: kept.certified,
+            reported: counts.reported,
+            held: counts.held,
+            flagged: counts.flagged,
+            partial: counts.partial,
+            certified: counts.certified,
             registered: (coverage.stations_registered > 0).then_some(coverage.registered),
             updated_at: aggregate.map(|aggregate| time(aggregate.updated_at)),
         }

@@ -16,7 +16,6 @@ pub enum NodeRole {
 }
 
 impl NodeRole {
-    /// All roles.
     pub const ALL: [Self; 3] = [Self::Voter, Self::Learner, Self::Edge];
 
     /// The name in JSON.

@@ -99,17 +99,13 @@ pub struct OwnStation {
 
 /// The credentials of a sign-in attempt.
 pub struct Credential {
-    /// Name of the account.
     pub username: String,
-    /// Its password or one-time code.
     pub secret: Secret,
     /// Code of the second factor, if one was given.
     pub totp: Option<String>,
 }
 
-/// A password or a one-time code.
 pub enum Secret {
-    /// A password.
     Password(String),
     /// A one-time code.
     Code(String),

@@ -22,7 +22,7 @@ body! {
     #[serde(deny_unknown_fields)]
     pub struct StepBody {
         /// Reason.
-        pub reason: String => filled(REASON_BYTES_MAX, texts::reason_wrong()),
+        pub reason: String => not_blank(REASON_BYTES_MAX, texts::reason_wrong()),
         /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to that of the account's
         /// scope. Other steps ignore it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -82,7 +82,6 @@ pub struct Reviewed {
 /// The parsed body of a step.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StepRequest {
-    /// Reason.
     pub reason: String,
     /// The level of a certification, if one is named.
     pub level: Option<Level>,

@@ -7,11 +7,8 @@ use tally::station::Station;
 /// The context needed to build a flag's message.
 #[derive(Clone, Copy, Debug)]
 pub struct Subject<'a> {
-    /// The form.
     pub form: &'a Form,
-    /// Its contest.
     pub contest: &'a Contest,
-    /// Its station.
     pub station: &'a Station,
 }
 

@@ -40,7 +40,6 @@ pub enum Code {
 }
 
 impl Code {
-    /// All codes.
     pub const ALL: [Self; 23] = [
         Self::BadRequest,
         Self::Unauthenticated,
@@ -67,7 +66,6 @@ impl Code {
         Self::ComplaintsFull,
     ];
 
-    /// The HTTP status.
     pub const fn status(self) -> StatusCode {
         match self {
             Self::BadRequest => StatusCode::BAD_REQUEST,
@@ -122,7 +120,6 @@ impl Code {
         }
     }
 
-    /// The code with that name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|code| code.name() == name)
     }

@@ -45,11 +45,9 @@ impl FieldError {
 /// An error response that has no request id yet.
 #[derive(Clone, Debug)]
 pub struct Problem {
-    /// The error code.
     pub code: Code,
     /// Specific detail; replaces the code's general advice.
     pub detail: Option<String>,
-    /// Extension members.
     pub extra: Box<Extra>,
     /// Overrides the code's default retry delay, in seconds.
     pub retry_after_s: Option<u32>,
@@ -127,7 +125,6 @@ impl Problem {
         }
     }
 
-    /// A problem with a specific detail.
     pub fn with_detail(code: Code, message: Message) -> Self {
         let mut problem = Self::new(code);
         problem.explain(message);
@@ -158,7 +155,6 @@ impl Problem {
         problem
     }
 
-    /// The JSON body of the problem.
     pub fn body(&self, request_id: &str) -> ProblemBody {
         ProblemBody {
             kind: format!("urn:rakit:problem:{}", self.code.name()),
@@ -172,7 +168,6 @@ impl Problem {
         }
     }
 
-    /// The complete HTTP response.
     pub fn respond(&self, request_id: &str) -> Response<Body> {
         let body = serde_json::to_vec(&self.body(request_id)).unwrap_or_default();
         let mut response = Response::new(Body::from(body));

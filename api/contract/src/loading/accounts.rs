@@ -7,7 +7,7 @@ use tally::account::{Role, Scope, username_allowed};
 
 use crate::dto::master::AccountEntry;
 use crate::limits::PASSWORD_BYTES_MAX;
-use crate::words::role_words;
+use crate::words;
 
 /// Its columns. The Indonesian names are those of the back office's list of accounts, whose `Kata sandi`
 /// says only whether there is a password.
@@ -25,13 +25,10 @@ pub fn shape() -> Shape {
 /// One account of a file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountRow {
-    /// Its name.
     pub username: String,
     /// Its password, spaces included; without one it gets a one-time code.
     pub password: Option<String>,
-    /// Its role.
     pub role: Role,
-    /// Its scope.
     pub scope: Scope,
     /// Whether it may sign in; `None` leaves that as it is.
     pub active: Option<bool>,
@@ -63,7 +60,6 @@ pub struct AccountList {
 }
 
 impl AccountList {
-    /// Adds the account of a row.
     pub fn add(&mut self, row: &Row) -> Result<(), Fault> {
         let account = parse(row)?;
         match self.positions.get(account.username.as_str()) {
@@ -77,7 +73,6 @@ impl AccountList {
         Ok(())
     }
 
-    /// The account with this name.
     pub fn get(&self, username: &str) -> Option<&AccountRow> {
         self.rows.get(self.positions.get(username)?.0)
     }
@@ -110,8 +105,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
         ));
     }
     let name = table::normalised(row.cell("role"));
-    let is_named =
-        |role: &Role| [role.name(), role_words(role.name())].map(table::normalised).contains(&name);
+    let is_named = |role: &Role| [role.name(), words::role(*role)].map(table::normalised).contains(&name);
     let role = Role::ALL.into_iter().find(is_named).ok_or_else(|| {
         let known = Role::ALL.map(Role::name).join(", ");
         row.fault("role", cause!("harus salah satu dari {known}", "must be one of {known}"))

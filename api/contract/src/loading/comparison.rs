@@ -27,7 +27,6 @@ const CHANGES_MAX: usize = 1_000;
 pub struct Change {
     /// The code or name of the row.
     pub key: String,
-    /// The column.
     pub column: String,
     /// The stored value; empty if there is none.
     pub stored: String,

@@ -14,7 +14,6 @@ pub use comparison::{Change, Comparison};
 /// With fewer matching columns, the kind of a table cannot be guessed.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
-/// The table of constituencies.
 pub fn constituencies_shape() -> Shape {
     let required =
         ["kode_dapil", "jenis_dapil", "nama_dapil", "kode_wilayah"].map(|name| Column::required(&[name]));
@@ -22,7 +21,6 @@ pub fn constituencies_shape() -> Shape {
     Shape { columns: required.into_iter().chain(optional).collect(), skips_sums: true }
 }
 
-/// The table of parties.
 pub fn parties_shape() -> Shape {
     let columns = vec![
         Column::required(&["nomor_urut", "no_urut"]),
@@ -32,7 +30,6 @@ pub fn parties_shape() -> Shape {
     Shape { columns, skips_sums: true }
 }
 
-/// The candidate list.
 pub fn candidates_shape() -> Shape {
     let columns = vec![
         Column::required(&["kode_dapil"]),

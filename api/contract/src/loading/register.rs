@@ -23,7 +23,6 @@ const LEVEL_COLUMNS: [(Level, [&str; 2]); 4] = [
     (Level::Village, ["village", "desa_kelurahan"]),
 ];
 
-/// The columns of a table of regions.
 pub fn regions_shape() -> Shape {
     let columns = vec![
         Column::required(&["kode", "code", "kode_wilayah"]),
