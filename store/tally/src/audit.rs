@@ -72,7 +72,7 @@ pub enum RejectionKind {
 }
 
 impl RejectionKind {
-    /// All sightings, in the order of their stored numbers.
+    /// All kinds, in the order of their stored numbers.
     pub const ALL: [Self; 4] = [Self::SignInFailed, Self::SignInBlocked, Self::Denied, Self::TooMany];
 
     /// The stored number.
@@ -85,9 +85,9 @@ impl RejectionKind {
         }
     }
 
-    /// The sighting with that stored number.
+    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
-        Self::ALL.into_iter().find(|sighting| sighting.number() == number)
+        Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
     /// The name on the wire.

@@ -37,7 +37,7 @@ impl fmt::Display for RuleId {
 }
 
 /// R16: the voter list total on the form differs from the register.
-pub const ROLL_DIFFERS: RuleId = match RuleId::new(16) {
+pub const VOTER_LIST_DIFFERS: RuleId = match RuleId::new(16) {
     Some(id) => id,
     None => panic!("a rule's number is 1 to 63"),
 };

@@ -15,7 +15,7 @@ pub const COMPARED_OPTIONS_MAX: usize = 16;
 /// Fewest known boxes, apart from votes, of a form that is compared as a whole (R26).
 const KNOWN_FIELDS_MIN: usize = 4;
 /// A form of more votes than this is not the same as another by chance (R26).
-const ALIKE_TOTAL_MIN: u32 = 50;
+const COMPARED_TOTAL_MIN: u32 = 50;
 
 /// The summary of one form.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -40,7 +40,7 @@ impl NeighbourForm {
     pub fn of(station: StationCode, form: &Form, digest: &FormDigest) -> Self {
         let known = form.boxes().filter(|(field, _)| field.option_position().is_none()).count();
         let alike = known.saturating_add(form.votes.len()) >= KNOWN_FIELDS_MIN
-            && form.total.is_some_and(|total| total > ALIKE_TOTAL_MIN);
+            && form.total.is_some_and(|total| total > COMPARED_TOTAL_MIN);
         let votes = if form.votes.len() <= COMPARED_OPTIONS_MAX { form.votes.clone() } else { Vec::new() };
         Self {
             station: station.station_number(),

@@ -26,7 +26,7 @@ use super::{CommandResult, Contradiction, DecideError, attach};
 /// Maximum of problems in one refusal. Refusals are stored, so they must stay small.
 const PROBLEMS_MAX: usize = 32;
 /// From this feature level on, a form held for its photo stays held until it gets another photo or is released.
-const PHOTO_STAYS_LEVEL: u32 = 2;
+const ATTACHMENT_HOLD_LEVEL: u32 = 2;
 
 pub(super) fn accept(
     case: &Case<'_>,
@@ -36,7 +36,7 @@ pub(super) fn accept(
     before: Option<&Tally>,
     submission: &Submission,
 ) -> CommandResult {
-    possible(case, found, by, submission, draft.ledger.level)?;
+    check_submission(case, found, by, submission, draft.ledger.level)?;
     let neighbours = case.rows.neighbourhood(found.contest.id, found.station.code.village())?;
     let no_neighbours = Neighbourhood::default();
     let digest = form_digest(&submission.form, found.contest);
@@ -45,8 +45,8 @@ pub(super) fn accept(
         neighbours: Some(neighbours.unwrap_or(&no_neighbours)),
         likeness: neighbour.likeness,
         before,
-        photo_elsewhere: held_for_photo(draft.ledger.level, before, &submission.attachments)
-            || photo_elsewhere(case, found.station.code, &submission.attachments)?,
+        attachment_elsewhere: held_for_attachment(draft.ledger.level, before, &submission.attachments)
+            || attachment_elsewhere(case, found.station.code, &submission.attachments)?,
         received_at: Some(case.now),
         observed_at: submission.observed_at,
         level: draft.ledger.level,
@@ -55,9 +55,9 @@ pub(super) fn accept(
     let photos_follow = draft.ledger.level >= attach::PHOTOS_FOLLOW_LEVEL
         && submission.attachments.is_empty()
         && (submission.confirm.contains(PHOTOS_FOLLOW) || before.is_some_and(Tally::awaits_photos));
-    confirmed(found.contest, submission, &flags, photos_follow)?;
+    check_confirmations(found.contest, submission, &flags, photos_follow)?;
     flags.extend(photos_follow.then(attach::waiting));
-    reasoned(found.contest, before, submission)?;
+    check_reason(found.contest, before, submission)?;
     let remarks = Remarks {
         confirm: submission.confirm,
         reason: submission.reason.clone(),
@@ -100,7 +100,7 @@ pub(super) fn accept_reading(
         neighbours,
         likeness: neighbour.likeness,
         before: Some(before),
-        photo_elsewhere: held_for_photo(draft.ledger.level, Some(before), &[]),
+        attachment_elsewhere: held_for_attachment(draft.ledger.level, Some(before), &[]),
         received_at: Some(case.now),
         level: draft.ledger.level,
         ..Circumstances::default()
@@ -164,15 +164,15 @@ fn store(
 }
 
 /// Whether a form without a photo replaces one that is held because its photo is another station's.
-fn held_for_photo(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
+fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
-    level >= PHOTO_STAYS_LEVEL
+    level >= ATTACHMENT_HOLD_LEVEL
         && named.is_empty()
         && before.is_some_and(|before| before.held_by_rule && before.flags.iter().any(held))
 }
 
 /// Whether a photo was named for another station before (R26).
-pub(super) fn photo_elsewhere(
+pub(super) fn attachment_elsewhere(
     case: &Case<'_>,
     station: StationCode,
     named: &[AttachmentId],
@@ -186,17 +186,17 @@ pub(super) fn photo_elsewhere(
 }
 
 /// Refuses a correction without a reason, where one is required.
-fn reasoned(contest: &Contest, before: Option<&Tally>, submission: &Submission) -> Result<(), Refusal> {
-    let wanted = contest.reason_required || before.is_some_and(|before| before.certified.is_some());
+fn check_reason(contest: &Contest, before: Option<&Tally>, submission: &Submission) -> Result<(), Refusal> {
+    let required = contest.reason_required || before.is_some_and(|before| before.certified.is_some());
     let given = submission.reason.as_deref().is_some_and(|reason| !reason.trim().is_empty());
-    if before.is_none() || !wanted || given {
+    if before.is_none() || !required || given {
         return Ok(());
     }
     Err(Refusal::ConfirmationRequired { flags: Vec::new(), reason_missing: true, photo_missing: false })
 }
 
 /// Refuses impossible values (R03) and missing required parts.
-fn possible(
+fn check_submission(
     case: &Case<'_>,
     found: &TargetRows<'_>,
     by: &Account,
@@ -212,12 +212,12 @@ fn possible(
     if submission.attachments.len() > attachments_max(level) {
         problems.push(FormProblem::TooManyAttachments);
     }
-    none_of(problems)
+    refuse_if_any(problems)
 }
 
 /// Refuses a reading with impossible values.
-pub(super) fn possible_form(found: &TargetRows<'_>, by: &Account, form: &Form) -> Result<(), Refusal> {
-    none_of(form_problems(found, needs_whole_form(found, by), form))
+pub(super) fn check_reading(found: &TargetRows<'_>, by: &Account, form: &Form) -> Result<(), Refusal> {
+    refuse_if_any(form_problems(found, needs_whole_form(found, by), form))
 }
 
 const fn needs_whole_form(found: &TargetRows<'_>, by: &Account) -> bool {
@@ -237,24 +237,24 @@ fn form_problems(found: &TargetRows<'_>, needs_whole: bool, form: &Form) -> Vec<
     problems
 }
 
-fn none_of(mut problems: Vec<FormProblem>) -> Result<(), Refusal> {
+fn refuse_if_any(mut problems: Vec<FormProblem>) -> Result<(), Refusal> {
     problems.truncate(PROBLEMS_MAX);
     if problems.is_empty() { Ok(()) } else { Err(Refusal::InvalidForm(problems)) }
 }
 
 /// Refuses broken rules that lack a required confirmation, reason or photo. The refusal lists all flags, so the officer
 /// sees every consequence at once.
-fn confirmed(
+fn check_confirmations(
     contest: &Contest,
     submission: &Submission,
     flags: &[Flag],
     photos_follow: bool,
 ) -> Result<(), Refusal> {
-    let mut wanting = flags.iter().filter(|flag| flag.severity == Severity::Confirm).peekable();
-    if wanting.peek().is_none() {
+    let mut to_confirm = flags.iter().filter(|flag| flag.severity == Severity::Confirm).peekable();
+    if to_confirm.peek().is_none() {
         return Ok(());
     }
-    let unconfirmed = !wanting.all(|flag| submission.confirm.contains(flag.rule));
+    let unconfirmed = !to_confirm.all(|flag| submission.confirm.contains(flag.rule));
     let reason = submission.reason.as_deref().unwrap_or("");
     let reason_missing = !unconfirmed && reason.trim().is_empty();
     let photo_missing =

@@ -14,7 +14,7 @@ use crate::row::{Row, RowKey};
 
 use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::tallying::{Target, find_also_closed};
+use super::tallying::{Target, find_including_closed};
 use super::{CommandResult, Contradiction};
 
 /// The command's arguments.
@@ -31,7 +31,7 @@ pub(super) fn decide(
     target: Target,
     arguments: &AnswerArguments<'_>,
 ) -> CommandResult {
-    find_also_closed(case, target)?;
+    find_including_closed(case, target)?;
     let Target { contest, station } = target;
     let AnswerArguments { number, verdict, text } = *arguments;
     let by = caller.station_step(Role::answers, station)?;

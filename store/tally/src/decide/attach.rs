@@ -14,11 +14,11 @@ use crate::outcome::{FormProblem, Refusal};
 use crate::rules::{self, Circumstances};
 use crate::station::{EventKind, Tally};
 
-use super::acceptance::photo_elsewhere;
+use super::acceptance::attachment_elsewhere;
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::tallying::{
-    Remarks, StateChange, TargetRevision, TargetRows, current, find, restate, state_forbids,
+    Remarks, StateChange, TargetRevision, TargetRows, current, find, invalid_state, restate,
 };
 use super::{CommandResult, DecideError};
 
@@ -41,12 +41,12 @@ pub(super) fn decide(
     let by = caller.station_step(Role::reports, seen.target.station)?;
     let before = current(case, seen)?;
     if !before.awaits_photos() || attachments.is_empty() {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     if attachments.len() > ATTACHMENTS_MAX {
         return Err(Refusal::InvalidForm([FormProblem::TooManyAttachments].into()).into());
     }
-    let flags = flags_with_photos(case, &found, before, attachments)?;
+    let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
     // As with a changed register, a rule does not undo a certification.
     let newly_held =
@@ -59,7 +59,7 @@ pub(super) fn decide(
 }
 
 /// The form's flags without R31. R26 is evaluated again where a photo is or was another station's.
-fn flags_with_photos(
+fn flags_with_attachments(
     case: &Case<'_>,
     found: &TargetRows<'_>,
     before: &Tally,
@@ -67,14 +67,14 @@ fn flags_with_photos(
 ) -> Result<Vec<Flag>, DecideError> {
     let &TargetRows { contest, station } = found;
     let mut flags: Vec<Flag> = before.findings().cloned().collect();
-    let photo_elsewhere = photo_elsewhere(case, station.code, attachments)?;
+    let attachment_elsewhere = attachment_elsewhere(case, station.code, attachments)?;
     let was_elsewhere =
         flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold);
-    if photo_elsewhere || was_elsewhere {
+    if attachment_elsewhere || was_elsewhere {
         let circumstances = Circumstances {
             neighbours: case.rows.neighbourhood(contest.id, station.code.village())?,
             likeness: NeighbourForm::of(station.code, &before.form, &before.digest).likeness,
-            photo_elsewhere,
+            attachment_elsewhere,
             ..Circumstances::default()
         };
         let found = rules::check_in(&before.form, contest, station, circumstances);

@@ -7,7 +7,7 @@ use crate::station::{EventKind, Tally, TallyState};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::tallying::{
-    Remarks, StateChange, TargetRevision, current, find, reason_given, restate, state_forbids,
+    Remarks, StateChange, TargetRevision, check_reason_text, current, find, invalid_state, restate,
 };
 use super::{CommandResult, Stop};
 
@@ -18,7 +18,7 @@ type Transition = fn(before: &Tally, by: &Account) -> Result<(EventKind, Tally),
 pub(super) fn hold(before: &Tally, _: &Account) -> Result<(EventKind, Tally), Stop> {
     // A form held by a rule cannot also be held by hand. It must be released first, so the history shows both.
     if !before.state.counted() {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     Ok((EventKind::Hold, Tally { held_by_hand: true, ..before.clone() }))
 }
@@ -26,7 +26,7 @@ pub(super) fn hold(before: &Tally, _: &Account) -> Result<(EventKind, Tally), St
 /// Puts a held form back into the sums, whether a rule or an official held it.
 pub(super) fn release(before: &Tally, _: &Account) -> Result<(EventKind, Tally), Stop> {
     if before.state != TallyState::Held {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     Ok((EventKind::Release, Tally { held_by_hand: false, held_by_rule: false, ..before.clone() }))
 }
@@ -34,7 +34,7 @@ pub(super) fn release(before: &Tally, _: &Account) -> Result<(EventKind, Tally),
 /// Approves a large correction as the second person (R27).
 pub(super) fn approve(before: &Tally, by: &Account) -> Result<(EventKind, Tally), Stop> {
     if !before.approval_pending {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     if before.author == by.id {
         return Err(Refusal::SamePerson.into());
@@ -55,7 +55,7 @@ pub(super) fn decide(
     let by = caller.station_step(Role::certifies, seen.target.station)?;
     let before = current(case, seen)?;
     let (kind, after) = transition(before, by)?;
-    reason_given(reason)?;
+    check_reason_text(reason)?;
     let change = StateChange { kind, before, after, remarks: Remarks::because(reason) };
     Ok(restate(case, draft, seen.target, by, change)?)
 }

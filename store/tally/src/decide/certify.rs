@@ -13,7 +13,7 @@ use super::CommandResult;
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::tallying::{
-    Remarks, StateChange, TargetRevision, current, find, reason_given, restate, state_forbids,
+    Remarks, StateChange, TargetRevision, check_reason_text, current, find, invalid_state, restate,
 };
 
 /// The command's arguments, apart from its target.
@@ -42,9 +42,9 @@ pub(super) fn decide(
     let confirmed = before.flags.iter().any(|flag| flag.severity == Severity::Confirm);
     let photo_missing = found.contest.photo_required && confirmed && before.awaits_photos();
     if !higher || before.approval_pending || photo_missing {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
-    reason_given(declaration.reason)?;
+    check_reason_text(declaration.reason)?;
     let after = Tally { certified: Some(level), ..before.clone() };
     let remarks = Remarks { level: Some(level), ..Remarks::because(declaration.reason) };
     let change = StateChange { kind: EventKind::Certification, before, after, remarks };
@@ -53,11 +53,11 @@ pub(super) fn decide(
 
 /// The requested level, or that of the caller's scope. A caller cannot certify above their scope. The lowest level is
 /// the district.
-fn level_of(by: &Account, asked: Option<Level>) -> Result<Level, Refusal> {
+fn level_of(by: &Account, requested: Option<Level>) -> Result<Level, Refusal> {
     let own = match by.scope {
         Scope::Region(region) => region.level().min(Level::District),
         Scope::Station(_) => Level::District,
     };
-    let level = asked.unwrap_or(own);
+    let level = requested.unwrap_or(own);
     if level < own || level == Level::Village { Err(Refusal::Forbidden) } else { Ok(level) }
 }

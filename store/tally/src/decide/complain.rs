@@ -31,7 +31,7 @@ pub(super) fn decide(
     if !before.has_room() {
         return Err(Refusal::ComplaintsFull.into());
     }
-    possible(&found, new_complaint)?;
+    check_complaint(&found, new_complaint)?;
     let number = before.all.checked_add(1).ok_or(Contradiction::Overflow)?;
     let after = Complaints { all: number, open: before.open.checked_add(1).ok_or(Contradiction::Overflow)? };
     let complaint = Complaint {
@@ -60,11 +60,11 @@ pub(super) fn decide(
 }
 
 /// Checks that the complaint fits a form of that contest at that station.
-fn possible(found: &TargetRows<'_>, new_complaint: &NewComplaint) -> Result<(), Refusal> {
+fn check_complaint(found: &TargetRows<'_>, new_complaint: &NewComplaint) -> Result<(), Refusal> {
     let silent = new_complaint.kind == ComplaintKind::Other && new_complaint.text.trim().is_empty();
     let problem = if silent || !text_allowed(&new_complaint.text, COMPLAINT_BYTES_MAX) {
         Some(ComplaintProblem::Text)
-    } else if new_complaint.field.is_some_and(|field| !stands_on(field, found.contest.options.len())) {
+    } else if new_complaint.field.is_some_and(|field| !form_has_field(field, found.contest.options.len())) {
         Some(ComplaintProblem::Field)
     } else if new_complaint
         .read
@@ -78,6 +78,6 @@ fn possible(found: &TargetRows<'_>, new_complaint: &NewComplaint) -> Result<(), 
 }
 
 /// Whether a form with `options` options has this box.
-fn stands_on(field: Field, options: usize) -> bool {
+fn form_has_field(field: Field, options: usize) -> bool {
     field.fixed_pointer().is_some() || field.option_position().is_some_and(|position| position < options)
 }

@@ -7,7 +7,7 @@ use super::CommandResult;
 use super::acceptance::accept;
 use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::tallying::{TargetRevision, current, find, state_forbids};
+use super::tallying::{TargetRevision, current, find, invalid_state};
 
 pub(super) fn decide(
     case: &Case<'_>,
@@ -20,7 +20,7 @@ pub(super) fn decide(
     let by = caller.station_step(Role::reports, seen.target.station)?;
     let before = current(case, seen)?;
     if before.state == TallyState::Certified {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     accept(case, draft, &found, by, Some(before), submission)
 }

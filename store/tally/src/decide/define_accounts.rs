@@ -13,7 +13,7 @@ use crate::ids::{AccountId, LogTime};
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::definitions::{Count, checked_length, each, malformed};
+use super::definitions::{Count, check_length, each, malformed};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::{CommandResult, Contradiction, Stop};
@@ -31,11 +31,11 @@ pub(super) fn decide(
     for definition in definitions {
         caller.governs(definition.role, definition.scope)?;
     }
-    checked_length(definitions)?;
+    check_length(definitions)?;
     let super_admins = draft.ledger.super_admins;
     let mut accounts: BTreeMap<&str, Account> = BTreeMap::new();
     let mut count = Count::default();
-    for (position, definition) in each(definitions) {
+    for (position, definition) in with_positions(definitions) {
         if !username_allowed(&definition.username) || !credential_allowed(&definition.credential) {
             return Err(malformed(position));
         }

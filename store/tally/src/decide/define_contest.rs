@@ -66,11 +66,11 @@ pub fn contest_problem(contest: &Contest) -> Option<DefinitionProblem> {
     if !bounded {
         return Some(DefinitionProblem::Length);
     }
-    if !named(&contest.name) || !named(&contest.kind) {
+    if !is_valid_name(&contest.name) || !is_valid_name(&contest.kind) {
         return Some(DefinitionProblem::Malformed { position: 0 });
     }
     let mut ids = BTreeSet::new();
-    for (position, option) in each(&contest.options) {
+    for (position, option) in with_positions(&contest.options) {
         if !option_well_formed(option) || !ids.insert(option.id.as_str()) {
             return Some(DefinitionProblem::Malformed { position });
         }
@@ -78,7 +78,7 @@ pub fn contest_problem(contest: &Contest) -> Option<DefinitionProblem> {
     None
 }
 
-fn named(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     !name.is_empty() && name.len() <= NAME_BYTES_MAX
 }
 
@@ -87,8 +87,11 @@ fn option_well_formed(option: &ContestOption) -> bool {
     let character = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
     let id = &option.id;
     let identified = !id.is_empty() && id.len() <= OPTION_ID_BYTES_MAX && id.bytes().all(character);
-    let party = option.party.as_deref().is_none_or(named);
-    identified && named(&option.name) && party && option.color.as_deref().is_none_or(color_well_formed)
+    let party = option.party.as_deref().is_none_or(is_valid_name);
+    identified
+        && is_valid_name(&option.name)
+        && party
+        && option.color.as_deref().is_none_or(color_well_formed)
 }
 
 fn color_well_formed(color: &str) -> bool {

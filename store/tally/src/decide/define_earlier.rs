@@ -24,7 +24,7 @@ pub(super) fn decide(
         return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
     }
     let mut count = Count::default();
-    for (position, result) in each(results) {
+    for (position, result) in with_positions(results) {
         let EarlierResult { region, name, contestants } = result;
         let once = results.iter().filter(|other| other.region == *region).count() == 1;
         let named = is_name(name) && contestants.iter().all(|contestant| is_name(&contestant.name));

@@ -15,7 +15,7 @@ use crate::row::{Row, RowKey};
 use crate::state::RowError;
 
 use super::amend::Edit;
-use super::definitions::{Count, checked_length, each, malformed};
+use super::definitions::{Count, check_length, each, malformed};
 use super::draft::{Case, Draft};
 use super::{CommandResult, Stop};
 
@@ -26,10 +26,10 @@ const NATION_NAME: &str = "INDONESIA";
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDefinition]) -> CommandResult {
     let Edit { case, caller, .. } = edit;
     caller.master_data(|scope| definitions.iter().all(|definition| scope.covers_region(definition.code)))?;
-    checked_length(definitions)?;
+    check_length(definitions)?;
     let mut regions = Regions { case, changed: BTreeMap::new() };
     let mut count = Count::default();
-    for (position, definition) in each(definitions) {
+    for (position, definition) in with_positions(definitions) {
         let name = &definition.name;
         if name.is_empty() || name.len() > NAME_BYTES_MAX {
             return Err(malformed(position));

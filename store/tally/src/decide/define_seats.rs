@@ -28,7 +28,7 @@ pub(super) fn decide(
         return Err(malformed(0));
     }
     let mut seats = 0_u32;
-    for (position, entry) in each(&plan.constituencies) {
+    for (position, entry) in with_positions(&plan.constituencies) {
         if !(1..=SEATS_MAX).contains(&entry.seats) {
             return Err(malformed(position));
         }

@@ -14,7 +14,7 @@ use crate::row::{Row, RowKey};
 use crate::station::Station;
 
 use super::amend::{Edit, forms, open_region};
-use super::definitions::{Count, checked_length, each, malformed};
+use super::definitions::{Count, check_length, each, malformed};
 use super::draft::Draft;
 use super::region_counts::RegionCounts;
 use super::{CommandResult, Stop};
@@ -22,11 +22,11 @@ use super::{CommandResult, Stop};
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDefinition]) -> CommandResult {
     let Edit { case, caller, .. } = edit;
     caller.master_data(|scope| definitions.iter().all(|definition| scope.covers(definition.code)))?;
-    checked_length(definitions)?;
+    check_length(definitions)?;
     let mut stations: BTreeMap<StationCode, Station> = BTreeMap::new();
     let mut counts = RegionCounts::default();
     let mut count = Count::default();
-    for (position, definition) in each(definitions) {
+    for (position, definition) in with_positions(definitions) {
         if !well_formed(definition) {
             return Err(malformed(position));
         }
@@ -52,7 +52,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDe
     }
     for (code, station) in stations {
         if let Some(before) = case.rows.station(code)?.filter(|_| draft.ledger.level >= AMENDMENTS_LEVEL) {
-            follow(edit, draft, before, &station)?;
+            propagate_change(edit, draft, before, &station)?;
         }
         draft.put(RowKey::Station(code), Row::Station(station));
     }
@@ -64,7 +64,12 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDe
 }
 
 /// Writes the history of a changed station and evaluates its forms again.
-fn follow(edit: Edit<'_>, draft: &mut Draft, before: &Station, after: &Station) -> Result<(), Stop> {
+fn propagate_change(
+    edit: Edit<'_>,
+    draft: &mut Draft,
+    before: &Station,
+    after: &Station,
+) -> Result<(), Stop> {
     if before.registered != after.registered && draft.ledger.leaves > 0 {
         for contest in &edit.case.rows.contests_at(after.code) {
             forms::reevaluate(edit, draft, contest, after)?;
@@ -85,7 +90,7 @@ fn follow(edit: Edit<'_>, draft: &mut Draft, before: &Station, after: &Station) 
     Ok(())
 }
 
-/// Whether the name has a length and the kind goes with the code.
+/// Whether the name is within its limits and the kind fits the code.
 fn well_formed(definition: &StationDefinition) -> bool {
     let named = definition.name.as_ref().is_none_or(|name| !name.is_empty() && name.len() <= NAME_BYTES_MAX);
     named && definition.kind.fits(definition.code)

@@ -6,7 +6,7 @@ use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use super::{Contradiction, Stop};
 
 /// Refuses a list that is empty or too long.
-pub(super) fn checked_length<T>(definitions: &[T]) -> Result<(), Refusal> {
+pub(super) fn check_length<T>(definitions: &[T]) -> Result<(), Refusal> {
     if definitions.is_empty() || definitions.len() > DEFINITIONS_MAX {
         return Err(Refusal::DefinitionConflict(DefinitionProblem::Length));
     }
@@ -14,7 +14,7 @@ pub(super) fn checked_length<T>(definitions: &[T]) -> Result<(), Refusal> {
 }
 
 /// The items with their positions in the list.
-pub(super) fn each<T>(definitions: &[T]) -> impl Iterator<Item = (u32, &T)> {
+pub(super) fn with_positions<T>(definitions: &[T]) -> impl Iterator<Item = (u32, &T)> {
     (0..).zip(definitions)
 }
 
@@ -33,15 +33,15 @@ pub(super) struct Count {
 
 impl Count {
     pub(super) fn created(&mut self) -> Result<(), Contradiction> {
-        one_more(&mut self.created)
+        increment(&mut self.created)
     }
 
     pub(super) fn changed(&mut self) -> Result<(), Contradiction> {
-        one_more(&mut self.changed)
+        increment(&mut self.changed)
     }
 
     pub(super) fn unchanged(&mut self) -> Result<(), Contradiction> {
-        one_more(&mut self.unchanged)
+        increment(&mut self.unchanged)
     }
 
     /// Rows created and changed, if there are any.
@@ -54,7 +54,7 @@ impl Count {
     }
 }
 
-fn one_more(count: &mut u32) -> Result<(), Contradiction> {
+fn increment(count: &mut u32) -> Result<(), Contradiction> {
     *count = count.checked_add(1).ok_or(Contradiction::Overflow)?;
     Ok(())
 }

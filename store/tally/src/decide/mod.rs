@@ -154,14 +154,14 @@ pub fn decide(
     header: &Header,
     item: &Item,
 ) -> Result<Answer, DecideError> {
-    let (draft, answer) = drafted(Reader::new(state).rows(), place, header, item)?;
+    let (draft, answer) = draft_decision(Reader::new(state).rows(), place, header, item)?;
     let last_item = draft.changes().map(|(position, _)| position.item).fold(place.item, u16::max);
     place.item = last_item.checked_add(1).ok_or(Contradiction::Overflow)?;
     draft.commit(state, place.index)?;
     Ok(answer)
 }
 
-fn drafted(
+fn draft_decision(
     rows: Rows<'_>,
     place: &ItemPosition,
     header: &Header,
@@ -178,7 +178,7 @@ fn drafted(
     if let Some(answer) = request::known_answer(&case, item)? {
         return Ok((draft, answer));
     }
-    let outcome = match verdict(&case, &mut draft, &item.command) {
+    let outcome = match dispatch(&case, &mut draft, &item.command) {
         Ok(outcome) => outcome,
         Err(Stop::Refused(refusal)) => {
             draft = Draft::new(&case);
@@ -250,9 +250,9 @@ fn needs_sms(header: &Header, command: &Command) -> bool {
     defines_gateway || matches!(header.principal, Principal::Sms { .. })
 }
 
-fn verdict(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandResult {
+fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandResult {
     let caller = rights::authenticate(case, command)?;
-    rights::seen(case, &caller, draft)?;
+    rights::touch_session(case, &caller, draft)?;
     let edit = Edit { case, caller: &caller, reason: None };
     match command {
         Command::Mark => mark::decide(&caller),

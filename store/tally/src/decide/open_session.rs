@@ -39,16 +39,16 @@ pub(super) fn decide(
     let account = case.rows.account(opening.account)?.filter(|account| account.active);
     let account = account.ok_or(Refusal::Unauthenticated)?;
     if let Some(session) = case.rows.session(opening.session)? {
-        if session.account != account.id || !proven(account, opening.proof, case.now) {
+        if session.account != account.id || !proof_is_valid(account, opening.proof, case.now) {
             return Err(Refusal::Unauthenticated.into());
         }
         return Ok(Outcome::SessionOpened { account: account.id, expires_at: session.expires_at });
     }
-    if !proven(account, opening.proof, case.now) {
+    if !proof_is_valid(account, opening.proof, case.now) {
         return Err(Refusal::Unauthenticated.into());
     }
     let mut after = account.clone();
-    after.second_factor = stepped(account.second_factor.as_ref(), opening.second_factor_step)?;
+    after.second_factor = use_second_factor(account.second_factor.as_ref(), opening.second_factor_step)?;
     // A session opened in the same millisecond as a password change, but after it, must stay valid.
     let opened_at = LogTime(case.now.0.max(account.sessions_after.0.saturating_add(1)));
     let expires_at = LogTime(opened_at.0.saturating_add(opening.lifetime_ms));
@@ -80,7 +80,7 @@ pub(super) fn decide(
     Ok(Outcome::SessionOpened { account: account.id, expires_at })
 }
 
-fn proven(account: &Account, proof: &Proof, now: LogTime) -> bool {
+fn proof_is_valid(account: &Account, proof: &Proof, now: LogTime) -> bool {
     match proof {
         Proof::Password(hash) => account.password_hash.as_ref() == Some(hash),
         Proof::Code { digest, attempt } => account.code.as_ref().is_some_and(|code| {
@@ -92,7 +92,10 @@ fn proven(account: &Account, proof: &Proof, now: LogTime) -> bool {
 }
 
 /// The second factor after use. Each time step's code is accepted once (RFC 6238, 5.2).
-fn stepped(factor: Option<&SecondFactor>, step: Option<u64>) -> Result<Option<SecondFactor>, Refusal> {
+fn use_second_factor(
+    factor: Option<&SecondFactor>,
+    step: Option<u64>,
+) -> Result<Option<SecondFactor>, Refusal> {
     let Some(factor) = factor else { return Ok(None) };
     let step = step.filter(|step| *step > factor.last_step).ok_or(Refusal::Unauthenticated)?;
     Ok(Some(SecondFactor { last_step: step, ..factor.clone() }))

@@ -15,10 +15,10 @@ use crate::outcome::Refusal;
 use crate::state::RowError;
 use crate::station::{EventKind, Reading, Readings, Tally, TallyState};
 
-use super::acceptance::{Acceptance, accept_reading, possible_form};
+use super::acceptance::{Acceptance, accept_reading, check_reading};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, find, restate, state_forbids};
+use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, find, invalid_state, restate};
 use super::{CommandResult, DecideError};
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
@@ -60,7 +60,7 @@ pub(super) fn decide(
     let by = caller.station_step(Role::reviews, seen.target.station)?;
     let before = current(case, seen)?;
     if before.state == TallyState::Certified {
-        return Err(state_forbids(before));
+        return Err(invalid_state(before));
     }
     let second_reader = before.readings.differing().map(|reading| reading.account);
     if before.author == by.id
@@ -69,7 +69,7 @@ pub(super) fn decide(
     {
         return Err(Refusal::SamePerson.into());
     }
-    possible_form(&found, by, form)?;
+    check_reading(&found, by, form)?;
     let digest = form_digest(form, found.contest);
     if digest != before.digest
         && let Some(second) = before.readings.differing().filter(|second| second.digest == digest)

@@ -51,7 +51,7 @@ pub(super) fn authenticate<'a>(case: &Case<'a>, command: &Command) -> Result<Cal
 }
 
 /// Updates the last use of the caller's session, if that is due.
-pub(super) fn seen(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft) -> Result<(), Stop> {
+pub(super) fn touch_session(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let Caller::Account { session: Some(session), .. } = caller else { return Ok(()) };
     if let Some(row) = case.rows.session(*session)?.filter(|row| row.unseen_at(case.now)) {
         draft.put(RowKey::Session(*session), Row::Session(Session { seen_at: case.now, ..*row }));

@@ -37,11 +37,11 @@ impl SumsChange {
         after: Option<&Tally>,
         events: u32,
     ) -> Self {
-        Self::Replace { target, before: before.map(of_one), after: after.map(of_one), events }
+        Self::Replace { target, before: before.map(sums_of_form), after: after.map(sums_of_form), events }
     }
 
     pub(super) fn forget(target: Target, counted: Option<&Tally>, events: u32) -> Self {
-        Self::Forget { target, counted: counted.map(of_one), events }
+        Self::Forget { target, counted: counted.map(sums_of_form), events }
     }
 
     pub(super) fn apply(self, state: &mut dyn State, index: u64, now: LogTime) -> Result<(), DecideError> {
@@ -73,7 +73,7 @@ fn change_above(
     for region in target.station.village().ancestry() {
         let key = || RowKey::Aggregate(target.contest, region);
         let place = state.row_mut(key())?;
-        let row = place.get_or_insert_with(|| Arc::new(Row::Aggregate(of_none(options))));
+        let row = place.get_or_insert_with(|| Arc::new(Row::Aggregate(empty_sums(options))));
         let Row::Aggregate(sums) = Arc::make_mut(row) else { return Err(RowError(key()).into()) };
         change(sums)?;
         if sums.version == 0 {
@@ -96,12 +96,12 @@ fn set_neighbour(state: &mut dyn State, target: Target, form: Option<NeighbourFo
 }
 
 /// The sums over no form.
-fn of_none(options: usize) -> Aggregate {
+fn empty_sums(options: usize) -> Aggregate {
     Aggregate { totals: Totals::zero(options), ..Aggregate::default() }
 }
 
 /// The sums over one form: a held one is reported but adds nothing to the totals.
-fn of_one(tally: &Tally) -> Aggregate {
+fn sums_of_form(tally: &Tally) -> Aggregate {
     let options = tally.form.votes.len();
     Aggregate {
         totals: if tally.state.counted() { Totals::of(&tally.form) } else { Totals::zero(options) },

@@ -43,7 +43,7 @@ pub(super) struct TargetRows<'a> {
 
 /// The rows of a target. Refuses retired contests and withdrawn stations.
 pub(super) fn find<'a>(case: &Case<'a>, target: Target) -> Result<TargetRows<'a>, Stop> {
-    let found = find_also_closed(case, target)?;
+    let found = find_including_closed(case, target)?;
     if found.contest.status.retired {
         return Err(Obstacle::Retired.into());
     }
@@ -54,7 +54,7 @@ pub(super) fn find<'a>(case: &Case<'a>, target: Target) -> Result<TargetRows<'a>
 }
 
 /// Like `find`, but accepts retired contests and withdrawn stations.
-pub(super) fn find_also_closed<'a>(case: &Case<'a>, target: Target) -> Result<TargetRows<'a>, Stop> {
+pub(super) fn find_including_closed<'a>(case: &Case<'a>, target: Target) -> Result<TargetRows<'a>, Stop> {
     let contest = case.rows.contest(target.contest)?.ok_or(Refusal::ContestUnknown)?;
     let station = case.rows.station(target.station)?.ok_or(Refusal::StationUnknown)?;
     if !contest.held_at(target.station) {
@@ -74,12 +74,12 @@ pub(super) fn current<'a>(case: &Case<'a>, seen: TargetRevision) -> Result<&'a T
 }
 
 /// The refusal for a step that the form's state does not allow.
-pub(super) fn state_forbids(tally: &Tally) -> Stop {
+pub(super) fn invalid_state(tally: &Tally) -> Stop {
     Refusal::InvalidState { state: tally.state, current_revision: tally.revision }.into()
 }
 
 /// Checks the reason for a hold or release. The API contract requires one, so an empty reason is refused.
-pub(super) fn reason_given(reason: &str) -> Result<(), Refusal> {
+pub(super) fn check_reason_text(reason: &str) -> Result<(), Refusal> {
     if reason.len() > REASON_BYTES_MAX {
         return Err(Refusal::InvalidForm([FormProblem::ReasonTooLong].into()));
     }

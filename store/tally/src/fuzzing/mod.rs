@@ -54,15 +54,15 @@ pub fn commands(data: &[u8]) {
         {
             assert_eq!(first.outcome, second.outcome, "one key, one outcome: {items:?}");
         }
-        if let Some(first) = answers.first().filter(|_| step.asked_again) {
-            ask_again(&mut world, step.principal, &items, &first.outcome);
+        if let Some(first) = answers.first().filter(|_| step.retried) {
+            check_retry(&mut world, step.principal, &items, &first.outcome);
         }
     }
     assert_eq!(world.model.violations(), [], "at the end");
 }
 
 /// The same request again changes nothing but the time; under another fingerprint it is refused.
-fn ask_again(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
+fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
     let Some(item) = items.first() else { return };
     // These two refusals are not stored under the key: a retry may succeed.
     let is_stored =

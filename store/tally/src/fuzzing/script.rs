@@ -28,7 +28,7 @@ impl<'a> Script<'a> {
     }
 
     /// A flag, seldom set.
-    pub(super) fn seldom(&mut self) -> Option<bool> {
+    pub(super) fn rare_flag(&mut self) -> Option<bool> {
         Some(self.byte()? >= 0xe0)
     }
 

@@ -30,7 +30,7 @@ pub(super) struct Step {
     /// Whether the item appears twice in its entry.
     pub(super) twice: bool,
     /// Whether the request is retried afterwards.
-    pub(super) asked_again: bool,
+    pub(super) retried: bool,
     /// Time since the previous step.
     pub(super) wait_ms: u64,
 }
@@ -63,7 +63,7 @@ pub(super) fn next(script: &mut Script<'_>, world: &World) -> Option<Step> {
     });
     // Occasionally long enough for sessions to expire.
     let wait_ms = if matches!(command, Command::Mark) { u64::from(key).saturating_mul(600_000) } else { 0 };
-    Some(Step { principal, request, command, twice: who >= 0xf0, asked_again: key % 4 == 1, wait_ms })
+    Some(Step { principal, request, command, twice: who >= 0xf0, retried: key % 4 == 1, wait_ms })
 }
 
 fn command(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> {
@@ -73,14 +73,14 @@ fn command(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
     Some(match kind % 32 {
         18 => Command::Mark,
         19 => Command::RaiseLevel { level: u32::from(script.byte()? % 4) },
-        20 if script.seldom()? => {
+        20 if script.rare_flag()? => {
             Command::NoteStart { node: NodeId(u64::from(script.byte()?)), release: String::from("0.2.0") }
         }
         20 => Command::AllocateNode,
         21 => Command::DefineRegions(regions(script)?),
         22 => Command::DefineStations(Vec::from([station(script)?, station(script)?])),
         23 => Command::DefineContest(crate::contest::Contest {
-            partial_forms: script.seldom()?,
+            partial_forms: script.rare_flag()?,
             ..sample::contest()
         }),
         24 => Command::DefineAccounts(Vec::from([account(script)?])),
@@ -105,10 +105,10 @@ fn command(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
 /// A step on a form. The revision is the current one, or slightly off.
 fn on_form(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> {
     let (contest, station) = (ppwp(), sample::station(script.choose(&stations())?));
-    let beside = script.byte()?;
+    let variant = script.byte()?;
     let current = world.revision(station);
-    let revision = if beside < 0xe0 { current } else { u32::from(beside & 3) };
-    let reason = || String::from(if beside & 8 == 0 { "sesuai formulir" } else { "" });
+    let revision = if variant < 0xe0 { current } else { u32::from(variant & 3) };
+    let reason = || String::from(if variant & 8 == 0 { "sesuai formulir" } else { "" });
     Some(match kind {
         0..8 if current == 0 || kind == 0 => {
             FormStep::Report { submission: submission(script)? }.on(contest, station)
@@ -211,7 +211,7 @@ fn account(script: &mut Script<'_>) -> Option<AccountDefinition> {
             1 => NewCredential::Password(password_hash("lain")),
             _ => NewCredential::Code([9; 32]),
         },
-        active: !script.seldom()?,
+        active: !script.rare_flag()?,
     })
 }
 

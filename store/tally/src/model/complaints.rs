@@ -18,7 +18,7 @@ pub(super) fn is_counted<S: Source>(rows: &S, contest: ContestId, station: Stati
 }
 
 /// Whether all counted complaints exist and the open count is right.
-pub(super) fn are_there<S: Source>(
+pub(super) fn all_exist<S: Source>(
     rows: &S,
     contest: ContestId,
     station: StationCode,

@@ -37,7 +37,7 @@ pub(super) fn walk<S: Source>(
     for sequence in 1..=tally.events {
         let row = rows.row(&RowKey::Event(contest, station, sequence))?;
         let Row::Event(event) = row.as_ref() else { return None };
-        let accepted = accepting(event.kind);
+        let accepted = accepts_form(event.kind);
         if accepted {
             leaf_index = Some(event.leaf_index);
         }
@@ -61,6 +61,6 @@ pub(super) fn walk<S: Source>(
 }
 
 /// Whether an event accepts a form and so gives it a revision and a leaf.
-pub(super) const fn accepting(kind: EventKind) -> bool {
+pub(super) const fn accepts_form(kind: EventKind) -> bool {
     matches!(kind, EventKind::Report | EventKind::Correction)
 }

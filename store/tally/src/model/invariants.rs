@@ -60,7 +60,7 @@ pub struct Check<'a, S: Source> {
     super_admins: u64,
     requests: u64,
     /// Number of forms minus the number listed in neighbourhood rows.
-    alone: i64,
+    unlisted_forms: i64,
     /// The next expected sequence of the request queue, while it has no gap.
     queue_next: Option<u64>,
     found: Vec<Violation>,
@@ -89,7 +89,7 @@ impl<'a, S: Source> Check<'a, S> {
             accounts: 0,
             super_admins: 0,
             requests: 0,
-            alone: 0,
+            unlisted_forms: 0,
             queue_next,
             found: Vec::new(),
         }
@@ -107,26 +107,26 @@ impl<'a, S: Source> Check<'a, S> {
         }
         for ((contest, region), (kept, mut below)) in core::mem::take(&mut self.kept) {
             below.totals.votes.resize(kept.totals.votes.len().max(below.totals.votes.len()), 0);
-            self.must(self.same_sums(&below, &kept), Violation::Children(contest, region));
+            self.require(self.same_sums(&below, &kept), Violation::Children(contest, region));
         }
         let counted = core::mem::take(&mut self.recount.regions);
         let kept = core::mem::take(&mut self.regions);
         for (code, counts) in &kept {
-            self.must(counted.get(code).copied().unwrap_or_default() == *counts, Violation::Region(*code));
+            self.require(counted.get(code).copied().unwrap_or_default() == *counts, Violation::Region(*code));
         }
         for code in counted.keys() {
-            self.must(kept.contains_key(code), Violation::RegionMissing(*code));
+            self.require(kept.contains_key(code), Violation::RegionMissing(*code));
         }
         // Accepted revisions are numbered without a gap, each number once.
         self.leaves.sort_unstable();
         let numbered = self.leaves.iter().copied().eq(0..self.ledger.leaves);
-        self.must(numbered || self.ledger.master_data.clearing(), Violation::Ledger("leaves"));
-        self.must(self.alone == 0, Violation::Neighbours);
+        self.require(numbered || self.ledger.master_data.clearing(), Violation::Ledger("leaves"));
+        self.require(self.unlisted_forms == 0, Violation::Neighbours);
         self.counters();
         self.found
     }
 
-    fn must(&mut self, holds: bool, violation: Violation) {
+    fn require(&mut self, holds: bool, violation: Violation) {
         if !holds {
             self.found.push(violation);
         }
@@ -145,7 +145,7 @@ impl<'a, S: Source> Check<'a, S> {
     /// P5, twice: against the forms, and each level against the one below it.
     fn sums(&mut self, contest: ContestId, region: RegionCode, aggregate: &Aggregate) {
         let counted = self.recount.aggregates.remove(&(contest, region));
-        self.must(
+        self.require(
             counted.is_some_and(|counted| self.same_sums(&counted, aggregate)),
             Violation::Sums(contest, region),
         );
@@ -165,10 +165,10 @@ impl<'a, S: Source> Check<'a, S> {
             stations_registered: region.stations_registered,
         };
         self.regions.insert(code, kept);
-        self.must(region.code == code, Violation::Region(code));
+        self.require(region.code == code, Violation::Region(code));
         if let Some(parent) = code.parent() {
             let defined = self.has(&RowKey::Region(parent));
-            self.must(defined, Violation::RegionMissing(parent));
+            self.require(defined, Violation::RegionMissing(parent));
         }
     }
 
@@ -195,7 +195,7 @@ impl<'a, S: Source> Check<'a, S> {
             }
             (RowKey::Region(code), Row::Region(region)) => self.region(*code, region),
             (RowKey::Station(code), Row::Station(station)) => {
-                self.must(station.code == *code, Violation::Kind(key.clone()));
+                self.require(station.code == *code, Violation::Kind(key.clone()));
             }
             (RowKey::Tally(contest, station), Row::Tally(tally)) => self.tally(*contest, *station, tally),
             (RowKey::Event(contest, station, sequence), Row::Event(event)) => {
@@ -203,12 +203,12 @@ impl<'a, S: Source> Check<'a, S> {
                 self.event(change, event);
             }
             (RowKey::Change(..), Row::Change(change)) => self.change(*change),
-            (RowKey::Log, Row::Log(_)) => self.must(self.log.agrees(), Violation::Log),
+            (RowKey::Log, Row::Log(_)) => self.require(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),
             (RowKey::Username(name), Row::Username(id)) => self.username(name, *id),
             (RowKey::Session(id), Row::Session(session)) => {
                 let owned = self.has(&RowKey::Account(session.account));
-                self.must(owned && session.id == *id, Violation::Session(*id));
+                self.require(owned && session.id == *id, Violation::Session(*id));
             }
             (RowKey::Request(account, request), Row::Request(record)) => {
                 self.request(*account, *request, record);
@@ -217,7 +217,7 @@ impl<'a, S: Source> Check<'a, S> {
                 let record = self.rows.row(&RowKey::Request(queued.account, queued.key));
                 let known =
                     matches!(record.as_deref(), Some(Row::Request(record)) if record.sequence == *sequence);
-                self.must(known, Violation::Request(*sequence));
+                self.require(known, Violation::Request(*sequence));
                 let follows = self.queue_next == Some(*sequence);
                 self.queue_next = if follows { sequence.checked_add(1) } else { None };
             }
@@ -228,15 +228,15 @@ impl<'a, S: Source> Check<'a, S> {
                 let event = self.rows.row(&RowKey::Event(first.contest, first.station, first.event));
                 let names =
                     matches!(event.as_deref(), Some(Row::Event(event)) if event.attachments.contains(id));
-                self.must(names, Violation::Attachment(*id));
+                self.require(names, Violation::Attachment(*id));
             }
             (RowKey::Complaint(contest, station, number), Row::Complaint(_)) => {
                 let counted = complaints::is_counted(self.rows, *contest, *station, *number);
-                self.must(counted, Violation::Complaints(*contest, *station));
+                self.require(counted, Violation::Complaints(*contest, *station));
             }
             (RowKey::Complaints(station, contest), Row::Complaints(counts)) => {
-                let there = complaints::are_there(self.rows, *contest, *station, *counts);
-                self.must(there, Violation::Complaints(*contest, *station));
+                let there = complaints::all_exist(self.rows, *contest, *station, *counts);
+                self.require(there, Violation::Complaints(*contest, *station));
             }
             _ => self.found.push(Violation::Kind(key.clone())),
         }
@@ -245,7 +245,7 @@ impl<'a, S: Source> Check<'a, S> {
     fn username(&mut self, name: &str, id: AccountId) {
         let account = self.rows.row(&RowKey::Account(id));
         let known = matches!(account.as_deref(), Some(Row::Account(account)) if account.username == name);
-        self.must(known, Violation::Account(id));
+        self.require(known, Violation::Account(id));
     }
 
     fn change(&mut self, change: Change) {
@@ -259,7 +259,7 @@ impl<'a, S: Source> Check<'a, S> {
         let named = self.rows.row(&RowKey::Username(account.username.clone()));
         let numbered = account.id == id && (1..=self.ledger.accounts).contains(&id.0);
         let known = numbered && named.as_deref() == Some(&Row::Username(id));
-        self.must(known, Violation::Account(id));
+        self.require(known, Violation::Account(id));
         self.accounts = self.accounts.saturating_add(1);
         let counts = account.active && account.role == Role::SuperAdmin;
         self.super_admins = self.super_admins.saturating_add(u64::from(counts));
@@ -272,18 +272,18 @@ impl<'a, S: Source> Check<'a, S> {
         let clearing = self.ledger.master_data.clearing();
         let change = self.rows.row(&RowKey::Change(event.index, event.item));
         let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };
-        if in_feed == Some(listed) && history::accepting(event.kind) {
+        if in_feed == Some(listed) && history::accepts_form(event.kind) {
             self.leaves.push(event.leaf_index);
         }
         let known =
             in_feed.is_some_and(|other| other == listed || history::is_copy(self.rows, listed, event, other));
-        self.must(known || clearing, Violation::Change(contest, station));
+        self.require(known || clearing, Violation::Change(contest, station));
         let extent = history::extent(self.rows, contest, station);
         let known = extent.is_some_and(|(_, events)| (1..=events).contains(&sequence));
-        self.must(known, Violation::History(contest, station));
+        self.require(known, Violation::History(contest, station));
         for id in &event.attachments {
             let named = self.has(&RowKey::Attachment(*id));
-            self.must(named || clearing, Violation::Attachment(*id));
+            self.require(named || clearing, Violation::Attachment(*id));
         }
     }
 
@@ -300,7 +300,7 @@ impl<'a, S: Source> Check<'a, S> {
                     || self.has(&RowKey::Event(change.contest, change.station, change.event))
             }
         };
-        self.must(placed && answered, Violation::Request(record.sequence));
+        self.require(placed && answered, Violation::Request(record.sequence));
     }
 
     /// Each entry matches a form, and there are as many entries as forms.
@@ -315,13 +315,13 @@ impl<'a, S: Source> Check<'a, S> {
         let sorted = kept.forms.is_sorted_by(|left, right| left.station < right.station);
         let all = sorted && kept.forms.iter().all(|form| same(form).is_some());
         let lines = i64::try_from(kept.forms.len()).unwrap_or(i64::MAX);
-        self.alone = self.alone.saturating_sub(lines);
-        self.must(all, Violation::Neighbourhood(contest, village));
+        self.unlisted_forms = self.unlisted_forms.saturating_sub(lines);
+        self.require(all, Violation::Neighbourhood(contest, village));
     }
 
     fn tally(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
-        self.alone = self.alone.saturating_add(1);
-        self.must(tally.state == tally.state_of_facts(), Violation::History(contest, station));
+        self.unlisted_forms = self.unlisted_forms.saturating_add(1);
+        self.require(tally.state == tally.state_of_facts(), Violation::History(contest, station));
         let row = self.rows.row(&RowKey::Contest(contest));
         let defined = match row.as_deref() {
             Some(Row::Contest(contest)) if contest.held_at(station) => Some(&**contest),
@@ -331,25 +331,28 @@ impl<'a, S: Source> Check<'a, S> {
         let place = self.rows.row(&RowKey::Station(station));
         let held = defined.is_some()
             && matches!(place.as_deref(), Some(Row::Station(station)) if station.withdrawal.is_none());
-        self.must(held, Violation::NotHeld(contest, station));
-        self.must(digest == Some(tally.digest), Violation::Digest(contest, station));
+        self.require(held, Violation::NotHeld(contest, station));
+        self.require(digest == Some(tally.digest), Violation::Digest(contest, station));
         let whole = history::walk(self.rows, contest, station, tally).is_some();
-        self.must(whole, Violation::History(contest, station));
+        self.require(whole, Violation::History(contest, station));
     }
 
     /// The last event of such a form says that it is in no sum.
     fn set_aside(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
         let held = Tally { state: TallyState::Held, ..tally.clone() };
         let whole = history::walk(self.rows, contest, station, &held).is_some();
-        self.must(whole && !self.has(&RowKey::Tally(contest, station)), Violation::History(contest, station));
+        self.require(
+            whole && !self.has(&RowKey::Tally(contest, station)),
+            Violation::History(contest, station),
+        );
     }
 
     fn counters(&mut self) {
         let contiguous = self.queue_next == Some(self.ledger.requests_next);
         let remembered = self.ledger.requests_next.checked_sub(self.ledger.requests_first);
         let whole = contiguous && remembered == Some(self.requests);
-        self.must(self.accounts == self.ledger.accounts, Violation::Ledger("accounts"));
-        self.must(self.super_admins == self.ledger.super_admins, Violation::Ledger("super admins"));
-        self.must(whole, Violation::Ledger("requests"));
+        self.require(self.accounts == self.ledger.accounts, Violation::Ledger("accounts"));
+        self.require(self.super_admins == self.ledger.super_admins, Violation::Ledger("super admins"));
+        self.require(whole, Violation::Ledger("requests"));
     }
 }

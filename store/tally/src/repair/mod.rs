@@ -39,15 +39,15 @@ pub struct Repair {
 /// digit, of that pair of digits), then by box. At most [`REPAIRS_MAX`].
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
     // A mere note is no reason to doubt the numbers.
-    let grave = |flag: &&Flag| flag.severity > Severity::Note;
-    let broken = |flags: &[Flag]| flags.iter().filter(grave).map(|flag| flag.rule).collect::<RuleSet>();
+    let is_serious = |flag: &&Flag| flag.severity > Severity::Note;
+    let broken = |flags: &[Flag]| flags.iter().filter(is_serious).map(|flag| flag.rule).collect::<RuleSet>();
     let mut flags = rules::check(form, contest, station);
     let before = broken(&flags);
     // A rule may cover several rows or columns. Those that hold must keep holding.
     let places = |flags: &[Flag]| -> BTreeSet<(RuleId, Field)> {
         flags
             .iter()
-            .filter(grave)
+            .filter(is_serious)
             .flat_map(|flag| flag.fields.iter().map(|field| (flag.rule, *field)))
             .collect()
     };

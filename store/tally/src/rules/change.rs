@@ -12,10 +12,10 @@ const VOTES_CHANGE_MAX: u32 = 50;
 
 /// R27: the correction changes the leading option, changes any option by more than fifty votes, or follows a
 /// certification or an unapproved correction.
-pub(super) fn small_change(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let before = sheet.circumstances.before?;
-    let (old, new) = (&before.form.votes, &sheet.form.votes);
-    let changed = vote_fields(sheet.form).zip(old.iter().zip(new));
+pub(super) fn large_change(input: &RuleInput<'_>) -> Option<Finding> {
+    let before = input.circumstances.before?;
+    let (old, new) = (&before.form.votes, &input.form.votes);
+    let changed = vote_fields(input.form).zip(old.iter().zip(new));
     let much =
         changed.filter(|(_, (old, new))| old.abs_diff(**new) > VOTES_CHANGE_MAX).map(|(field, _)| field);
     let mut fields: Vec<Field> = much.collect();
@@ -23,7 +23,7 @@ pub(super) fn small_change(sheet: &RuleInput<'_>) -> Option<Finding> {
         fields.extend([leader(old), leader(new)].into_iter().flatten().filter_map(Field::votes));
     }
     if fields.is_empty() && (before.certified.is_some() || before.approval_pending) {
-        fields.extend(vote_fields(sheet.form));
+        fields.extend(vote_fields(input.form));
     }
     finding(Severity::Note, fields)
 }

@@ -12,44 +12,44 @@ pub(super) fn vote_fields(form: &Form) -> impl Iterator<Item = Field> {
     (0..form.votes.len()).filter_map(Field::votes)
 }
 
-/// Men, women and sum of a row, in the order of their boxes.
+/// Male, female and total of a row, in the order of their boxes.
 pub(super) const fn columns(people: People) -> [u32; 3] {
     [people.male, people.female, people.total]
 }
 
-/// R07: the votes of all options make the valid votes.
-pub(super) fn votes_are_valid(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let difference = sheet.form.votes_sum().abs_diff(u64::from(sheet.form.valid?));
+/// R07: the sum of all options = valid.
+pub(super) fn votes_sum_to_valid(input: &RuleInput<'_>) -> Option<Finding> {
+    let difference = input.form.votes_sum().abs_diff(u64::from(input.form.valid?));
     if difference == 0 {
         return None;
     }
     let held = difference >= VOTES_DIFFERENCE_HELD;
     let severity = if held { Severity::Hold } else { Severity::Confirm };
-    finding(severity, vote_fields(sheet.form).chain([Field::VALID]))
+    finding(severity, vote_fields(input.form).chain([Field::VALID]))
 }
 
-/// R08: valid and invalid votes make the total.
-pub(super) fn valid_and_invalid_are_total(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let sum = u64::from(sheet.form.valid?).saturating_add(u64::from(sheet.form.invalid?));
-    let broken = sum != u64::from(sheet.form.total?);
+/// R08: valid + invalid = total.
+pub(super) fn valid_and_invalid_are_total(input: &RuleInput<'_>) -> Option<Finding> {
+    let sum = u64::from(input.form.valid?).saturating_add(u64::from(input.form.invalid?));
+    let broken = sum != u64::from(input.form.total?);
     if broken { finding(Severity::Confirm, [Field::VALID, Field::INVALID, Field::TOTAL]) } else { None }
 }
 
 /// R09: as many votes as voters who voted.
-pub(super) fn total_is_turnout(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let broken = sheet.form.total? != sheet.form.turnout?.total.total;
+pub(super) fn total_is_turnout(input: &RuleInput<'_>) -> Option<Finding> {
+    let broken = input.form.total? != input.form.turnout?.total.total;
     if broken { finding(Severity::Confirm, [Field::TURNOUT_TOTAL, Field::TOTAL]) } else { None }
 }
 
 /// R10: as many votes as ballot papers used.
-pub(super) fn total_is_ballots_used(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let broken = sheet.form.total? != sheet.form.ballots?.used;
+pub(super) fn total_is_ballots_used(input: &RuleInput<'_>) -> Option<Finding> {
+    let broken = input.form.total? != input.form.ballots?.used;
     if broken { finding(Severity::Confirm, [Field::BALLOTS_USED, Field::TOTAL]) } else { None }
 }
 
 /// R11: listed, moved and special voters add up to the voters who voted, in each column.
-pub(super) fn turnout_is_its_sum(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let turnout = sheet.form.turnout?;
+pub(super) fn turnout_rows_sum_to_total(input: &RuleInput<'_>) -> Option<Finding> {
+    let turnout = input.form.turnout?;
     let rows = [turnout.dpt, turnout.dptb, turnout.dpk, turnout.total].map(columns);
     let [dpt, dptb, dpk, total] = rows;
     let parts = dpt.into_iter().zip(dptb).zip(dpk);
@@ -61,18 +61,18 @@ pub(super) fn turnout_is_its_sum(sheet: &RuleInput<'_>) -> Option<Finding> {
     finding(Severity::Confirm, fields)
 }
 
-/// R12: men and women make the sum, in each of the six rows.
-pub(super) fn men_and_women_are_all(sheet: &RuleInput<'_>) -> Option<Finding> {
+/// R12: male + female = total, in each of the six rows.
+pub(super) fn male_plus_female_is_total(input: &RuleInput<'_>) -> Option<Finding> {
     let broken = |people: People| {
         u64::from(people.male).saturating_add(u64::from(people.female)) != u64::from(people.total)
     };
-    let rows = sheet.form.people_rows().filter(|(_, people)| broken(*people));
+    let rows = input.form.people_rows().filter(|(_, people)| broken(*people));
     finding(Severity::Confirm, rows.flat_map(|(first, _)| (first.0..).take(3).map(Field)))
 }
 
-/// R13: ballot papers used, returned and unused make those received.
-pub(super) fn ballots_are_received(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let ballots = sheet.form.ballots?;
+/// R13: for ballot papers, used + returned + unused = received.
+pub(super) fn ballots_sum_to_received(input: &RuleInput<'_>) -> Option<Finding> {
+    let ballots = input.form.ballots?;
     let parts = [ballots.used, ballots.returned, ballots.unused];
     let broken = parts.into_iter().map(u64::from).sum::<u64>() != u64::from(ballots.received);
     let fields =
@@ -84,16 +84,16 @@ pub(super) fn ballots_are_received(sheet: &RuleInput<'_>) -> Option<Finding> {
 mod tests {
     use crate::form::Ballots;
     use crate::rules::Severity::{Confirm, Hold};
-    use crate::tests::fixtures::{grave, grave_of, published, whole_form};
+    use crate::tests::fixtures::{published, serious_flags, serious_flags_of, whole_form};
 
     #[test]
     fn r07_small_difference_needs_confirmation_large_one_holds() {
         // 1101022018003: the votes make 210, written is 220.
         let row = [203, 4, 3, 231, 107, 124, 222, 103, 119, 0, 0, 0, 2, 1, 1, 224, 104, 120, 220, 4, 224];
-        assert_eq!(grave(row), [(7, Confirm, [22, 256, 257, 258].into())]);
+        assert_eq!(serious_flags(row), [(7, Confirm, [22, 256, 257, 258].into())]);
         // 1101032006002: 131 for 191 gives a hold and no confirmation.
         let row = [25, 55, 51, 203, 101, 102, 192, 94, 98, 0, 0, 0, 2, 1, 1, 194, 95, 99, 191, 3, 194];
-        assert_eq!(grave(row), [(7, Hold, [22, 256, 257, 258].into())]);
+        assert_eq!(serious_flags(row), [(7, Hold, [22, 256, 257, 258].into())]);
     }
 
     #[test]
@@ -101,7 +101,7 @@ mod tests {
         let severity = |missing: u32| {
             let mut form = whole_form();
             form.votes[0] -= missing;
-            grave_of(&form)[0].1
+            serious_flags_of(&form)[0].1
         };
         assert_eq!((severity(49), severity(50)), (Confirm, Hold));
     }
@@ -110,41 +110,41 @@ mod tests {
     fn r08_flags_wrong_sum_of_valid_and_invalid() {
         // 1102142009002: 202 and 16 are not 215.
         let row = [103, 96, 3, 239, 112, 127, 215, 109, 106, 0, 0, 0, 0, 0, 0, 215, 109, 106, 202, 16, 215];
-        assert_eq!(grave(row), [(8, Confirm, [22, 23, 24].into())]);
+        assert_eq!(serious_flags(row), [(8, Confirm, [22, 23, 24].into())]);
     }
 
     #[test]
     fn r09_flags_fewer_votes_than_voters() {
         // 1101012001001: 239 voters, 166 votes.
         let row = [144, 19, 2, 284, 139, 145, 236, 110, 126, 1, 0, 1, 2, 2, 0, 239, 112, 127, 165, 1, 166];
-        assert_eq!(grave(row), [(9, Confirm, [14, 24].into())]);
+        assert_eq!(serious_flags(row), [(9, Confirm, [14, 24].into())]);
     }
 
     #[test]
     fn r10_flags_total_differing_from_used_ballots() {
         // 1101012001003, a sound row, with a part II (never published) whose sum holds.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
-        assert_eq!(grave(row), []);
+        assert_eq!(serious_flags(row), []);
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 299, used: 254, returned: 0, unused: 45 });
-        assert_eq!(grave_of(&form), [(10, Confirm, [16, 24].into())]);
+        assert_eq!(serious_flags_of(&form), [(10, Confirm, [16, 24].into())]);
     }
 
     #[test]
     fn r11_flags_wrong_turnout_column_sum() {
         // 1101012001002: 133, 2 and 1 women are 136, written is 137; men 115, 0 and 2 are 117, written 116.
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
-        assert_eq!(grave(row), [(11, Confirm, [3, 4, 6, 7, 9, 10, 12, 13].into())]);
+        assert_eq!(serious_flags(row), [(11, Confirm, [3, 4, 6, 7, 9, 10, 12, 13].into())]);
     }
 
     #[test]
     fn r12_flags_wrong_sum_of_male_and_female() {
         // 1101102012001: 736 for 116 men on the voter list.
         let row = [190, 9, 3, 223, 736, 107, 202, 101, 101, 2, 1, 1, 0, 0, 0, 204, 102, 102, 202, 2, 204];
-        assert_eq!(grave(row), [(12, Confirm, [0, 1, 2].into())]);
+        assert_eq!(serious_flags(row), [(12, Confirm, [0, 1, 2].into())]);
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;
-        assert_eq!(grave_of(&form), [(12, Confirm, [19, 20, 21].into())]);
+        assert_eq!(serious_flags_of(&form), [(12, Confirm, [19, 20, 21].into())]);
     }
 
     #[test]
@@ -153,7 +153,7 @@ mod tests {
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 299, used: 253, returned: 1, unused: 44 });
-        assert_eq!(grave_of(&form), [(13, Confirm, [15, 16, 17, 18].into())]);
+        assert_eq!(serious_flags_of(&form), [(13, Confirm, [15, 16, 17, 18].into())]);
     }
 
     #[test]
@@ -161,9 +161,9 @@ mod tests {
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         let mut form = published(row);
         form.turnout = None;
-        assert_eq!(grave_of(&form), []);
+        assert_eq!(serious_flags_of(&form), []);
         form.votes[0] += 1;
         form.valid = None;
-        assert_eq!(grave_of(&form), []);
+        assert_eq!(serious_flags_of(&form), []);
     }
 }

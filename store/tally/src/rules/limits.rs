@@ -7,23 +7,25 @@ use super::identities::{columns, vote_fields};
 use super::{Finding, RuleInput, Severity, finding};
 
 /// R14: in each column, turnout from the voter list does not exceed the voter list.
-pub(super) fn turnout_on_the_roll(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let voted = columns(sheet.form.turnout?.dpt);
-    let roll = columns(sheet.form.registered?);
-    let exceeded = (0_u16..).zip(voted.into_iter().zip(roll)).filter(|(_, (voted, roll))| voted > roll);
+pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding> {
+    let voted = columns(input.form.turnout?.dpt);
+    let voter_list = columns(input.form.registered?);
+    let exceeded = (0_u16..)
+        .zip(voted.into_iter().zip(voter_list))
+        .filter(|(_, (voted, voter_list))| voted > voter_list);
     let fields = exceeded.flat_map(|(column, _)| [Some(column), column.checked_add(3)]);
     finding(Severity::Confirm, fields.flatten().map(Field))
 }
 
 /// R15: no more votes than ballot papers received. If part II is unknown, the limit is the papers that should have been
 /// sent: the voter list plus 2 % spares, rounded up.
-pub(super) fn total_within_ballots(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let total = u64::from(sheet.form.total?);
-    let (limit, field) = if let Some(ballots) = sheet.form.ballots {
+pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
+    let total = u64::from(input.form.total?);
+    let (limit, field) = if let Some(ballots) = input.form.ballots {
         (u64::from(ballots.received), Field::BALLOTS_RECEIVED)
     } else {
-        let roll = u64::from(sheet.form.registered?.total);
-        (roll.saturating_add(roll.div_ceil(50)), Field::REGISTERED_TOTAL)
+        let voter_list = u64::from(input.form.registered?.total);
+        (voter_list.saturating_add(voter_list.div_ceil(50)), Field::REGISTERED_TOTAL)
     };
     if total > limit { finding(Severity::Hold, [field, Field::TOTAL]) } else { None }
 }
@@ -45,19 +47,19 @@ const STATION_SIZES: [StationSize; 1] =
     [StationSize { contest_kind: "ppwp", registered_max: 300, votes_max: 306, option_votes_max: 300 }];
 
 /// R17: an ordinary station at home is no larger than the law lets it be.
-pub(super) fn station_size(sheet: &RuleInput<'_>) -> Option<Finding> {
-    if sheet.station.kind != StationKind::Home {
+pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
+    if input.station.kind != StationKind::Home {
         return None;
     }
-    let size = STATION_SIZES.iter().find(|size| size.contest_kind == sheet.contest.kind)?;
-    let form = sheet.form;
+    let size = STATION_SIZES.iter().find(|size| size.contest_kind == input.contest.kind)?;
+    let form = input.form;
     let registered = form.registered.filter(|people| people.total > size.registered_max);
     let registered = registered.map(|_| Field::REGISTERED_TOTAL);
-    finding(Severity::Hold, registered.into_iter().chain(votes_beyond(form, size)))
+    finding(Severity::Hold, registered.into_iter().chain(excess_vote_fields(form, size)))
 }
 
 /// All votes if their sum is too large, else those options that have too many.
-fn votes_beyond<'a>(form: &'a Form, size: &'a StationSize) -> impl Iterator<Item = Field> + 'a {
+fn excess_vote_fields<'a>(form: &'a Form, size: &'a StationSize) -> impl Iterator<Item = Field> + 'a {
     let all = form.votes_sum() > size.votes_max;
     vote_fields(form)
         .zip(&form.votes)
@@ -72,26 +74,29 @@ mod tests {
     use crate::rules::Severity::{Confirm, Hold};
     use crate::rules::check;
     use crate::station::{Station, StationKind};
-    use crate::tests::fixtures::{contest, grave, grave_of, published, station, whole_form};
+    use crate::tests::fixtures::{contest, published, serious_flags, serious_flags_of, station, whole_form};
 
     #[test]
     fn r14_flags_turnout_above_voter_list() {
         // 1101022018001: 101 men of 107 and 113 women of 112 voted.
         let row = [193, 17, 2, 219, 107, 112, 214, 101, 113, 0, 0, 0, 0, 0, 0, 214, 101, 113, 212, 2, 214];
-        assert_eq!(grave(row), [(14, Confirm, [1, 4].into())]);
+        assert_eq!(serious_flags(row), [(14, Confirm, [1, 4].into())]);
     }
 
     #[test]
     fn r15_holds_more_votes_than_ballots() {
         // 1101022011006: 260 votes, 253 listed voters and 6 spare papers.
         let row = [228, 28, 3, 253, 134, 119, 253, 134, 119, 0, 0, 0, 7, 3, 4, 260, 137, 123, 259, 1, 260];
-        assert_eq!(grave(row), [(15, Hold, [2, 24].into())]);
+        assert_eq!(serious_flags(row), [(15, Hold, [2, 24].into())]);
         // If part II is known, its papers are the limit, not the voter list.
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 260, used: 260, returned: 0, unused: 0 });
-        assert_eq!(grave_of(&form), []);
+        assert_eq!(serious_flags_of(&form), []);
         form.ballots = Some(Ballots { received: 259, used: 260, returned: 0, unused: 0 });
-        assert_eq!(grave_of(&form), [(13, Confirm, [15, 16, 17, 18].into()), (15, Hold, [15, 24].into())]);
+        assert_eq!(
+            serious_flags_of(&form),
+            [(13, Confirm, [15, 16, 17, 18].into()), (15, Hold, [15, 24].into())]
+        );
     }
 
     #[test]
@@ -104,7 +109,7 @@ mod tests {
             form.registered.as_mut().unwrap().male = 251;
             form.votes = [total, 0, 0].into();
             (form.valid, form.total) = (Some(total), Some(total));
-            grave_of(&form)
+            serious_flags_of(&form)
         };
         assert_eq!(votes(257), []);
         assert_eq!(votes(258), [(15, Hold, [2, 24].into())]);
@@ -114,7 +119,7 @@ mod tests {
     fn r17_holds_voter_list_above_300() {
         // 5104042004002.
         let row = [4, 172, 73, 302, 157, 145, 256, 136, 120, 6, 5, 1, 0, 0, 0, 262, 141, 121, 249, 13, 262];
-        assert_eq!(grave(row), [(17, Hold, [2].into())]);
+        assert_eq!(serious_flags(row), [(17, Hold, [2].into())]);
         let abroad = Station { kind: StationKind::Tpsln, ..station() };
         assert_eq!(check(&published(row), &contest(), &abroad), []);
         let governor = Contest { kind: "pkwkp".into(), ..contest() };
@@ -126,14 +131,14 @@ mod tests {
         // 1174052004013: 146, 69 and 222 votes, 218 voters.
         let row = [146, 69, 222, 290, 135, 155, 218, 103, 115, 3, 2, 1, 0, 0, 0, 221, 105, 116, 218, 3, 221];
         let votes = [256, 257, 258];
-        assert_eq!(grave(row), [(7, Hold, [22, 256, 257, 258].into()), (17, Hold, votes.into())]);
+        assert_eq!(serious_flags(row), [(7, Hold, [22, 256, 257, 258].into()), (17, Hold, votes.into())]);
     }
 
     #[test]
     fn r17_holds_option_votes_above_tally_grid() {
         let mut form = whole_form();
         form.votes = [0, 301, 0].into();
-        let found = grave_of(&form);
+        let found = serious_flags_of(&form);
         assert_eq!(found.last(), Some(&(17, Hold, [257].into())));
     }
 }

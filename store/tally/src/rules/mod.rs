@@ -22,8 +22,8 @@ use crate::neighbourhood::Neighbourhood;
 use crate::station::{Station, Tally};
 
 pub use crate::flag::{
-    Flag, LARGE_CHANGE, PHOTOS_FOLLOW, READINGS_DIFFER, ROLL_DIFFERS, RuleId, RuleSet, SAME_ELSEWHERE,
-    Severity,
+    Flag, LARGE_CHANGE, PHOTOS_FOLLOW, READINGS_DIFFER, RuleId, RuleSet, SAME_ELSEWHERE, Severity,
+    VOTER_LIST_DIFFERS,
 };
 
 /// The context of a form, all from earlier in the log. A rule that needs a missing value is skipped.
@@ -36,7 +36,7 @@ pub struct Circumstances<'a> {
     /// The form that this one corrects.
     pub before: Option<&'a Tally>,
     /// Whether a photo named with it was named for another station before.
-    pub photo_elsewhere: bool,
+    pub attachment_elsewhere: bool,
     /// Log time of the command.
     pub received_at: Option<LogTime>,
     /// When the form was read, by the officer's device clock.
@@ -99,24 +99,24 @@ const HOLD: (Severity, Severity) = (Severity::Hold, Severity::Hold);
 /// The rules, by number. R03 is in [`bounds`]. R01, R02, R04 and R05 are steps of the decision, and R18 results from a
 /// second reading ([`READINGS_DIFFER`]).
 pub const RULES: &[Rule] = &[
-    rule(7, "votes-valid", CONFIRM_TO_HOLD, identities::votes_are_valid),
+    rule(7, "votes-valid", CONFIRM_TO_HOLD, identities::votes_sum_to_valid),
     rule(8, "valid-invalid-total", CONFIRM, identities::valid_and_invalid_are_total),
     rule(9, "total-turnout", CONFIRM, identities::total_is_turnout),
     rule(10, "total-ballots-used", CONFIRM, identities::total_is_ballots_used),
-    rule(11, "turnout-sum", CONFIRM, identities::turnout_is_its_sum),
-    rule(12, "male-female-total", CONFIRM, identities::men_and_women_are_all),
-    rule(13, "ballots-sum", CONFIRM, identities::ballots_are_received),
-    rule(14, "turnout-roll", CONFIRM, limits::turnout_on_the_roll),
+    rule(11, "turnout-sum", CONFIRM, identities::turnout_rows_sum_to_total),
+    rule(12, "male-female-total", CONFIRM, identities::male_plus_female_is_total),
+    rule(13, "ballots-sum", CONFIRM, identities::ballots_sum_to_received),
+    rule(14, "turnout-roll", CONFIRM, limits::turnout_within_voter_list),
     rule(15, "total-ballots-received", HOLD, limits::total_within_ballots),
-    rule(16, "roll-register", NOTE_TO_HOLD, register::roll_is_register),
+    rule(16, "roll-register", NOTE_TO_HOLD, register::voter_list_matches_register),
     rule(17, "station-size", HOLD, limits::station_size),
-    rule(21, "zeros", HOLD, zeros::nothing_but_zeros),
+    rule(21, "zeros", HOLD, zeros::all_zeros),
     rule(22, "one-option", NOTE, shares::one_option_has_all),
     rule(23, "turnout", NOTE, shares::turnout_is_usual),
     rule(24, "invalid-special", NOTE, shares::invalid_and_special_are_few),
-    rule(25, "unlike-village", NOTE, neighbours::shares_are_the_villages),
+    rule(25, "unlike-village", NOTE, neighbours::shares_match_village),
     rule(26, "same-elsewhere", NOTE_TO_HOLD, neighbours::same_elsewhere),
-    rule(27, "large-change", NOTE, change::small_change),
+    rule(27, "large-change", NOTE, change::large_change),
     rule(28, "before-poll-end", NOTE, time::counted_after_the_poll),
 ];
 
@@ -133,9 +133,9 @@ pub fn check_in(
     station: &Station,
     circumstances: Circumstances<'_>,
 ) -> Vec<Flag> {
-    let sheet = RuleInput { form, contest, station, circumstances };
+    let input = RuleInput { form, contest, station, circumstances };
     let flag = |rule: &Rule| {
-        let Finding { severity, fields } = (rule.check)(&sheet)?;
+        let Finding { severity, fields } = (rule.check)(&input)?;
         Some(Flag { rule: rule.id, severity, fields })
     };
     RULES.iter().filter(|rule| !exempt(rule.id, contest, station)).filter_map(flag).collect()

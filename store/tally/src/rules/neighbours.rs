@@ -17,10 +17,10 @@ const SPREAD_MIN: u64 = 10_000;
 const Z_MAX: u64 = 6;
 
 /// R25: an option's share lies further from the village's median than its spread explains.
-pub(super) fn shares_are_the_villages(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let own = &sheet.form.votes;
+pub(super) fn shares_match_village(input: &RuleInput<'_>) -> Option<Finding> {
+    let own = &input.form.votes;
     let own_sum = sum(own)?;
-    let others = sheet.circumstances.neighbours?.others(sheet.station.code);
+    let others = input.circumstances.neighbours?.others(input.station.code);
     let others: Vec<(&[u32], u64)> = others
         .filter(|other| other.votes.len() == own.len())
         .filter_map(|other| Some((other.votes.as_slice(), sum(&other.votes)?)))
@@ -29,10 +29,10 @@ pub(super) fn shares_are_the_villages(sheet: &RuleInput<'_>) -> Option<Finding> 
         return None;
     }
     let mut column = Vec::with_capacity(others.len());
-    let rare = vote_fields(sheet.form).enumerate().zip(own).filter(|((option, _), votes)| {
+    let rare = vote_fields(input.form).enumerate().zip(own).filter(|((option, _), votes)| {
         column.clear();
         column.extend(others.iter().filter_map(|(votes, sum)| Some(share(*votes.get(*option)?, *sum))));
-        far_from(&mut column, share(**votes, own_sum))
+        is_outlier(&mut column, share(**votes, own_sum))
     });
     finding(Severity::Note, rare.map(|((_, field), _)| field))
 }
@@ -48,7 +48,7 @@ fn share(votes: u32, sum: u64) -> u64 {
 }
 
 /// Overwrites the column.
-fn far_from(column: &mut [u64], share: u64) -> bool {
+fn is_outlier(column: &mut [u64], share: u64) -> bool {
     let Some(usual) = median(column) else { return false };
     for other in &mut *column {
         *other = other.abs_diff(usual);
@@ -65,17 +65,17 @@ fn median(numbers: &mut [u64]) -> Option<u64> {
 }
 
 /// R26: another station submitted the same photo, or a station of the same village the same numbers.
-pub(super) fn same_elsewhere(sheet: &RuleInput<'_>) -> Option<Finding> {
-    if sheet.circumstances.photo_elsewhere {
+pub(super) fn same_elsewhere(input: &RuleInput<'_>) -> Option<Finding> {
+    if input.circumstances.attachment_elsewhere {
         // The photo is wrong, not a box. Flag the vote boxes to represent the form.
-        return finding(Severity::Hold, vote_fields(sheet.form));
+        return finding(Severity::Hold, vote_fields(input.form));
     }
-    let likeness = sheet.circumstances.likeness?;
-    let mut others = sheet.circumstances.neighbours?.others(sheet.station.code);
+    let likeness = input.circumstances.likeness?;
+    let mut others = input.circumstances.neighbours?.others(input.station.code);
     if !others.any(|other| other.likeness == Some(likeness)) {
         return None;
     }
-    finding(Severity::Note, vote_fields(sheet.form))
+    finding(Severity::Note, vote_fields(input.form))
 }
 
 #[cfg(test)]
@@ -105,12 +105,12 @@ mod tests {
         })
     }
 
-    fn found(form: &Form, neighbours: &Neighbourhood, photo_elsewhere: bool) -> Vec<(u8, Severity)> {
+    fn found(form: &Form, neighbours: &Neighbourhood, attachment_elsewhere: bool) -> Vec<(u8, Severity)> {
         let likeness = NeighbourForm::of(station().code, form, &form_digest(form, &contest())).likeness;
         let circumstances = Circumstances {
             neighbours: Some(neighbours),
             likeness,
-            photo_elsewhere,
+            attachment_elsewhere,
             ..Circumstances::default()
         };
         let flags = check_in(form, &contest(), &station(), circumstances);

@@ -7,11 +7,11 @@ use crate::form::Field;
 use super::{Finding, RuleInput, Severity, finding};
 
 /// R16: the form is held above 150 % or below 67 % of the register.
-pub(super) fn roll_is_register(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let form = u64::from(sheet.form.registered?.total);
-    let register = u64::from(sheet.station.registered?);
+pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
+    let form = u64::from(input.form.registered?.total);
+    let register = u64::from(input.station.registered?);
     // A register of 0 was loaded for "not known".
-    if form == register || (register == 0 && sheet.circumstances.level >= AMENDMENTS_LEVEL) {
+    if form == register || (register == 0 && input.circumstances.level >= AMENDMENTS_LEVEL) {
         return None;
     }
     let above = form.saturating_mul(2) > register.saturating_mul(3);

@@ -10,29 +10,29 @@ use super::{Finding, RuleInput, Severity, finding};
 const VOTES_MIN: u64 = 50;
 
 /// R22: all votes, at least fifty of them, are for one option.
-pub(super) fn one_option_has_all(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let sum = sheet.form.votes_sum();
-    if sum < VOTES_MIN || sheet.form.votes.len() < 2 {
+pub(super) fn one_option_has_all(input: &RuleInput<'_>) -> Option<Finding> {
+    let sum = input.form.votes_sum();
+    if sum < VOTES_MIN || input.form.votes.len() < 2 {
         return None;
     }
-    let all = vote_fields(sheet.form).zip(&sheet.form.votes).filter(|(_, votes)| u64::from(**votes) == sum);
+    let all = vote_fields(input.form).zip(&input.form.votes).filter(|(_, votes)| u64::from(**votes) == sum);
     finding(Severity::Note, all.map(|(field, _)| field))
 }
 
 /// R23: turnout is at least 100 % or below 30 % of the voter list.
-pub(super) fn turnout_is_usual(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let voted = u64::from(sheet.form.turnout?.total.total);
-    let roll = u64::from(sheet.form.registered?.total);
-    let rare = voted >= roll || voted.saturating_mul(10) < roll.saturating_mul(3);
+pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
+    let voted = u64::from(input.form.turnout?.total.total);
+    let voter_list = u64::from(input.form.registered?.total);
+    let rare = voted >= voter_list || voted.saturating_mul(10) < voter_list.saturating_mul(3);
     // An empty voter list says nothing about turnout. R21 covers empty forms.
-    let rare = rare && roll > 0 && (voted > 0 || sheet.circumstances.level >= AMENDMENTS_LEVEL);
+    let rare = rare && voter_list > 0 && (voted > 0 || input.circumstances.level >= AMENDMENTS_LEVEL);
     if rare { finding(Severity::Note, [Field::REGISTERED_TOTAL, Field::TURNOUT_TOTAL]) } else { None }
 }
 
 /// R24: more than 10 % of the votes are invalid, or special voters exceed 10 % of the voter list.
-pub(super) fn invalid_and_special_are_few(sheet: &RuleInput<'_>) -> Option<Finding> {
+pub(super) fn invalid_and_special_are_few(input: &RuleInput<'_>) -> Option<Finding> {
     let more_than_a_tenth = |part: u32, whole: u32| u64::from(part).saturating_mul(10) > u64::from(whole);
-    let form = sheet.form;
+    let form = input.form;
     let invalid =
         form.invalid.zip(form.total).is_some_and(|(invalid, total)| more_than_a_tenth(invalid, total));
     let invalid = invalid.then_some([Field::INVALID, Field::TOTAL]);

@@ -9,15 +9,15 @@ use super::{Finding, RuleInput, Severity, finding};
 const POLL_END_HOUR: u8 = 13;
 
 /// R28: received before the polls closed, or read off a form before the day of the poll.
-pub(super) fn counted_after_the_poll(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let day = sheet.contest.poll_day?;
-    let station = sheet.station.code;
-    let received = sheet.circumstances.received_at;
+pub(super) fn counted_after_the_poll(input: &RuleInput<'_>) -> Option<Finding> {
+    let day = input.contest.poll_day?;
+    let station = input.station.code;
+    let received = input.circumstances.received_at;
     let early =
         received.is_some_and(|at| local_hour(station, day, POLL_END_HOUR).is_some_and(|end| at < end));
-    let observed = sheet.circumstances.observed_at;
+    let observed = input.circumstances.observed_at;
     let read_early = observed.is_some_and(|at| local_hour(station, day, 0).is_some_and(|start| at < start));
-    if early || read_early { finding(Severity::Note, vote_fields(sheet.form)) } else { None }
+    if early || read_early { finding(Severity::Note, vote_fields(input.form)) } else { None }
 }
 
 #[cfg(test)]

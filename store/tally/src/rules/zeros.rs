@@ -5,8 +5,8 @@ use crate::form::Field;
 use super::{Finding, RuleInput, Severity, finding};
 
 /// R21: all known boxes are zero, or no vote was counted although voters voted.
-pub(super) fn nothing_but_zeros(sheet: &RuleInput<'_>) -> Option<Finding> {
-    let form = sheet.form;
+pub(super) fn all_zeros(input: &RuleInput<'_>) -> Option<Finding> {
+    let form = input.form;
     if form.boxes().all(|(_, count)| count == 0) {
         return finding(Severity::Hold, form.boxes().map(|(field, _)| field));
     }
@@ -20,13 +20,13 @@ mod tests {
 
     use crate::form::Form;
     use crate::rules::Severity::{Confirm, Hold};
-    use crate::tests::fixtures::{grave, grave_of, published, whole_form};
+    use crate::tests::fixtures::{published, serious_flags, serious_flags_of, whole_form};
 
     #[test]
     fn r21_holds_form_of_zeros() {
         let form = Form { votes: vec![0; 3], ..Form::default() };
-        assert_eq!(grave_of(&form), [(21, Hold, [256, 257, 258].into())]);
-        let all = grave_of(&published([0; 21]));
+        assert_eq!(serious_flags_of(&form), [(21, Hold, [256, 257, 258].into())]);
+        let all = serious_flags_of(&published([0; 21]));
         assert_eq!(all.last().unwrap().0, 21);
     }
 
@@ -36,13 +36,13 @@ mod tests {
         let row = [183, 18, 5, 250, 118, 132, 209, 91, 118, 1, 0, 1, 1, 1, 0, 211, 92, 119, 0, 0, 0];
         let votes = [22, 256, 257, 258];
         let expected = [(7, Hold, votes.into()), (9, Confirm, [14, 24].into()), (21, Hold, [14, 24].into())];
-        assert_eq!(grave(row), expected);
+        assert_eq!(serious_flags(row), expected);
     }
 
     #[test]
     fn r21_is_skipped_without_total() {
         let mut form = whole_form();
         form.total = None;
-        assert_eq!(grave_of(&form), []);
+        assert_eq!(serious_flags_of(&form), []);
     }
 }

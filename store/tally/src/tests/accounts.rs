@@ -1,4 +1,4 @@
-//! Accounts: one-time codes, second factors, who governs whom, and what the audit log says of it.
+//! Accounts: one-time codes, second factors, the right to manage accounts, and their audit records.
 
 use alloc::string::ToString as _;
 use alloc::vec::Vec;

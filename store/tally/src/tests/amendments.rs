@@ -156,24 +156,31 @@ fn moved_station_counts_once_and_keeps_history() {
 
 #[test]
 fn r16_reevaluation_respects_manual_decisions() {
-    let roll = whole().form.registered.unwrap().total;
+    let voter_list = whole().form.registered.unwrap().total;
     let mut world = World::new();
     register(&mut world, 0);
     world.accept(OFFICER, report_of(FIRST, whole()));
-    assert_eq!(register(&mut world, roll * 2), TallyState::Held, "below level 4 nothing is evaluated again");
+    assert_eq!(
+        register(&mut world, voter_list * 2),
+        TallyState::Held,
+        "below level 4 nothing is evaluated again"
+    );
     assert_eq!(world.tally(FIRST).events, 1);
     for level in 2..=4 {
         world.accept(Principal::Operator, Command::RaiseLevel { level });
     }
     assert_eq!(register(&mut world, 0), TallyState::Reported);
-    assert_eq!(register(&mut world, roll * 2), TallyState::Held);
+    assert_eq!(register(&mut world, voter_list * 2), TallyState::Held);
     world.accept(CERTIFIER, release_of(FIRST, 1));
-    assert_eq!(register(&mut world, roll * 3), TallyState::Reported);
+    assert_eq!(register(&mut world, voter_list * 3), TallyState::Reported);
     world.accept(CERTIFIER, hold_of(FIRST, 1));
-    assert_eq!((register(&mut world, roll), world.tally(FIRST).flags.len()), (TallyState::Held, 0));
+    assert_eq!((register(&mut world, voter_list), world.tally(FIRST).flags.len()), (TallyState::Held, 0));
     world.accept(CERTIFIER, release_of(FIRST, 1));
     world.accept(CERTIFIER, certification_of(FIRST, 1, None));
-    assert_eq!((register(&mut world, roll * 2), world.tally(FIRST).flags.len()), (TallyState::Certified, 1));
+    assert_eq!(
+        (register(&mut world, voter_list * 2), world.tally(FIRST).flags.len()),
+        (TallyState::Certified, 1)
+    );
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn reported() -> World {
     world
 }
 
-fn told(kind: ComplaintKind, field: Option<Field>, read: Option<u32>, text: &str) -> Command {
+fn complain_with(kind: ComplaintKind, field: Option<Field>, read: Option<u32>, text: &str) -> Command {
     let complaint = NewComplaint { kind, field, read, text: text.into() };
     FormStep::Complain { revision: 1, complaint }.on(ppwp(), station(HERE))
 }
@@ -74,8 +74,9 @@ fn forms(world: &World) -> Vec<(RowKey, Row)> {
 fn complaint_and_answer_leave_forms_unchanged() {
     let mut world = reported();
     let before = forms(&world);
-    let taken =
-        receipt(world.accept(PUBLIC, told(ComplaintKind::WrongNumber, Some(Field(256)), Some(91), "")));
+    let taken = receipt(
+        world.accept(PUBLIC, complain_with(ComplaintKind::WrongNumber, Some(Field(256)), Some(91), "")),
+    );
     assert_eq!((taken.number, taken.verdict, taken.index), (1, None, world.index));
     let complaint = kept(&world, 1).clone();
     assert_eq!((complaint.revision, complaint.field, complaint.read), (1, Some(Field(256)), Some(91)));
@@ -132,20 +133,20 @@ fn invalid_complaint_is_refused() {
     let long = "\u{e9}".repeat(COMPLAINT_BYTES_MAX / 2 + 1);
     let (text, field, count) = (ComplaintProblem::Text, ComplaintProblem::Field, ComplaintProblem::Count);
     let cases = [
-        (told(ComplaintKind::Other, None, None, " "), text),
-        (told(kind, None, None, &long), text),
-        (told(kind, None, None, "baris\nbaru"), text),
-        (told(kind, None, None, "\u{202e}balik"), text),
-        (told(kind, Some(Field(25)), None, ""), field),
-        (told(kind, Some(Field(256 + 3)), None, ""), field),
-        (told(kind, None, Some(4), ""), count),
-        (told(kind, Some(Field(256)), Some(1_000), ""), count),
+        (complain_with(ComplaintKind::Other, None, None, " "), text),
+        (complain_with(kind, None, None, &long), text),
+        (complain_with(kind, None, None, "baris\nbaru"), text),
+        (complain_with(kind, None, None, "\u{202e}balik"), text),
+        (complain_with(kind, Some(Field(25)), None, ""), field),
+        (complain_with(kind, Some(Field(256 + 3)), None, ""), field),
+        (complain_with(kind, None, Some(4), ""), count),
+        (complain_with(kind, Some(Field(256)), Some(1_000), ""), count),
     ];
     for (command, problem) in cases {
         assert_eq!(world.refusal(PUBLIC, command), Refusal::InvalidComplaint(problem));
     }
     assert_eq!(counts(&world), Complaints::default());
-    world.accept(PUBLIC, told(kind, Some(Field(256 + 2)), Some(999), ""));
+    world.accept(PUBLIC, complain_with(kind, Some(Field(256 + 2)), Some(999), ""));
 }
 
 #[test]
@@ -167,8 +168,8 @@ fn complaint_is_answered_once_by_official_in_scope() {
     world.accept(PUBLIC, complaint_of(HERE, 1));
     assert_eq!(world.refusal(CERTIFIER, answer_of(HERE, 2)), Refusal::ComplaintUnknown);
     assert_eq!(world.refusal(CERTIFIER, answer_of(ELSEWHERE, 1)), Refusal::Forbidden);
-    for nobody in [OFFICER, AUDITOR, PUBLIC, Principal::Operator, Principal::System] {
-        assert_eq!(world.refusal(nobody, answer_of(HERE, 1)), Refusal::Forbidden);
+    for principal in [OFFICER, AUDITOR, PUBLIC, Principal::Operator, Principal::System] {
+        assert_eq!(world.refusal(principal, answer_of(HERE, 1)), Refusal::Forbidden);
     }
     let saying = |text: String| {
         let (contest, station, verdict) = (ppwp(), station(HERE), ComplaintVerdict::Accepted);

@@ -7,7 +7,7 @@ use crate::earlier::{Contestant, EarlierResult};
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::region::RegionCode;
 
-use super::photos::at_level;
+use super::late_attachments::at_level;
 use super::world::{ADMIN, OFFICER, ppwp};
 
 fn nation(names: &[&str]) -> Command {

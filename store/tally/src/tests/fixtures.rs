@@ -21,7 +21,7 @@ pub(crate) fn station() -> Station {
     Station { code, kind: StationKind::Home, name: None, registered: None, index: 0, withdrawal: None }
 }
 
-/// A row as published, in the order of its columns: votes, then roll and turnout with the sum first, then
+/// A row as published, in the order of its columns: votes, then voter list and turnout with the sum first, then
 /// valid, invalid, total. Parts II and III were never published.
 pub(crate) fn published(row: [u32; 21]) -> Form {
     let [registered, dpt, dptb, dpk, total] = [3, 6, 9, 12, 15].map(|first| {
@@ -83,11 +83,11 @@ pub(crate) fn tally(form: Form) -> Tally {
 }
 
 /// The flags that are more severe than a note.
-pub(crate) fn grave_of(form: &Form) -> Vec<FlagSummary> {
+pub(crate) fn serious_flags_of(form: &Form) -> Vec<FlagSummary> {
     flags_of(form).into_iter().filter(|(_, severity, _)| *severity > Severity::Note).collect()
 }
 
 /// The flags of a published row that are more severe than a note.
-pub(crate) fn grave(row: [u32; 21]) -> Vec<FlagSummary> {
-    grave_of(&published(row))
+pub(crate) fn serious_flags(row: [u32; 21]) -> Vec<FlagSummary> {
+    serious_flags_of(&published(row))
 }

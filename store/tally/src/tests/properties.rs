@@ -153,7 +153,7 @@ proptest! {
         let corrected = last.len();
         last.extend(new.into_iter().take(corrected));
         let directly = reported(&last.into_iter().collect::<Vec<_>>());
-        // What a correction is flagged for is no more than history: R27 looks at the form before it.
+        // Flags differ, because R27 compares a correction with the form before it.
         prop_assert_eq!(unflagged(sums(&world)), unflagged(sums(&directly)));
     }
 

@@ -66,10 +66,8 @@ fn node_release_change_is_audited_from_level_2() {
     for (release, lines) in [("0.2.0", 1), ("0.2.0", 1), ("0.3.0", 2), ("0.2.0", 3)] {
         assert_eq!(world.accept(Principal::System, started(release)), Outcome::Done);
         assert_eq!(events(&world) - before, lines, "{release}");
-        let Some(Row::Node(told)) = world.model.rows().get(&RowKey::Node(NodeId(3))) else {
-            panic!("no row")
-        };
-        assert_eq!(told.release, release);
+        let Some(Row::Node(row)) = world.model.rows().get(&RowKey::Node(NodeId(3))) else { panic!("no row") };
+        assert_eq!(row.release, release);
     }
     assert_eq!(world.refusal(ADMIN, started("0.2.0")), Refusal::Forbidden);
     let long = started(&"x".repeat(65));

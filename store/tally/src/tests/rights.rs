@@ -37,8 +37,8 @@ fn callers(world: &mut World) -> Vec<(String, Principal)> {
     }
     callers.push(("operator".into(), Principal::Operator));
     callers.push(("system".into(), Principal::System));
-    let nobody = Principal::Session { account: AccountId(1), session: SessionId([250; 16]) };
-    callers.push(("nobody".into(), nobody));
+    let unknown = Principal::Session { account: AccountId(1), session: SessionId([250; 16]) };
+    callers.push(("unknown".into(), unknown));
     callers.push(("public".into(), Principal::Public));
     callers
 }
@@ -48,7 +48,7 @@ fn account(role: Role, scope: &str) -> Command {
 }
 
 /// Commands aimed at a station or its regions. Rights are checked before any other refusal.
-fn aimed(code: &str) -> Vec<(&'static str, Command)> {
+fn scoped_commands(code: &str) -> Vec<(&'static str, Command)> {
     let province = &code[..2];
     Vec::from([
         ("report", report_of(code, whole())),
@@ -68,7 +68,7 @@ fn aimed(code: &str) -> Vec<(&'static str, Command)> {
     ])
 }
 
-fn unaimed() -> Vec<(&'static str, Command)> {
+fn unscoped_commands() -> Vec<(&'static str, Command)> {
     let factor = SecondFactor { secret: [1; 20].into(), last_step: 1 };
     Vec::from([
         ("mark", Command::Mark),
@@ -97,7 +97,11 @@ fn verdict(outcome: &Outcome) -> char {
 }
 
 fn table() -> String {
-    let places = [("", unaimed()), (", in scope", aimed(IN_SCOPE)), (", out of scope", aimed(OUT_OF_SCOPE))];
+    let places = [
+        ("", unscoped_commands()),
+        (", in scope", scoped_commands(IN_SCOPE)),
+        (", out of scope", scoped_commands(OUT_OF_SCOPE)),
+    ];
     let mut table = String::new();
     for (place, commands) in places {
         for (name, command) in commands {
@@ -173,7 +177,7 @@ fn kept_credential_does_not_allow_account_takeover() {
     let callers = callers(&mut world);
     for (name, principal) in callers
         .iter()
-        .filter(|(name, _)| !["operator", "system", "nobody", "public"].contains(&name.as_str()))
+        .filter(|(name, _)| !["operator", "system", "unknown", "public"].contains(&name.as_str()))
     {
         let mut definition = account_definition("auditor", Role::Officer, "11");
         definition.credential = NewCredential::Kept;

@@ -10,7 +10,7 @@ use crate::row::{Row, RowKey};
 use crate::sample::{account_definition, signed_in};
 use crate::station::Submission;
 
-use super::photos::at_level;
+use super::late_attachments::at_level;
 use super::world::{ADMIN, OFFICER, STATIONS, correction_of, hold_of, report_of, request, whole};
 
 const FIRST: &str = STATIONS[0];

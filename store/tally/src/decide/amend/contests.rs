@@ -53,7 +53,7 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     let mut status = ContestStatus { index: edit.case.place.index, ..before.status.clone() };
     status.disqualified.retain(|mark| contest.options.iter().any(|option| option.id == mark.option));
     let after =
-        Contest { options: positioned(before, contest), index: before.index, status, ..contest.clone() };
+        Contest { options: keep_positions(before, contest), index: before.index, status, ..contest.clone() };
     draft.put(RowKey::Contest(contest.id), Row::Contest(after.into()));
     edit.record(draft, Subject::Contest(contest.id), changes);
     Ok(CHANGED)
@@ -61,7 +61,7 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
 
 /// Puts the new options at the positions of the old ones. This matters even before the first form, because a form in
 /// flight lists its votes by position. If the number of options changes, such a form is refused anyway.
-fn positioned(before: &Contest, after: &Contest) -> Options {
+fn keep_positions(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();
     }

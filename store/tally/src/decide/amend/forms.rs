@@ -13,7 +13,7 @@ use crate::decide::rights::Caller;
 use crate::decide::sums::SumsChange;
 use crate::decide::tallying::Target;
 use crate::decide::{Contradiction, Stop};
-use crate::flag::{Flag, ROLL_DIFFERS, RuleSet, Severity};
+use crate::flag::{Flag, RuleSet, Severity, VOTER_LIST_DIFFERS};
 use crate::ids::AccountId;
 use crate::neighbourhood::NeighbourForm;
 use crate::region::StationCode;
@@ -28,13 +28,13 @@ fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tal
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);
     let mut flags: Vec<Flag> =
-        before.flags.iter().filter(|flag| flag.rule != ROLL_DIFFERS).cloned().collect();
-    flags.extend(found.into_iter().filter(|flag| flag.rule == ROLL_DIFFERS));
+        before.flags.iter().filter(|flag| flag.rule != VOTER_LIST_DIFFERS).cloned().collect();
+    flags.extend(found.into_iter().filter(|flag| flag.rule == VOTER_LIST_DIFFERS));
     flags.sort_by_key(|flag| flag.rule);
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    let roll_holds = |flags: &[Flag]| flags.iter().any(|flag| flag.rule == ROLL_DIFFERS && holds(flag));
+    let r16_holds = |flags: &[Flag]| flags.iter().any(|flag| flag.rule == VOTER_LIST_DIFFERS && holds(flag));
     // A form that an official released or certified stays counted.
-    let newly_held = roll_holds(&flags) && !roll_holds(&before.flags) && before.certified.is_none();
+    let newly_held = r16_holds(&flags) && !r16_holds(&before.flags) && before.certified.is_none();
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
     Tally { held_by_rule, flags, ..before.clone() }.settled()
 }
@@ -125,7 +125,7 @@ pub(super) fn set_aside(
 }
 
 /// Puts a form into the count at a station whose history has all its events.
-fn count_in(
+fn add_to_count(
     edit: Edit<'_>,
     draft: &mut Draft,
     (contest, station): (&Contest, &Station),
@@ -147,14 +147,14 @@ fn count_in(
 }
 
 /// Brings back the form that was set aside at a station, if there is one.
-pub(super) fn bring_back(
+pub(super) fn restore(
     edit: Edit<'_>,
     draft: &mut Draft,
     contest: &Contest,
     station: &Station,
 ) -> Result<(), Stop> {
     let Some(tally) = edit.case.rows.set_aside(contest.id, station.code)? else { return Ok(()) };
-    count_in(edit, draft, (contest, station), EventKind::Restoration, tally)
+    add_to_count(edit, draft, (contest, station), EventKind::Restoration, tally)
 }
 
 /// Moves a form to the station's new code, with a copy of its history.
@@ -181,5 +181,5 @@ pub(super) fn relocate(
         }
         draft.put(RowKey::Event(contest.id, to.code, sequence), Row::Event(event));
     }
-    count_in(edit, draft, (contest, to), EventKind::Move, &tally)
+    add_to_count(edit, draft, (contest, to), EventKind::Move, &tally)
 }

@@ -18,7 +18,7 @@ use crate::row::{Row, RowKey};
 
 use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::tallying::reason_given;
+use super::tallying::check_reason_text;
 use super::{CommandResult, Stop};
 
 pub(super) use regions::open_region;
@@ -42,7 +42,7 @@ impl From<Obstacle> for Stop {
 
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -> CommandResult {
     edit.caller.master_data(|_| true)?;
-    reason_given(edit.reason.unwrap_or_default())?;
+    check_reason_text(edit.reason.unwrap_or_default())?;
     match amendment {
         Amendment::CorrectContest(contest) => contests::correct(edit, draft, contest),
         Amendment::RetireContest { contest, successor } => {

@@ -21,11 +21,11 @@ fn stored(edit: Edit<'_>, code: StationCode) -> Result<&Station, Stop> {
     Ok(station)
 }
 
-fn counting(station: &Station) -> Result<(), Obstacle> {
+fn check_not_withdrawn(station: &Station) -> Result<(), Obstacle> {
     station.withdrawal.map_or(Ok(()), |withdrawal| Err(Obstacle::Withdrawn(withdrawal)))
 }
 
-fn village_open(edit: Edit<'_>, code: StationCode) -> Result<(), Stop> {
+fn check_village_open(edit: Edit<'_>, code: StationCode) -> Result<(), Stop> {
     let village = code.village();
     if open_region(edit.case, village)? { Ok(()) } else { Err(Obstacle::RegionMissing(village).into()) }
 }
@@ -65,7 +65,7 @@ pub(super) fn withdraw(
     if before.withdrawal == Some(withdrawal) {
         return Ok(UNCHANGED);
     }
-    counting(before)?;
+    check_not_withdrawn(before)?;
     if let Some(other) = merged_into {
         let other = edit.case.rows.station(other)?;
         other
@@ -84,10 +84,10 @@ pub(super) fn restore(edit: Edit<'_>, draft: &mut Draft, code: StationCode) -> C
     match before.withdrawal {
         None => return Ok(UNCHANGED),
         Some(moved @ Withdrawal::MovedTo(_)) => return Err(Obstacle::Withdrawn(moved).into()),
-        Some(Withdrawal::NotHeld | Withdrawal::MergedInto(_)) => village_open(edit, code)?,
+        Some(Withdrawal::NotHeld | Withdrawal::MergedInto(_)) => check_village_open(edit, code)?,
     }
     for contest in &edit.case.rows.contests_at(code) {
-        forms::bring_back(edit, draft, contest, before)?;
+        forms::restore(edit, draft, contest, before)?;
     }
     set_status(edit, draft, before, None)?;
     Ok(CHANGED)
@@ -104,8 +104,8 @@ pub(super) fn relocate(
     if before.withdrawal == Some(Withdrawal::MovedTo(to)) {
         return Ok(UNCHANGED);
     }
-    counting(before)?;
-    village_open(edit, to)?;
+    check_not_withdrawn(before)?;
+    check_village_open(edit, to)?;
     // A station may move back: the history under its former code is the beginning of its own.
     let former = edit.case.rows.station(to)?;
     if former.is_some_and(|former| former.withdrawal != Some(Withdrawal::MovedTo(code))) {

@@ -32,7 +32,7 @@ fn ahead() -> Submission {
     Submission { confirm: RuleSet::default().with(PHOTOS_FOLLOW), ..whole() }
 }
 
-fn photos_of(code: &str, revision: u32, photo: u8) -> Command {
+fn attach_to(code: &str, revision: u32, photo: u8) -> Command {
     let attachments = [AttachmentId([photo; 32])].into();
     FormStep::Attach { revision, attachments, holders: Vec::new() }.on(ppwp(), station(code))
 }
@@ -42,7 +42,7 @@ fn late_attachments_require_level_5() {
     let mut world = at_level(4);
     world.accept(OFFICER, report_of(FIRST, ahead()));
     assert_eq!(world.tally(FIRST).flags, []);
-    assert_eq!(world.refusal(OFFICER, photos_of(FIRST, 1, 7)), Refusal::LevelTooLow { level: 4 });
+    assert_eq!(world.refusal(OFFICER, attach_to(FIRST, 1, 7)), Refusal::LevelTooLow { level: 4 });
 }
 
 #[test]
@@ -52,13 +52,13 @@ fn counted_form_accepts_late_attachments_once() {
     assert!(world.tally(FIRST).awaits_photos() && !world.tally(FIRST).flagged() && world.votes("0") > 0);
     world.accept(OFFICER, correction_of(FIRST, 1, whole()));
     world.accept(READERS[0], review_of(FIRST, 2, whole().form));
-    assert!(matches!(world.refusal(OFFICER, photos_of(FIRST, 1, 7)), Refusal::StaleRevision { .. }));
-    assert_eq!(world.refusal(CERTIFIER, photos_of(FIRST, 2, 7)), Refusal::Forbidden);
-    world.accept(OFFICER, photos_of(FIRST, 2, 7));
+    assert!(matches!(world.refusal(OFFICER, attach_to(FIRST, 1, 7)), Refusal::StaleRevision { .. }));
+    assert_eq!(world.refusal(CERTIFIER, attach_to(FIRST, 2, 7)), Refusal::Forbidden);
+    world.accept(OFFICER, attach_to(FIRST, 2, 7));
     let (tally, event) = (world.tally(FIRST), world.event(FIRST, 4));
     assert_eq!((tally.state, tally.revision, tally.flags.len()), (TallyState::Reviewed, 2, 0));
     assert_eq!((event.kind, event.attachments.len()), (EventKind::Photos, 1));
-    assert!(matches!(world.refusal(OFFICER, photos_of(FIRST, 2, 8)), Refusal::InvalidState { .. }));
+    assert!(matches!(world.refusal(OFFICER, attach_to(FIRST, 2, 8)), Refusal::InvalidState { .. }));
 }
 
 #[test]
@@ -66,12 +66,12 @@ fn late_attachment_of_another_station_holds_form() {
     let mut world = at_level(5);
     for code in [FIRST, OTHER] {
         world.accept(ADMIN, report_of(code, ahead()));
-        world.accept(ADMIN, photos_of(code, 1, 7));
+        world.accept(ADMIN, attach_to(code, 1, 7));
     }
     assert_eq!([FIRST, OTHER].map(|code| world.tally(code).state), [TallyState::Reported, TallyState::Held]);
     world.accept(ADMIN, correction_of(OTHER, 1, ahead()));
     assert_eq!(world.tally(OTHER).state, TallyState::Held, "a promise is no photo");
-    world.accept(ADMIN, photos_of(OTHER, 2, 8));
+    world.accept(ADMIN, attach_to(OTHER, 2, 8));
     assert_eq!(
         (world.tally(OTHER).state, world.votes("0")),
         (TallyState::Reported, 2 * world.votes("1101012002"))
@@ -93,6 +93,6 @@ fn certification_waits_for_required_attachment() {
         world.refusal(CERTIFIER, certification_of(FIRST, 1, None)),
         Refusal::InvalidState { .. }
     ));
-    world.accept(OFFICER, photos_of(FIRST, 1, 7));
+    world.accept(OFFICER, attach_to(FIRST, 1, 7));
     world.accept(CERTIFIER, certification_of(FIRST, 1, None));
 }

@@ -26,14 +26,14 @@ fn read(votes: u32) -> Form {
     Form { votes: [votes, 38, 7].into(), ..fixtures::whole_form() }
 }
 
-fn handed_in(votes: u32) -> Submission {
+fn submission_of(votes: u32) -> Submission {
     super::strategies::confirmed(read(votes))
 }
 
 /// Reported with 202 votes for the first option.
 fn reported() -> World {
     let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, handed_in(202)));
+    world.accept(OFFICER, report_of(HERE, submission_of(202)));
     world
 }
 
@@ -58,7 +58,7 @@ fn matching_second_reading_marks_form_reviewed() {
     assert_eq!(event.reading.as_ref(), Some(&read(202)));
     assert!(event.form.is_none() && world.tally(HERE).flags.is_empty());
     // A correction resets the readings.
-    world.accept(OFFICER, correction_of(HERE, 1, handed_in(201)));
+    world.accept(OFFICER, correction_of(HERE, 1, submission_of(201)));
     assert_eq!(state(&world), TallyState::Reported);
 }
 
@@ -106,7 +106,7 @@ fn unmatched_third_reading_keeps_dispute_open() {
 #[test]
 fn review_requires_another_reviewer_in_scope() {
     let mut world = World::new();
-    world.accept(ADMIN, report_of(HERE, handed_in(202)));
+    world.accept(ADMIN, report_of(HERE, submission_of(202)));
     assert_eq!(world.refusal(ADMIN, review_of(HERE, 1, read(202))), Refusal::SamePerson);
     review(&mut world, 0, 207);
     assert_eq!(world.refusal(READERS[0], review_of(HERE, 1, read(207))), Refusal::SamePerson);
@@ -114,7 +114,7 @@ fn review_requires_another_reviewer_in_scope() {
         assert_eq!(world.refusal(other, review_of(HERE, 1, read(207))), Refusal::Forbidden);
     }
     // Out of the reader's province.
-    world.accept(ADMIN, report_of("1201012001001", handed_in(203)));
+    world.accept(ADMIN, report_of("1201012001001", submission_of(203)));
     assert_eq!(world.refusal(READERS[0], review_of("1201012001001", 1, read(203))), Refusal::Forbidden);
 }
 
@@ -173,7 +173,7 @@ fn certification_goes_up_level_by_level() {
     assert_eq!(world.tally(HERE).certified, Some(Level::Province));
     let lower = world.refusal(ADMIN, certification_of(HERE, 1, Some(Level::Regency)));
     assert!(matches!(lower, Refusal::InvalidState { .. }));
-    let corrected = world.refusal(OFFICER, correction_of(HERE, 1, handed_in(203)));
+    let corrected = world.refusal(OFFICER, correction_of(HERE, 1, submission_of(203)));
     assert!(matches!(corrected, Refusal::InvalidState { state: TallyState::Certified, .. }));
     assert_eq!(world.event(HERE, 3).level, Some(Level::Province));
     let nation = world.model.aggregate(ppwp(), crate::region::RegionCode::NATION).unwrap();
@@ -193,13 +193,13 @@ fn certification_survives_hold_and_release() {
 #[test]
 fn correction_after_certification_needs_reason_and_approval() {
     let mut world = World::new();
-    world.accept(ADMIN, report_of(HERE, handed_in(202)));
+    world.accept(ADMIN, report_of(HERE, submission_of(202)));
     world.accept(CERTIFIER, certification_of(HERE, 1, None));
     world.accept(CERTIFIER, hold_of(HERE, 1));
-    let silent = Submission { reason: None, ..handed_in(203) };
+    let silent = Submission { reason: None, ..submission_of(203) };
     let refused = world.refusal(ADMIN, correction_of(HERE, 1, silent));
     assert!(matches!(refused, Refusal::ConfirmationRequired { reason_missing: true, .. }), "{refused:?}");
-    world.accept(ADMIN, correction_of(HERE, 1, handed_in(203)));
+    world.accept(ADMIN, correction_of(HERE, 1, submission_of(203)));
     let tally = world.tally(HERE);
     assert!(tally.approval_pending && tally.flags.iter().any(|flag| flag.rule == LARGE_CHANGE));
     assert_eq!((tally.state, tally.certified), (TallyState::Held, None));
@@ -216,16 +216,16 @@ fn correction_after_certification_needs_reason_and_approval() {
 #[test]
 fn only_large_correction_needs_approval() {
     let mut world = reported();
-    world.accept(OFFICER, correction_of(HERE, 1, handed_in(203)));
+    world.accept(OFFICER, correction_of(HERE, 1, submission_of(203)));
     let refused = world.refusal(CERTIFIER, approval_of(HERE, 2));
     assert!(matches!(refused, Refusal::InvalidState { .. }));
-    world.accept(OFFICER, correction_of(HERE, 2, handed_in(142)));
+    world.accept(OFFICER, correction_of(HERE, 2, submission_of(142)));
     assert!(world.tally(HERE).approval_pending);
     // It is counted meanwhile: the contract takes a form out of the sums only by a hold.
     world.accept(CERTIFIER, release_of(HERE, 3));
     assert_eq!((state(&world), world.votes("0")), (TallyState::Reported, 142));
     // Another small correction does not get it past the second person.
-    world.accept(OFFICER, correction_of(HERE, 3, handed_in(143)));
+    world.accept(OFFICER, correction_of(HERE, 3, submission_of(143)));
     assert!(world.tally(HERE).approval_pending);
 }
 
@@ -247,7 +247,7 @@ fn contest_can_require_reason_for_corrections() {
 fn attachment_of_another_station_holds_form() {
     let mut world = World::new();
     let photo = Vec::from([crate::ids::AttachmentId([5; 32])]);
-    let with_photo = |votes| Submission { attachments: photo.clone(), ..handed_in(votes) };
+    let with_photo = |votes| Submission { attachments: photo.clone(), ..submission_of(votes) };
     world.accept(OFFICER, report_of(HERE, with_photo(202)));
     assert_eq!(state(&world), TallyState::Reported);
     world.accept(OFFICER, correction_of(HERE, 1, with_photo(203)));
@@ -259,14 +259,14 @@ fn attachment_of_another_station_holds_form() {
 
     // Sent again without it, it is counted at the first level, and stays held from the second on.
     let station = "1101012001001";
-    world.accept(OFFICER, correction_of(station, 1, handed_in(204)));
+    world.accept(OFFICER, correction_of(station, 1, submission_of(204)));
     assert_eq!(world.tally(station).state, TallyState::Reported);
     world.accept(OFFICER, correction_of(station, 2, with_photo(204)));
     world.accept(Principal::Operator, Command::RaiseLevel { level: 2 });
-    world.accept(OFFICER, correction_of(station, 3, handed_in(204)));
+    world.accept(OFFICER, correction_of(station, 3, submission_of(204)));
     assert_eq!(world.tally(station).state, TallyState::Held);
     let own = Vec::from([crate::ids::AttachmentId([6; 32])]);
-    world.accept(OFFICER, correction_of(station, 4, Submission { attachments: own, ..handed_in(204) }));
+    world.accept(OFFICER, correction_of(station, 4, Submission { attachments: own, ..submission_of(204) }));
     assert_eq!(world.tally(station).state, TallyState::Reported);
 }
 
