@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_its_share_until_the_window_ends() {
+    fn complaint_limit_blocks_address_until_window_ends() {
         let gate = ComplaintLimiter::new([7; 16], COMPLAINTS_PER_ADDRESS_MAX);
         for _ in 0..COMPLAINTS_PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address("192.0.2.1"), NOW)), None);
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_of_one_network_share_a_cell() {
+    fn addresses_of_one_ipv6_network_share_complaint_limit() {
         let gate = ComplaintLimiter::new([7; 16], COMPLAINTS_PER_ADDRESS_MAX);
         for host in 1..=COMPLAINTS_PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address(&format!("2001:db8::{host}")), NOW)), None);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_shed_further_on_is_nobodys_share() {
+    fn refunded_complaint_does_not_count_against_address() {
         let gate = ComplaintLimiter::new([7; 16], COMPLAINTS_PER_ADDRESS_MAX);
         for _ in 0..=COMPLAINTS_PER_ADDRESS_MAX {
             assert_eq!(code(gate.enter(address("192.0.2.1"), NOW)), None);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_has_its_bound_and_few_places() {
+    fn node_limits_concurrent_and_total_complaints() {
         let gate = ComplaintLimiter::new([7; 16], COMPLAINTS_PER_ADDRESS_MAX);
         let from = |number: u32| IpAddr::V4(std::net::Ipv4Addr::from_bits(number));
         let first = gate.enter(from(1), NOW).unwrap();

@@ -212,12 +212,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kept_bodies_break_nothing() {
+    fn fuzz_corpus_of_bodies_passes() {
         replay("api_bodies", bodies);
     }
 
     #[test]
-    fn kept_texts_break_nothing() {
+    fn fuzz_corpus_of_texts_passes() {
         replay("api_texts", texts);
     }
 }

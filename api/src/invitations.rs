@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn one_node_comes_in_by_an_invitation() {
+    fn invitation_admits_only_one_node() {
         let invitations = Invitations::default();
         let now = LogTime(1_000);
         let secret = Sha256::digest(b"rahasia").into();
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_only_so_many() {
+    fn open_invitations_are_limited() {
         let invitations = Invitations::default();
         let invite = |number: u8, now| invitations.invite([number; 32], LogTime(2_000), LogTime(now));
         let first = invite(0, 0).expect("room");

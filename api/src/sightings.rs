@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_may_have_been_written_is_told_again_under_its_key() {
+    async fn batch_with_unknown_outcome_is_retried_under_same_key() {
         let cluster = Arc::new(Forgetful { lost: 2, sent: Mutex::default() });
         let commands: Arc<dyn Commands> = Arc::<Forgetful>::clone(&cluster);
         let (sightings, nobody) = (Sightings::default(), IpAddr::from([127, 0, 0, 1]));
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_has_an_end_and_the_counts_have_not() {
+    fn full_table_still_counts_every_sighting() {
         let mut table = Table::default();
         for number in 0..1_000_u32 {
             table.count(RejectionKind::SignInFailed, number.to_string(), Address::default());
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_name_is_cut_between_characters() {
+    fn long_username_is_truncated_at_character_boundary() {
         assert_eq!(shortened("petugas"), "petugas");
         assert_eq!(shortened(&"\u{e9}".repeat(40)).len(), 64);
         assert!(shortened(&format!("a{}", "\u{e9}".repeat(40))).len() <= 64);

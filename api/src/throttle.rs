@@ -158,7 +158,7 @@ mod tests {
     const THERE: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 
     #[test]
-    fn five_failures_close_one_account_at_one_address_until_the_window_ends() {
+    fn five_failures_block_account_at_address_until_window_ends() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         for _ in 0..FAILURES_PER_ACCOUNT_MAX {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn the_failures_of_many_lock_out_nobody_else() {
+    fn failures_from_many_addresses_block_no_other_address() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         let address = |number: u32| IpAddr::V4(Ipv4Addr::from_bits(0x0a00_0000 + number));
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_of_one_subscriber_are_one() {
+    fn addresses_of_one_ipv6_network_share_failure_count() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let (now, address) = (LogTime(1_000_000), |text: &str| text.parse::<IpAddr>().unwrap());
         for host in 1..=FAILURES_PER_ACCOUNT_MAX {

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_station_has_a_bound_that_ends_with_its_window() {
+    fn write_limit_blocks_station_account_until_window_ends() {
         let table = WriteRateLimiter::default();
         let officer = account(Scope::Station(StationCode::parse("3175091001087").unwrap()));
         for _ in 0..CORRECTIONS_MAX {

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hash_fits_its_password_only() {
+    fn hash_matches_only_its_password() {
         let hashed = hash("rahasia").expect("a hash");
         assert!(hashed.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hashed}");
         assert!(matches("rahasia", &hashed) && !matches("Rahasia", &hashed));

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_those_of_the_rfc() {
+    fn totp_codes_match_rfc_6238_vectors() {
         // RFC 6238, appendix B, the last six of eight digits.
         let secret = b"12345678901234567890";
         for (second, code) in [
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_written_as_the_rfc_has_it() {
+    fn base32_matches_rfc_4648_vectors() {
         // RFC 4648, 10.
         assert_eq!((base32(b"fooba"), base32(b"foobar")), ("MZXW6YTB".to_owned(), "MZXW6YTBOI".to_owned()));
         let secret = new().expect("a secret");

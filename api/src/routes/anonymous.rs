@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_contest_whose_name_begins_like_an_own_path_is_public() {
+    fn path_that_only_resembles_reserved_prefix_is_public() {
         assert!(
             ["/", "/entri2/0", "/mejaku/0", "/api/v10", "/log/keys", "/lapor/1/ppwp"]
                 .into_iter()

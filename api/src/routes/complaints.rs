@@ -212,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_call_alone_is_open() {
+    fn only_filing_a_complaint_is_anonymous() {
         assert!(is_open("/api/v1/stations/3175091001087/complaints"));
         for other in [
             "/api/v1/stations/3175091001087",
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_have_one_spelling() {
+    fn complaint_number_accepts_only_canonical_digits() {
         assert_eq!((numbered("1"), numbered("100")), (Some(1), Some(100)));
         for wrong in ["", "0", "01", "+1", "-1", "1.0", "4294967296"] {
             assert_eq!(numbered(wrong), None, "{wrong}");

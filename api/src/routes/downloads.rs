@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_long_download_lasts_as_long_as_it_goes_on() {
+    async fn download_is_aborted_only_below_minimum_rate() {
         let once = Duration::from_millis(DOWNLOAD_MS_MAX);
         let (whole, lasted) = taken(3 * PACE_BYTES, 500).await;
         assert!(whole && lasted > 2 * once, "{lasted:?}");
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn something_is_kept_until_the_last_part_is_taken() {
+    async fn body_holds_guard_until_last_chunk() {
         let kept = Arc::new(());
         let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(2 * DOWNLOAD_PART_BYTES + 1).collect();
         let mut body = held(Body::from(bytes.clone()), Arc::clone(&kept));

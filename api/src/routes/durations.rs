@@ -54,7 +54,7 @@ mod tests {
     use api_reads::exposition::Exposition;
 
     #[test]
-    fn a_time_falls_into_the_first_class_that_holds_it() {
+    fn duration_falls_into_first_matching_bucket() {
         let durations = Durations::default();
         for us in [0, 1_000, 1_001, 5_000_000, 5_000_001] {
             durations.note(Duration::from_micros(us));

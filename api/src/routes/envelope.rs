@@ -224,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_told_as_the_state_has_it() {
+    fn logged_idempotency_key_is_lowercase_hex() {
         let told = |key: &'static str| key_of(Some(&HeaderValue::from_static(key)));
         let digits = "0197f0c1d2e37a4b8c5d6e7f80910a1b";
         assert_eq!(told("0197F0C1-d2e3-7a4b-8c5d-6e7f80910a1b").as_deref(), Some(digits));

@@ -321,7 +321,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn chunks_keep_order_and_offsets_and_fit() {
+    fn chunks_fit_limits_and_keep_order() {
         let items: Vec<String> = (0..1_200).map(|number| format!("{number:0100}")).collect();
         let chunks = chunks(items.clone(), String::len);
         assert!(chunks.len() > 2);
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn part_keys_differ_and_repeat() {
+    fn part_keys_are_distinct_and_deterministic() {
         let key = RequestKey([3; 16]);
         assert_eq!(part_key(key, 0), key);
         assert_ne!(part_key(key, 1), part_key(key, 2));

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_of_somebody_elses_is_none_of_this_machine() {
+    fn only_localhost_and_ip_addresses_name_this_machine() {
         for (host, own) in [
             ("127.0.0.1:8083", true),
             ("[::1]:8083", true),

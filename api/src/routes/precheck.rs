@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_plain_quoted_revision_is_one() {
+    fn if_match_accepts_only_one_quoted_revision() {
         assert_eq!(revision("\"1\""), Some(1));
         assert_eq!(revision("\"4294967295\""), Some(u32::MAX));
         for wrong in [
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_may_be_quoted() {
+    fn idempotency_key_may_be_quoted() {
         let read = |value: &str| {
             key(&HeaderMap::from_iter([("idempotency-key".parse().unwrap(), value.parse().unwrap())])).ok()
         };
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fingerprint_covers_method_path_precondition_and_body() {
+    fn fingerprint_covers_method_path_precondition_and_body() {
         let body = serde_json::json!({"a": 1, "b": 2});
         let base = fingerprint("PUT", "/x", Some(Precondition::Absent), &body);
         let reordered = serde_json::json!({"b": 2, "a": 1});

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_is_told_in_a_few_lines_and_counted() {
+    fn slow_request_log_limits_lines_and_counts_suppressed() {
         let (slow, began) = (SlowRequests::default(), Instant::now());
         let logged = (0..1_000).filter(|_| slow.turn(began).is_some()).count();
         assert_eq!(logged, 10);

@@ -14,7 +14,7 @@ fn references<'v>(value: &'v Value, found: &mut Vec<&'v str>) {
 }
 
 #[test]
-fn every_schema_that_is_named_is_there() {
+fn openapi_references_all_resolve() {
     let document = serde_json::to_value(api_contract::openapi::description()).expect("JSON");
     let mut found = Vec::new();
     references(&document, &mut found);
@@ -36,7 +36,7 @@ fn every_schema_that_is_named_is_there() {
 
 /// Regenerating `api/openapi.json` with `cargo run -p api --example openapi` changes the contract.
 #[test]
-fn the_document_is_as_it_was() {
+fn openapi_document_matches_snapshot() {
     let text = serde_json::to_string_pretty(&api_contract::openapi::description()).expect("JSON");
     let kept = include_str!("../../openapi.json");
     for (number, (kept, now)) in kept.lines().zip(text.lines()).enumerate() {

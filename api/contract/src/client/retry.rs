@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_about_to_stop_is_asked_when_no_other_is_free() {
+    fn draining_node_is_tried_only_when_no_other_is_available() {
         let settings = ClientSettings::new(Vec::new());
         let mut nodes = Endpoints::new(&settings, 0, [9, 0, 7].into_iter());
         assert_eq!(nodes.next(5), Some((1, 0)));
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn the_preferred_node_is_first_and_a_failed_one_waits_while_others_are_free() {
+    fn failed_node_backs_off_while_others_are_tried() {
         let mut nodes = endpoints(3);
         assert_eq!(nodes.next(0), Some((1, 0)));
         nodes.failed(1, 0, 3, 7);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn pauses_double_up_to_the_limit() {
+    fn backoff_doubles_up_to_limit() {
         let mut nodes = endpoints(1);
         let mut pauses = Vec::new();
         for _ in 0..8 {
