@@ -22,18 +22,18 @@ pub(crate) struct DiskMonitor<E: Engine> {
     node: Arc<LocalNode<E>>,
     greetings: Arc<Greetings<E>>,
     /// The level, as [`DiskLevel::number`].
-    room: AtomicU8,
+    pressure: AtomicU8,
     free_bytes: AtomicU64,
 }
 
 impl<E: Engine> DiskMonitor<E> {
     pub(crate) fn new(node: Arc<LocalNode<E>>, greetings: Arc<Greetings<E>>) -> Self {
-        Self { node, greetings, room: AtomicU8::new(0), free_bytes: AtomicU64::new(0) }
+        Self { node, greetings, pressure: AtomicU8::new(0), free_bytes: AtomicU64::new(0) }
     }
 
     /// This node's disk space level.
-    pub(crate) fn room(&self) -> DiskLevel {
-        DiskLevel::of_number(self.room.load(Ordering::Relaxed)).unwrap_or_default()
+    pub(crate) fn pressure(&self) -> DiskLevel {
+        DiskLevel::of_number(self.pressure.load(Ordering::Relaxed)).unwrap_or_default()
     }
 
     /// Free bytes on this node's disk at the last check.
@@ -42,29 +42,29 @@ impl<E: Engine> DiskMonitor<E> {
     }
 
     /// Re-reads free space. Call before refusing a write or reporting to a peer.
-    pub(crate) async fn note_room(&self) -> DiskLevel {
+    pub(crate) async fn measure(&self) -> DiskLevel {
         let machine = self.node.machine().clone();
         match TypeConfig::spawn_blocking(move || machine.space()).await {
             Ok(Ok(space)) => {
-                let before = self.room();
-                let room = DiskLevel::after(before, space);
+                let before = self.pressure();
+                let pressure = DiskLevel::after(before, space);
                 self.free_bytes.store(space.free_bytes, Ordering::Relaxed);
-                self.room.store(room.number(), Ordering::Relaxed);
-                if room != before {
-                    let (before, room) = (before.name(), room.name());
+                self.pressure.store(pressure.number(), Ordering::Relaxed);
+                if pressure != before {
+                    let (before, room) = (before.name(), pressure.name());
                     tracing::warn!(before, room, free_bytes = space.free_bytes, "disk space level changed");
                 }
             }
             Ok(Err(error)) => tracing::warn!(%error, "free disk space could not be read"),
             Err(error) => tracing::warn!(%error, "free disk space could not be read"),
         }
-        self.room()
+        self.pressure()
     }
 
     /// Re-reads free space, and keeps or releases the reserve file accordingly.
     pub(crate) async fn refresh(&self) {
-        let (machine, room) = (self.node.machine().clone(), self.note_room().await);
-        let kept = TypeConfig::spawn_blocking(move || machine.keep_reserve(room <= DiskLevel::NoUploads));
+        let (machine, pressure) = (self.node.machine().clone(), self.measure().await);
+        let kept = TypeConfig::spawn_blocking(move || machine.keep_reserve(pressure <= DiskLevel::NoUploads));
         match kept.await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::warn!(%error, "the disk space reserve could not be updated"),
@@ -73,58 +73,58 @@ impl<E: Engine> DiskMonitor<E> {
     }
 
     /// A member's last reported level, or `Plenty` if it has not reported.
-    pub(crate) fn room_of(&self, id: NodeId) -> DiskLevel {
+    pub(crate) fn pressure_of(&self, id: NodeId) -> DiskLevel {
         if id == self.node.id() {
-            return self.room();
+            return self.pressure();
         }
-        self.greetings.reports().get(&id).map(|report| report.room).unwrap_or_default()
+        self.greetings.reports().get(&id).map(|report| report.pressure).unwrap_or_default()
     }
 
     /// Whether a majority of the voters is at this level or worse.
-    pub(crate) fn majority_is(&self, room: DiskLevel) -> bool {
+    pub(crate) fn majority_is(&self, pressure: DiskLevel) -> bool {
         // Every write asks, and nearly always no disk is short.
-        if self.room() < room && !self.greetings.any_report(|report| report.room >= room) {
+        if self.pressure() < pressure && !self.greetings.any_report(|report| report.pressure >= pressure) {
             return false;
         }
         let metrics = self.node.metrics();
         let voters = voters(metrics.membership_config.membership());
-        let short = voters.iter().filter(|id| self.room_of(NodeId(**id)) >= room).count();
+        let short = voters.iter().filter(|id| self.pressure_of(NodeId(**id)) >= pressure).count();
         short > voters.len().div_euclid(2)
     }
 
     /// Whether disk space allows a write by `principal`. Refreshes all levels before it refuses, because one disk may
     /// have recovered while another filled up.
-    pub(crate) async fn has_room_for(&self, principal: Principal, deadline: Instant) -> bool {
-        if !is_a_client(principal) || !self.majority_is(DiskLevel::Scarce) {
+    pub(crate) async fn allows_write_by(&self, principal: Principal, deadline: Instant) -> bool {
+        if !is_client(principal) || !self.majority_is(DiskLevel::Scarce) {
             return true;
         }
-        if self.greetings.heard_peers_recently() {
+        if self.greetings.polled_recently() {
             return false;
         }
-        let asking = async {
-            self.note_room().await;
+        let refresh = async {
+            self.measure().await;
             if self.majority_is(DiskLevel::Scarce) {
-                self.greetings.hear_peers().await;
+                self.greetings.poll_peers().await;
             }
         };
-        runtime::timeout(runtime::remaining(deadline), asking).await.ok();
+        runtime::timeout(runtime::remaining(deadline), refresh).await.ok();
         !self.majority_is(DiskLevel::Scarce)
     }
 
     /// On a follower: whether to accept these entries. Client entries are refused at the critical level.
-    pub(crate) fn takes(&self, entries: &[RaftEntry]) -> bool {
-        self.room() < DiskLevel::Critical || !entries.iter().any(is_of_a_client)
+    pub(crate) fn accepts(&self, entries: &[RaftEntry]) -> bool {
+        self.pressure() < DiskLevel::Critical || !entries.iter().any(is_client_entry)
     }
 }
 
-fn is_of_a_client(entry: &RaftEntry) -> bool {
+fn is_client_entry(entry: &RaftEntry) -> bool {
     let openraft::EntryPayload::Normal(proposal) = &entry.payload else { return false };
     let decoded = store::codec::decode_proposal(&proposal.0);
-    decoded.is_ok_and(|proposal| is_a_client(proposal.header.principal))
+    decoded.is_ok_and(|proposal| is_client(proposal.header.principal))
 }
 
 /// Whether space limits apply to this principal. System and operator writes are exempt, because they may free space.
-const fn is_a_client(principal: Principal) -> bool {
+const fn is_client(principal: Principal) -> bool {
     match principal {
         Principal::Session { .. } | Principal::Sms { .. } | Principal::Public => true,
         Principal::System | Principal::Operator => false,

@@ -51,13 +51,13 @@ impl Obstacles {
     }
 
     /// Sets or clears an obstacle. Returns whether it changed, and whether no obstacle is left.
-    fn set(&self, obstacle: Obstacle, there: bool) -> (bool, bool) {
-        let before = if there {
+    fn set(&self, obstacle: Obstacle, present: bool) -> (bool, bool) {
+        let before = if present {
             self.0.fetch_or(obstacle.bit(), Ordering::Relaxed)
         } else {
             self.0.fetch_and(!obstacle.bit(), Ordering::Relaxed)
         };
-        let changed = (before & obstacle.bit() != 0) != there;
+        let changed = (before & obstacle.bit() != 0) != present;
         (changed, self.0.load(Ordering::Relaxed) == 0)
     }
 }
@@ -85,8 +85,8 @@ impl<E: Engine> Fitness<E> {
     }
 
     /// Sets or clears an obstacle. Returns whether it changed.
-    pub(crate) fn set(&self, obstacle: Obstacle, there: bool) -> bool {
-        let (changed, fit) = self.obstacles.set(obstacle, there);
+    pub(crate) fn set(&self, obstacle: Obstacle, present: bool) -> bool {
+        let (changed, fit) = self.obstacles.set(obstacle, present);
         if changed {
             self.raft.runtime_config().elect(fit && !self.node.settings().edge);
         }

@@ -16,30 +16,30 @@ use crate::runtime::{self, Instant};
 #[derive(Debug, Default)]
 pub(crate) struct Followers {
     /// Term and send time, by peer.
-    followed: Mutex<BTreeMap<u64, (u64, Instant)>>,
-    news: Notify,
+    acknowledged: Mutex<BTreeMap<u64, (u64, Instant)>>,
+    change: Notify,
 }
 
 impl Followers {
     /// Records that `peer` acknowledged a heartbeat of `term` that was sent at `sent`.
-    pub(crate) fn followed(&self, peer: u64, term: u64, sent: Instant) {
-        let mut followed = self.followed.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = followed.entry(peer).or_insert((term, sent));
+    pub(crate) fn record(&self, peer: u64, term: u64, sent: Instant) {
+        let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = acknowledged.entry(peer).or_insert((term, sent));
         *known = (*known).max((term, sent));
-        drop(followed);
-        self.news.notify_one();
+        drop(acknowledged);
+        self.change.notify_one();
     }
 
     /// Resolves when an acknowledgement has arrived since the last call.
-    pub(crate) async fn news(&self) {
-        self.news.notified().await;
+    pub(crate) async fn changed(&self) {
+        self.change.notified().await;
     }
 
-    /// The peers that acknowledged a heartbeat of `term` within the last `patience`.
-    pub(crate) fn within(&self, term: u64, patience: Duration) -> BTreeSet<u64> {
-        let followed = self.followed.lock().unwrap_or_else(PoisonError::into_inner);
+    /// The peers that acknowledged a heartbeat of `term` within the last `timeout`.
+    pub(crate) fn within(&self, term: u64, timeout: Duration) -> BTreeSet<u64> {
+        let acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         let recent =
-            followed.iter().filter(|(_, (then, at))| *then == term && runtime::since(*at) <= patience);
+            acknowledged.iter().filter(|(_, (then, at))| *then == term && runtime::since(*at) <= timeout);
         recent.map(|(voter, _)| *voter).collect()
     }
 
@@ -50,8 +50,9 @@ impl Followers {
         term: u64,
         configurations: &[BTreeSet<u64>],
     ) -> Option<Instant> {
-        let (followed, now) = (self.followed.lock().unwrap_or_else(PoisonError::into_inner), runtime::now());
-        let at = |voter: &u64| match followed.get(voter) {
+        let (acknowledged, now) =
+            (self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner), runtime::now());
+        let at = |voter: &u64| match acknowledged.get(voter) {
             _ if *voter == myself => Some(now),
             Some((then, at)) if *then == term => Some(*at),
             Some(_) | None => None,
@@ -77,14 +78,14 @@ mod tests {
         let joint = [BTreeSet::from([1, 2, 3]), BTreeSet::from([3, 4, 5])];
         runtime::sleep(Duration::from_millis(100)).await;
         assert_eq!(followers.majority_at(1, 5, &three), None);
-        followers.followed(2, 5, at(10));
+        followers.record(2, 5, at(10));
         assert_eq!(followers.majority_at(1, 5, &three), Some(at(10)));
         assert_eq!(followers.majority_at(1, 6, &three), None, "that was another term");
-        followers.followed(3, 5, at(30));
-        followers.followed(2, 5, at(5));
+        followers.record(3, 5, at(30));
+        followers.record(2, 5, at(5));
         assert_eq!(followers.majority_at(1, 5, &three), Some(at(30)), "an older answer takes nothing back");
         assert_eq!(followers.majority_at(1, 5, &joint), None);
-        followers.followed(4, 5, at(20));
+        followers.record(4, 5, at(20));
         assert_eq!(followers.majority_at(1, 5, &joint), Some(at(20)));
         assert_eq!(
             followers.majority_at(1, 5, &[BTreeSet::from([1])]),
@@ -97,9 +98,9 @@ mod tests {
     async fn recent_followers_exclude_old_acknowledgements() {
         let (followers, began) = (Followers::default(), runtime::now());
         let millis = Duration::from_millis;
-        followers.followed(2, 5, began);
-        followers.followed(3, 5, runtime::after(began, millis(60)));
-        followers.followed(4, 4, runtime::after(began, millis(90)));
+        followers.record(2, 5, began);
+        followers.record(3, 5, runtime::after(began, millis(60)));
+        followers.record(4, 4, runtime::after(began, millis(90)));
         runtime::sleep(millis(100)).await;
         assert_eq!(followers.within(5, millis(100)), BTreeSet::from([2, 3]));
         assert_eq!(followers.within(5, millis(50)), BTreeSet::from([3]));

@@ -23,7 +23,7 @@ const STAMP_BITS: u32 = 40;
 pub(crate) struct Freshness {
     started: Instant,
     /// The high bits of this run's stamps.
-    life: u64,
+    run_bits: u64,
     applied: watch::Receiver<u64>,
     /// A confirmation that takes effect once an index is applied: that index, and the new `confirmed_us`.
     pending: Mutex<Option<(u64, u64)>>,
@@ -57,22 +57,22 @@ pub(crate) struct Echo(Mutex<Option<(u64, Instant)>>);
 
 impl Echo {
     /// Records the stamp of a response.
-    pub(crate) fn heard(&self, stamp: u64) {
-        let mut heard = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn record(&self, stamp: u64) {
+        let mut newest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let older = |(known, _): &(u64, Instant)| {
             (stamp & !stamp_mask()) == (known & !stamp_mask()) && stamp < *known
         };
-        if !heard.as_ref().is_some_and(older) {
-            *heard = Some((stamp, runtime::now()));
+        if !newest.as_ref().is_some_and(older) {
+            *newest = Some((stamp, runtime::now()));
         }
     }
 
     /// Builds the pulse for the next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
-        let heard = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Read this before the age: a pause between the two then overestimates the peer's age, which is safe.
         let (stamp, held_ms) =
-            heard.map_or((0, 0), |(stamp, at)| (stamp, units::micros(runtime::since(at)).div_euclid(1_000)));
+            newest.map_or((0, 0), |(stamp, at)| (stamp, units::micros(runtime::since(at)).div_euclid(1_000)));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
         // After the age, for the same reason.
@@ -83,11 +83,11 @@ impl Echo {
 impl Freshness {
     /// `applied` is this node's applied index.
     pub(crate) fn new(applied: watch::Receiver<u64>) -> Self {
-        let chance = [runtime::random_byte(), runtime::random_byte(), runtime::random_byte()];
-        let life = chance.into_iter().fold(0_u64, |life, byte| (life << 8) | u64::from(byte));
+        let random = [runtime::random_byte(), runtime::random_byte(), runtime::random_byte()];
+        let run_bits = random.into_iter().fold(0_u64, |run_bits, byte| (run_bits << 8) | u64::from(byte));
         Self {
             started: runtime::now(),
-            life: life.max(1) << STAMP_BITS,
+            run_bits: run_bits.max(1) << STAMP_BITS,
             applied,
             pending: Mutex::new(None),
             confirmed_us: AtomicU64::new(0),
@@ -100,12 +100,12 @@ impl Freshness {
 
     /// This node's monotonic time, sent with responses. Only this run of this node can interpret it. Never 0.
     pub(crate) fn stamp(&self) -> u64 {
-        self.life | (self.elapsed_us().div_euclid(1_000) & stamp_mask())
+        self.run_bits | (self.elapsed_us().div_euclid(1_000) & stamp_mask())
     }
 
     /// Accounts for the pulse of an accepted leader.
     pub(crate) fn count(&self, pulse: Pulse) {
-        if pulse.age_ms == u32::MAX || pulse.stamp & !stamp_mask() != self.life {
+        if pulse.age_ms == u32::MAX || pulse.stamp & !stamp_mask() != self.run_bits {
             return;
         }
         let held_ms = u64::from(pulse.held_ms);
@@ -189,7 +189,7 @@ mod tests {
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
         // A pulse counts only once the leader has a response to echo and a majority.
         follower.count(echo.pulse(&leader));
-        echo.heard(follower.stamp());
+        echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
         assert_eq!(follower.age_ms(), -1);
         leader.acknowledged(runtime::now());
@@ -201,7 +201,7 @@ mod tests {
         assert_eq!(follower.age_ms(), 232);
         leader.acknowledged(runtime::now());
         assert_eq!(leader.age_ms(), 0);
-        echo.heard(follower.stamp());
+        echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
         assert_eq!(follower.age_ms(), 1);
     }
@@ -213,7 +213,7 @@ mod tests {
         leader.acknowledged(runtime::now());
         let answer = follower.stamp();
         pass(40).await;
-        echo.heard(answer);
+        echo.record(answer);
         let pulse = echo.pulse(&leader);
         pass(2_000).await;
         follower.count(pulse);
@@ -226,7 +226,7 @@ mod tests {
         let ((writer, leader), (learner, follower), echo) = (node(), node(), Echo::default());
         let beat = || {
             leader.acknowledged(runtime::now());
-            echo.heard(follower.stamp());
+            echo.record(follower.stamp());
             follower.count(echo.pulse(&leader));
         };
         pass(500).await;
@@ -254,7 +254,7 @@ mod tests {
         pass(1_500).await;
         let (_other, follower) = node();
         pass(30).await;
-        echo.heard(follower.stamp());
+        echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
         assert_eq!(follower.age_ms(), -1);
         leader.acknowledged(runtime::now());
@@ -267,10 +267,10 @@ mod tests {
         let ((_one, leader), echo) = (node(), Echo::default());
         leader.acknowledged(runtime::now());
         let (_other, earlier) = node();
-        echo.heard(earlier.stamp());
+        echo.record(earlier.stamp());
         let (_again, again) = loop {
             let again = node();
-            if again.1.life != earlier.life {
+            if again.1.run_bits != earlier.run_bits {
                 break again;
             }
         };

@@ -14,22 +14,22 @@ use crate::rpc::wire::{
 };
 
 /// Decodes and re-encodes a frame. Returns `None` if decoding fails.
-type Reading = fn(Bytes) -> Option<Bytes>;
+type RoundTrip = fn(Bytes) -> Option<Bytes>;
 
 /// Coerces a closure to a function pointer.
-const fn reading(kind: Kind, reading: Reading) -> (Kind, Reading) {
-    (kind, reading)
+const fn round_trip(kind: Kind, round_trip: RoundTrip) -> (Kind, RoundTrip) {
+    (kind, round_trip)
 }
 
 /// Composes each decoder and its encoder into one function.
-macro_rules! readings {
+macro_rules! round_trips {
     ($($kind:ident: $decode:expr => $encode:expr;)*) => {
-        &[$(reading(Kind::$kind, |frame| Some($encode($decode(frame).ok()?)))),*]
+        &[$(round_trip(Kind::$kind, |frame| Some($encode($decode(frame).ok()?)))),*]
     };
 }
 
 /// Every kind of frame.
-const READINGS: &[(Kind, Reading)] = readings! {
+const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
     VoteRequest: vote::decode_request => |value| vote::encode_request(&value);
     VoteResponse: vote::decode_response => |value| vote::encode_response(&value);
     TransferRequest: vote::decode_transfer => |value| vote::encode_transfer(&value);
@@ -79,15 +79,15 @@ fn forwarded((principal, items): (tally::command::Principal, Vec<tally::command:
 pub fn frames(data: &[u8]) {
     let Some((number, body)) = data.split_first() else { return };
     let whole = Bytes::copy_from_slice(data);
-    for (kind, reading) in READINGS {
+    for (kind, round_trip) in ROUND_TRIPS {
         // Also try the raw input, with its own header.
-        drop(reading(whole.clone()));
+        drop(round_trip(whole.clone()));
         if kind.number() != *number {
             continue;
         }
         let frame = wire::encode(*kind, body.len(), |writer| writer.fixed(body));
-        let Some(written) = reading(frame) else { return };
-        let again = reading(written.clone());
+        let Some(written) = round_trip(frame) else { return };
+        let again = round_trip(written.clone());
         assert_eq!(again.as_ref(), Some(&written), "{kind:?}: written in one way");
     }
     members(body);
@@ -109,12 +109,12 @@ fn members(body: &[u8]) {
 /// Fuzzes a fragmented stream of frames. The first byte sets the fragment length.
 pub fn streams(data: &[u8]) {
     let Some((length, stream)) = data.split_first() else { return };
-    let whole = cut(stream, stream.len().max(1));
-    assert_eq!(cut(stream, usize::from(*length).max(1)), whole, "pieces do not matter");
+    let whole = split_frames(stream, stream.len().max(1));
+    assert_eq!(split_frames(stream, usize::from(*length).max(1)), whole, "pieces do not matter");
 }
 
 /// Splits a fragmented stream into frames, and returns the error that ended it, if any.
-fn cut(stream: &[u8], piece: usize) -> (Vec<Bytes>, Option<WireError>) {
+fn split_frames(stream: &[u8], piece: usize) -> (Vec<Bytes>, Option<WireError>) {
     let (mut buffer, mut frames) = (BytesMut::new(), Vec::new());
     for piece in stream.chunks(piece) {
         buffer.extend_from_slice(piece);
@@ -141,7 +141,7 @@ pub fn headers(data: &[u8]) {
         assert_eq!(Envelope::from_header(&envelope.to_header()), Ok(envelope));
     }
     let newest = NewestEpoch::default();
-    newest.heard_in(&HeaderMap::from_iter([(http::HeaderName::from_static(EPOCH_HEADER), value)]));
+    newest.record_header(&HeaderMap::from_iter([(http::HeaderName::from_static(EPOCH_HEADER), value)]));
     assert!(newest.after(0).is_none_or(|epoch| epoch > 0));
 }
 
@@ -171,7 +171,7 @@ mod tests {
 
     #[test]
     fn fuzzer_covers_every_frame_kind() {
-        let mut known: Vec<u8> = READINGS.iter().map(|(kind, _)| kind.number()).collect();
+        let mut known: Vec<u8> = ROUND_TRIPS.iter().map(|(kind, _)| kind.number()).collect();
         known.sort_unstable();
         let numbers: Vec<u8> = (1..=25).chain(30..=35).chain([40]).collect();
         assert_eq!(known, numbers);

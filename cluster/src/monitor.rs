@@ -23,7 +23,7 @@ use crate::space::DiskLevel;
 
 /// Interval between checks of the free disk space.
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
-/// A leader gives way after this many checks of the disk with a full write buffer and nothing applied.
+/// A leader transfers leadership after this many checks of the disk with a full write buffer and nothing applied.
 const STALLED_CHECKS_MAX: u32 = 3;
 /// Interval between state comparisons: several per hash point, which comes every ten seconds.
 const STATE_INTERVAL: Duration = Duration::from_secs(2);
@@ -47,7 +47,7 @@ impl<E: Engine> Monitor<E> {
     /// Keeps the freshness sent with heartbeats current, and transfers leadership when the watchdog requests it.
     pub(crate) async fn watch_quorum(self, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
         let interval = Duration::from_millis(self.node.settings().timers.heartbeat_ms);
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             tracker.note_own_quorum();
             drain.end_drain_without_leader();
             let requested = runtime::timeout(interval, self.transfer_requested(&tracker)).await.is_ok();
@@ -75,7 +75,7 @@ impl<E: Engine> Monitor<E> {
     /// Greets all peers periodically, and checks this node's clock against theirs.
     pub(crate) async fn watch_peers(self, greetings: Arc<Greetings<E>>, skew: Arc<ClockSkew<E>>) {
         let mut checked_at = runtime::now();
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             let had_peers = greetings.run_round().await;
             skew.note_reached();
             if runtime::since(checked_at) >= greeting::INTERVAL {
@@ -107,10 +107,10 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Transfers leadership away from a nearly full disk, and from one that does not take the state's flushes.
+    /// Transfers leadership away from a nearly full disk, and from one that stalls the state's flushes.
     pub(crate) async fn watch_disk(self, disk: Arc<DiskMonitor<E>>) {
         let (mut applied, mut stalled_checks) = (0, 0_u32);
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             let before = std::mem::replace(&mut applied, self.node.applied_index());
             let is_stalled =
                 applied == before && self.node.machine().is_buffer_full() && self.node.apply_lag() > 0;
@@ -121,7 +121,7 @@ impl<E: Engine> Monitor<E> {
                 stalled_checks = 0;
             }
             disk.refresh().await;
-            if disk.room() >= DiskLevel::Scarce
+            if disk.pressure() >= DiskLevel::Scarce
                 && self.node.is_leader()
                 && !disk.majority_is(DiskLevel::Scarce)
             {

@@ -4,17 +4,17 @@
 
 use std::collections::BTreeSet;
 
-/// Whether `these` are a majority of every configuration. False if there is no configuration.
-pub(crate) fn is_majority(configurations: &[BTreeSet<u64>], these: &BTreeSet<u64>) -> bool {
-    let enough = |voters: &BTreeSet<u64>| voters.intersection(these).count() > voters.len().div_euclid(2);
+/// Whether `nodes` are a majority of every configuration. False if there is no configuration.
+pub(crate) fn is_majority(configurations: &[BTreeSet<u64>], nodes: &BTreeSet<u64>) -> bool {
+    let enough = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() > voters.len().div_euclid(2);
     !configurations.is_empty() && configurations.iter().all(enough)
 }
 
 /// How many more voters must be alive for a majority. `None` if enough are.
 pub(crate) fn missing_for_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Option<usize> {
     let quorum = voters.len().div_euclid(2).saturating_add(1);
-    let living = voters.intersection(alive).count();
-    quorum.checked_sub(living).filter(|missing| *missing > 0)
+    let live = voters.intersection(alive).count();
+    quorum.checked_sub(live).filter(|missing| *missing > 0)
 }
 
 /// The best next leader: the live voter, other than this node, with the longest log. The lowest id breaks ties.

@@ -91,8 +91,8 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     let usable = survivors.iter().enumerate().filter(|(_, one)| one.faults.is_empty() || one.state_only);
     // Ties go to the first survivor: the operator lists the preferred one first.
-    let best = usable.rev().max_by_key(|(_, survivor)| survivor.last).map(|(place, _)| place);
-    let kept = best.and_then(|place| survivors.get(place));
+    let best = usable.rev().max_by_key(|(_, survivor)| survivor.last).map(|(position, _)| position);
+    let kept = best.and_then(|position| survivors.get(position));
     let known =
         kept.map(|survivor| KnownMembers::read(&survivor.membership)).transpose()?.unwrap_or_default();
     let alive: BTreeSet<u64> = survivors

@@ -34,7 +34,7 @@ enum ReleaseRecord {
 /// Starts the task that waits until this node has caught up, and then records its release.
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {
     runtime::spawn(async move {
-        while !node.is_over() {
+        while !node.should_stop() {
             if node.wait_recovered(RECOVERY_ROUND).await {
                 record(&node, &proposals).await;
                 return;
@@ -53,7 +53,7 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
         tracing::warn!(release, "the release name is too long to be recorded");
         return;
     }
-    while !node.is_over() {
+    while !node.should_stop() {
         match recorded(node) {
             Ok(ReleaseRecord::Unsupported) => {}
             Ok(ReleaseRecord::Current) => return,

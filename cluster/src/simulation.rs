@@ -24,7 +24,7 @@ pub struct Process(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
-    chance: AtomicU64,
+    random: AtomicU64,
     state: AtomicU8,
     parked: Mutex<Vec<Waker>>,
     /// An injected fault: a restarted leader resumes without an election.
@@ -46,7 +46,7 @@ impl Process {
     fn with(seed: u64, leader_restore: bool) -> Self {
         let state = AtomicU8::new(RUNNING);
         Self(Arc::new(Inner {
-            chance: AtomicU64::new(seed),
+            random: AtomicU64::new(seed),
             state,
             parked: Mutex::default(),
             leader_restore,
@@ -106,7 +106,7 @@ impl Process {
 
     /// The next random number.
     pub(crate) fn draw(&self) -> u64 {
-        let before = self.0.chance.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
+        let before = self.0.random.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
         mix(before)
     }
 }

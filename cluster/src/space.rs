@@ -32,22 +32,22 @@ impl DiskLevel {
         }
     }
 
-    /// The threshold in free bytes, raised by `more` percent for hysteresis.
-    fn bytes(self, total_bytes: u64, more: u64) -> u64 {
+    /// The threshold in free bytes, raised by `extra_percent` percent for hysteresis.
+    fn bytes(self, total_bytes: u64, extra_percent: u64) -> u64 {
         let (percent, bytes) = self.limit();
-        let wanted = percent.saturating_add(more);
-        let part = total_bytes.div_euclid(100).saturating_mul(wanted);
-        part.min(bytes.div_euclid(percent.max(1)).saturating_mul(wanted))
+        let raised_percent = percent.saturating_add(extra_percent);
+        let part = total_bytes.div_euclid(100).saturating_mul(raised_percent);
+        part.min(bytes.div_euclid(percent.max(1)).saturating_mul(raised_percent))
     }
 
     /// The level that follows `before`, given the current free space.
     pub(crate) fn after(before: Self, space: Space) -> Self {
-        let holds = |room: &Self| {
-            let more = if *room <= before { HYSTERESIS_PERCENT } else { 0 };
-            space.free_bytes < room.bytes(space.total_bytes, more)
+        let is_below = |level: &Self| {
+            let extra_percent = if *level <= before { HYSTERESIS_PERCENT } else { 0 };
+            space.free_bytes < level.bytes(space.total_bytes, extra_percent)
         };
         let [_, limits @ ..] = Self::ALL;
-        limits.into_iter().rev().find(holds).unwrap_or_default()
+        limits.into_iter().rev().find(is_below).unwrap_or_default()
     }
 
     /// The level as a number, from 0 for plenty to 3 for critical.
@@ -61,7 +61,7 @@ impl DiskLevel {
     }
 
     pub(crate) fn of_number(number: u8) -> Option<Self> {
-        Self::ALL.into_iter().find(|room| room.number() == number)
+        Self::ALL.into_iter().find(|level| level.number() == number)
     }
 
     /// The name used in API responses and metrics.
@@ -102,8 +102,8 @@ mod tests {
         for (before, space, expected) in cases {
             assert_eq!(DiskLevel::after(before, space), expected, "{before:?} {space:?}");
         }
-        for room in DiskLevel::ALL {
-            assert_eq!(DiskLevel::of_number(room.number()), Some(room));
+        for level in DiskLevel::ALL {
+            assert_eq!(DiskLevel::of_number(level.number()), Some(level));
         }
     }
 }

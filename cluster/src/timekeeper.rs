@@ -45,7 +45,7 @@ impl<E: Engine> Timekeeper<E> {
 
     pub(crate) async fn run(self) {
         let mut marked_at = runtime::now();
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             self.wait_for_entries().await;
             if self.node.is_leader() {
                 self.mark_time().await;
@@ -58,7 +58,7 @@ impl<E: Engine> Timekeeper<E> {
         for _ in 0..MARKS_MAX {
             let Some(lag_ms) = self.log_time_lag_ms().filter(|lag_ms| *lag_ms > LAG_MS_MAX) else { return };
             if let Err(error) = self.proposals.system(Command::Mark).await {
-                tracing::debug!(%error, "time was not marked");
+                tracing::debug!(%error, "a time mark could not be written");
                 return;
             }
             if lag_ms <= LOG_TIME_STEP_MS_MAX {
@@ -90,7 +90,7 @@ impl<E: Engine> Timekeeper<E> {
         }
         *marked_at = runtime::now();
         if let Err(error) = self.proposals.system(Command::Mark).await {
-            tracing::debug!(%error, "a hash point was not marked");
+            tracing::debug!(%error, "a hash point could not be written");
         }
     }
 

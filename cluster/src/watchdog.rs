@@ -19,7 +19,7 @@ const ROUND: Duration = Duration::from_millis(50);
 /// The round while no write waits. The first step comes after twice the election timeout, 300 ms at the earliest.
 const IDLE_ROUND: Duration = Duration::from_millis(200);
 /// A round that is this late means that the process was paused. Load alone does not explain it.
-const OVERSLEPT: Duration = Duration::from_millis(500);
+const PAUSE_MIN: Duration = Duration::from_millis(500);
 /// A write stalled for this long ends the process. Only that guarantees that another node takes over.
 const EXIT_MS: u64 = 10_000;
 
@@ -97,12 +97,12 @@ impl<E: Engine> Watchdog<E> {
             return step;
         }
         match step {
-            Step::Fine => tracing::info!("the disk keeps up again"),
+            Step::Fine => tracing::info!("log writes are fast again; this node accepts writes"),
             Step::CloseAdmission => {
-                tracing::warn!(unsynced_ms, "the disk is slow; this node takes no writes");
+                tracing::warn!(unsynced_ms, "log writes are slow; this node refuses new writes");
             }
             Step::StopHeartbeats => {
-                tracing::warn!(unsynced_ms, "the disk is very slow; this node does not lead");
+                tracing::warn!(unsynced_ms, "log writes are stalled; this node stops sending heartbeats");
             }
             Step::Exit => {
                 tracing::error!(unsynced_ms, "a write waited too long for the disk; this node ends");
@@ -127,7 +127,7 @@ struct PauseTime(u64);
 impl PauseTime {
     /// The age of the oldest unsynced write, minus the pauses since it was issued.
     fn correct(&mut self, unsynced_ms: u64, late: Duration) -> u64 {
-        if late >= OVERSLEPT {
+        if late >= PAUSE_MIN {
             self.0 = self.0.saturating_add(units::millis(late));
         }
         if unsynced_ms == 0 {

@@ -32,7 +32,7 @@ impl<E: Engine> LogStore<E> {
 }
 
 /// Returns a flush callback for the store and a future that resolves with its result.
-fn awaited() -> (FlushCallback, impl Future<Output = io::Result<()>>) {
+fn flush_waiter() -> (FlushCallback, impl Future<Output = io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
     let flushed: FlushCallback = Box::new(move |result| {
         // The waiter is gone only when the node is being stopped.
@@ -85,7 +85,7 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
     }
 
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
-        let (flushed, wait) = awaited();
+        let (flushed, wait) = flush_waiter();
         self.0.save_vote(store_vote(vote), flushed).map_err(io_error)?;
         wait.await
     }
@@ -108,7 +108,7 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> io::Result<()> {
-        let (flushed, wait) = awaited();
+        let (flushed, wait) = flush_waiter();
         self.0.truncate_after(last_log_id.map(store_log_id), flushed).map_err(io_error)?;
         wait.await
     }

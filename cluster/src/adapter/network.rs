@@ -178,10 +178,10 @@ async fn heartbeat(
     let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
     let decoded = wire::append::decode_response(answer);
     let (answer, stamp) = decoded.map_err(|error| PeerError::Broken(error.to_string()))?;
-    session.echo.heard(stamp);
-    session.judge(sent, &answer)?;
+    session.echo.record(stamp);
+    session.check_response(sent, &answer)?;
     if !matches!(answer, Err(AppendError::HigherVote(_))) {
-        followers.followed(session.link.peer().id.0, sent.term(), sent_at);
+        followers.record(session.link.peer().id.0, sent.term(), sent_at);
     }
     Ok(answer)
 }
@@ -298,8 +298,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
 /// Exponential backoff from 20 to 200 ms, with up to 50 % jitter so that peers do not retry in lockstep.
 fn backoff_series() -> impl Iterator<Item = Duration> + Send + 'static {
     std::iter::successors(Some(20_u64), |wait| Some(wait.saturating_mul(2).min(200))).map(|wait| {
-        let chance = u64::from(runtime::random_byte());
-        let extra = wait.saturating_mul(chance).div_euclid(512);
+        let random = u64::from(runtime::random_byte());
+        let extra = wait.saturating_mul(random).div_euclid(512);
         Duration::from_millis(wait.saturating_add(extra))
     })
 }

@@ -1,6 +1,6 @@
 //! Admission control: limits the items and bytes in flight.
 //!
-//! Invariant: items and bytes in flight stay within their limits. Dropping a [`Share`] releases its capacity, however
+//! Invariant: items and bytes in flight stay within their limits. Dropping a [`Reservation`] releases its capacity, however
 //! the request ends.
 
 pub(crate) mod queue;
@@ -24,7 +24,7 @@ pub(crate) struct Admission {
 }
 
 /// Capacity reserved for one request.
-pub(crate) struct Share {
+pub(crate) struct Reservation {
     admission: Arc<Admission>,
     items: usize,
     bytes: usize,
@@ -32,23 +32,23 @@ pub(crate) struct Share {
 
 impl Admission {
     /// Reserves capacity. Returns `None` if a limit is reached or admission is closed.
-    pub(crate) fn enter(self: &Arc<Self>, items: usize, bytes: usize) -> Option<Share> {
+    pub(crate) fn enter(self: &Arc<Self>, items: usize, bytes: usize) -> Option<Reservation> {
         if self.closed.load(Ordering::Relaxed) {
             return None;
         }
-        take(&self.items, items, ITEMS_IN_FLIGHT_MAX)?;
-        if take(&self.bytes, bytes, BYTES_IN_FLIGHT_MAX).is_none() {
-            give(&self.items, items);
+        reserve(&self.items, items, ITEMS_IN_FLIGHT_MAX)?;
+        if reserve(&self.bytes, bytes, BYTES_IN_FLIGHT_MAX).is_none() {
+            release(&self.items, items);
             return None;
         }
-        Some(Share { admission: Arc::clone(self), items, bytes })
+        Some(Reservation { admission: Arc::clone(self), items, bytes })
     }
 
     /// Reserves capacity for a low-priority request. Returns `None` unless the node is almost idle.
-    pub(crate) fn enter_idle(self: &Arc<Self>, items: usize, bytes: usize) -> Option<Share> {
-        let (under_way, _) = self.in_flight();
+    pub(crate) fn enter_idle(self: &Arc<Self>, items: usize, bytes: usize) -> Option<Reservation> {
+        let (in_flight, _) = self.in_flight();
         // Two concurrent callers may both pass this check. The small excess is harmless.
-        if self.is_held() || under_way.saturating_add(items) > IDLE_ITEMS_MAX {
+        if self.is_held() || in_flight.saturating_add(items) > IDLE_ITEMS_MAX {
             return None;
         }
         self.enter(items, bytes)
@@ -77,23 +77,23 @@ impl Admission {
     }
 }
 
-impl Drop for Share {
+impl Drop for Reservation {
     fn drop(&mut self) {
-        give(&self.admission.items, self.items);
-        give(&self.admission.bytes, self.bytes);
+        release(&self.admission.items, self.items);
+        release(&self.admission.bytes, self.bytes);
     }
 }
 
 /// Adds `amount` unless that exceeds `limit`. An oversized amount is accepted when the counter is zero.
-fn take(counter: &AtomicUsize, amount: usize, limit: usize) -> Option<usize> {
-    let room = |taken: usize| {
+fn reserve(counter: &AtomicUsize, amount: usize, limit: usize) -> Option<usize> {
+    let add_if_fits = |taken: usize| {
         let wanted = taken.checked_add(amount)?;
         (wanted <= limit || taken == 0).then_some(wanted)
     };
-    counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, room).ok()
+    counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add_if_fits).ok()
 }
 
-fn give(counter: &AtomicUsize, amount: usize) {
+fn release(counter: &AtomicUsize, amount: usize) {
     counter.fetch_sub(amount, Ordering::Relaxed);
 }
 
@@ -121,10 +121,10 @@ mod tests {
         let idle = admission.enter_idle(1, 10).unwrap();
         let officers = admission.enter(IDLE_ITEMS_MAX, 10).unwrap();
         assert!(admission.enter_idle(1, 10).is_none());
-        assert!(admission.enter(1, 10).is_some(), "officers are let in all the same");
+        assert!(admission.enter(1, 10).is_some(), "officers are still admitted");
         drop(officers);
         admission.set_held(true);
-        assert!(admission.enter_idle(1, 10).is_none(), "nobody waits for a new leader but officers");
+        assert!(admission.enter_idle(1, 10).is_none(), "only officers wait for a new leader");
         admission.set_held(false);
         drop(idle);
         assert!(admission.enter_idle(1, 10).is_some());

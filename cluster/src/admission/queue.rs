@@ -1,6 +1,6 @@
 //! The queue in front of Raft, with load shedding.
 //!
-//! Invariant: at most [`PLACES`] proposals are inside Raft at once, and the others wait in FIFO order. A standing queue
+//! Invariant: at most [`SLOTS`] proposals are inside Raft at once, and the others wait in FIFO order. A standing queue
 //! would make every request late. So after a whole interval without a short wait, proposals that waited too long are
 //! refused before anything is written. This is CoDel (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012)
 //! as adapted for servers (Maurer, "Fail at Scale", ACM Queue 2015).
@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use crate::runtime::{self, Instant};
 
 /// Most proposals inside Raft at once: enough for several flushes, so that the disk never idles.
-const PLACES: usize = 256;
+const SLOTS: usize = 256;
 /// A wait up to this length counts as short.
 const TARGET: Duration = Duration::from_millis(50);
 /// Shedding starts when all waits exceed the target for this long. Longer than the backlog of an election lasts.
@@ -24,14 +24,14 @@ const WAIT_MAX: Duration = Duration::from_millis(100);
 
 /// A FIFO semaphore that sheds load when its queue stands.
 pub(crate) struct Queue {
-    places: Semaphore,
+    slots: Semaphore,
     delay: Mutex<Delay>,
     refused: AtomicU64,
 }
 
 impl Default for Queue {
     fn default() -> Self {
-        Self { places: Semaphore::new(PLACES), delay: Mutex::default(), refused: AtomicU64::new(0) }
+        Self { slots: Semaphore::new(SLOTS), delay: Mutex::default(), refused: AtomicU64::new(0) }
     }
 }
 
@@ -41,7 +41,7 @@ struct Delay {
     /// End of the current interval.
     ends: Option<Instant>,
     shortest: Duration,
-    stands: bool,
+    is_standing: bool,
 }
 
 /// The proposal was shed, or its deadline passed in the queue.
@@ -52,20 +52,20 @@ impl Queue {
     /// Waits for a slot until the deadline.
     pub(crate) async fn enter(&self, deadline: Instant) -> Result<SemaphorePermit<'_>, QueueOverload> {
         let began = runtime::now();
-        let place = match self.places.try_acquire() {
-            Ok(place) => Ok(place),
-            Err(_) => match runtime::timeout(runtime::remaining(deadline), self.places.acquire()).await {
-                Ok(Ok(place)) => Ok(place),
+        let slot = match self.slots.try_acquire() {
+            Ok(slot) => Ok(slot),
+            Err(_) => match runtime::timeout(runtime::remaining(deadline), self.slots.acquire()).await {
+                Ok(Ok(slot)) => Ok(slot),
                 Ok(Err(_)) | Err(_) => Err(QueueOverload),
             },
         };
         let (now, waited) = (runtime::now(), runtime::since(began));
         let overlong = self.delay.lock().unwrap_or_else(PoisonError::into_inner).note(now, waited);
-        if overlong || place.is_err() {
+        if overlong || slot.is_err() {
             self.refused.fetch_add(1, Ordering::Relaxed);
             return Err(QueueOverload);
         }
-        place
+        slot
     }
 
     /// Proposals refused so far.
@@ -80,13 +80,13 @@ impl Delay {
         if self.ends.is_none_or(|ends| now >= ends) {
             // An interval that ended long ago says nothing about the current queue.
             let just_ended = self.ends.is_some_and(|ends| now < runtime::after(ends, INTERVAL));
-            self.stands = just_ended && self.shortest > TARGET;
+            self.is_standing = just_ended && self.shortest > TARGET;
             self.ends = Some(runtime::after(now, INTERVAL));
             self.shortest = waited;
         } else {
             self.shortest = self.shortest.min(waited);
         }
-        self.stands && waited > WAIT_MAX
+        self.is_standing && waited > WAIT_MAX
     }
 }
 
@@ -122,10 +122,10 @@ mod tests {
         let queue = Queue::default();
         let deadline = later(runtime::now(), 1_000);
         let mut taken = Vec::new();
-        for _ in 0..PLACES {
+        for _ in 0..SLOTS {
             taken.push(queue.enter(deadline).await.unwrap());
         }
-        assert_eq!(queue.places.available_permits(), 0);
+        assert_eq!(queue.slots.available_permits(), 0);
         assert_eq!(queue.enter(later(runtime::now(), 20)).await.err(), Some(QueueOverload));
         assert_eq!(queue.refused(), 1);
         let (first, ()) = tokio::join!(queue.enter(deadline), async { drop(taken.pop()) });

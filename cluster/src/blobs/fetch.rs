@@ -1,6 +1,6 @@
 //! Fetches attachments from peers.
 //!
-//! Invariant: concurrent callers share one fetch (a "flight") per attachment. Received bytes are stored only if their
+//! Invariant: concurrent callers share one fetch per attachment. Received bytes are stored only if their
 //! SHA-256 matches the id.
 
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tally::ids::{AttachmentId, NodeId, hex};
 use tally::units;
 use tokio::sync::watch;
 
-use super::{Attachments, BlobError, add, pace};
+use super::{Attachments, BlobError, increment, transfer_time};
 use crate::dial::Purpose;
 use crate::member::{Member, MemberRole};
 use crate::rpc::route::Route;
@@ -27,16 +27,16 @@ use crate::types::{TypeConfig, members};
 /// Timeout for reading one part from a peer.
 const PART_DEADLINE: Duration = Duration::from_secs(5);
 /// Timeout for a whole fetch, including queueing and all peers.
-const FLIGHT_DEADLINE: Duration = Duration::from_mins(2);
+const FETCH_DEADLINE: Duration = Duration::from_mins(2);
 
 /// Most running and queued fetches. Covers the concurrent requests of a few peers.
-const FLIGHTS_MAX: usize = 8_192;
+const PENDING_FETCHES_MAX: usize = 8_192;
 
 /// The priority of a fetch.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Urgency {
+pub(super) enum Priority {
     /// A caller waits for it.
-    Awaited,
+    Foreground,
     /// No caller waits for it. It is rate limited.
     Background,
 }
@@ -49,82 +49,89 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         deadline: Instant,
     ) -> Result<(), BlobError> {
-        self.await_flight(id, first, Urgency::Awaited, deadline).await
+        self.await_fetch(id, first, Priority::Foreground, deadline).await
     }
 
     /// Fetches an attachment at the background rate.
     pub(super) async fn fetch_in_background(self: &Arc<Self>, id: AttachmentId) -> Result<(), BlobError> {
-        let deadline = runtime::after(runtime::now(), FLIGHT_DEADLINE);
-        self.await_flight(id, None, Urgency::Background, deadline).await
+        let deadline = runtime::after(runtime::now(), FETCH_DEADLINE);
+        self.await_fetch(id, None, Priority::Background, deadline).await
     }
 
-    async fn await_flight(
+    async fn await_fetch(
         self: &Arc<Self>,
         id: AttachmentId,
         first: Option<NodeId>,
-        urgency: Urgency,
+        priority: Priority,
         deadline: Instant,
     ) -> Result<(), BlobError> {
-        let mut flight = self.board(id, first, urgency)?;
-        let landed = async { flight.wait_for(Option::is_some).await.map(|landed| landed.clone()).ok() };
-        let landed = match runtime::timeout(runtime::remaining(deadline), landed).await {
-            Ok(landed) => landed.flatten(),
+        let mut pending_fetch = self.join_or_start(id, first, priority)?;
+        let result =
+            async { pending_fetch.wait_for(Option::is_some).await.map(|result| result.clone()).ok() };
+        let result = match runtime::timeout(runtime::remaining(deadline), result).await {
+            Ok(result) => result.flatten(),
             Err(_) => Some(Err(BlobError::Unavailable("the attachment did not arrive in time".into()))),
         };
-        landed.unwrap_or_else(|| Err(BlobError::Unavailable("the fetch ended without a result".into())))
+        result.unwrap_or_else(|| Err(BlobError::Unavailable("the fetch ended without a result".into())))
     }
 
     /// Joins the running fetch of an attachment, or starts one.
-    fn board(
+    fn join_or_start(
         self: &Arc<Self>,
         id: AttachmentId,
         first: Option<NodeId>,
-        urgency: Urgency,
-    ) -> Result<super::Flight, BlobError> {
-        let mut flights = self.flights();
-        if let Some(flight) = flights.get(&id) {
-            return Ok(flight.clone());
+        priority: Priority,
+    ) -> Result<super::PendingFetch, BlobError> {
+        let mut pending = self.pending();
+        if let Some(pending_fetch) = pending.get(&id) {
+            return Ok(pending_fetch.clone());
         }
         // An edge stores attachments only as a cache. A voter stores them for durability, so it may use more of its
         // disk.
-        let room = if self.node.settings().edge { DiskLevel::Plenty } else { DiskLevel::Scarce };
-        if self.disk.room() > room {
+        let limit = if self.node.settings().edge { DiskLevel::Plenty } else { DiskLevel::Scarce };
+        if self.disk.pressure() > limit {
             return Err(BlobError::Unavailable(
                 "this node has too little disk space for the attachment".into(),
             ));
         }
-        if flights.len() >= FLIGHTS_MAX {
+        if pending.len() >= PENDING_FETCHES_MAX {
             return Err(BlobError::Unavailable("too many attachments are being fetched".into()));
         }
-        let (sender, flight) = watch::channel(None);
-        flights.insert(id, flight.clone());
+        let (sender, pending_fetch) = watch::channel(None);
+        pending.insert(id, pending_fetch.clone());
         let attachments = Arc::clone(self);
         runtime::spawn(async move {
-            let fetched = runtime::timeout(FLIGHT_DEADLINE, attachments.fly(id, first, urgency)).await;
+            let fetched =
+                runtime::timeout(FETCH_DEADLINE, attachments.fetch_from_peers(id, first, priority)).await;
             let fetched =
                 fetched.unwrap_or_else(|_| Err(BlobError::Unavailable("no peer sent it in time".into())));
             if fetched.is_ok() {
-                add(&attachments.fetched);
+                increment(&attachments.fetched);
                 attachments.missing().remove(&id);
             }
-            attachments.flights().remove(&id);
+            attachments.pending().remove(&id);
             sender.send_replace(Some(fetched));
         });
-        Ok(flight)
+        Ok(pending_fetch)
     }
 
-    async fn fly(&self, id: AttachmentId, first: Option<NodeId>, urgency: Urgency) -> Result<(), BlobError> {
-        let turns = match urgency {
-            Urgency::Awaited => &self.fetches,
-            Urgency::Background => &self.pulls,
+    async fn fetch_from_peers(
+        &self,
+        id: AttachmentId,
+        first: Option<NodeId>,
+        priority: Priority,
+    ) -> Result<(), BlobError> {
+        let slots = match priority {
+            Priority::Foreground => &self.fetches,
+            Priority::Background => &self.pulls,
         };
-        let _turn = turns.acquire().await.map_err(|error| BlobError::Unavailable(error.to_string()))?;
+        let _slot = slots.acquire().await.map_err(|error| BlobError::Unavailable(error.to_string()))?;
         let mut outcome = BlobError::Unknown;
         for peer in self.sources(first) {
-            if self.node.is_over() {
+            if self.node.should_stop() {
                 return Err(BlobError::Unavailable("this node is stopping".into()));
             }
-            match self.fetch_from(&peer, id, urgency).await {
+            match self.fetch_from(&peer, id, priority).await {
                 Ok(()) => return Ok(()),
                 Err(BlobError::Unknown) => {}
                 Err(BlobError::Storage(text)) => return Err(BlobError::Storage(text)),
@@ -145,15 +152,18 @@ impl<E: Engine> Attachments<E> {
         let metrics = metrics.borrow_watched();
         let known = members(metrics.membership_config.membership());
         let myself = self.node.id().0;
-        let keeps = |(id, member): &(u64, Member)| *id != myself && member.role != MemberRole::Edge;
-        let mut sources: Vec<Member> =
-            known.into_iter().filter(keeps).map(|(id, member)| Member { id: NodeId(id), ..member }).collect();
+        let is_source = |(id, member): &(u64, Member)| *id != myself && member.role != MemberRole::Edge;
+        let mut sources: Vec<Member> = known
+            .into_iter()
+            .filter(is_source)
+            .map(|(id, member)| Member { id: NodeId(id), ..member })
+            .collect();
         // `first` comes first, then connected peers, then the rest.
         sources.sort_by_key(|member| (Some(member.id) != first, !self.node.peers().is_connected(member.id)));
         sources
     }
 
-    async fn fetch_from(&self, peer: &Member, id: AttachmentId, urgency: Urgency) -> Result<(), BlobError> {
+    async fn fetch_from(&self, peer: &Member, id: AttachmentId, priority: Priority) -> Result<(), BlobError> {
         let link = self.node.peers().link(peer, Purpose::Bulk);
         let mut writer = self.on_disk(|blobs| blobs.begin(ATTACHMENT_BYTES_MAX)).await?;
         let broken = |error: &dyn std::fmt::Display| BlobError::Unavailable(error.to_string());
@@ -182,13 +192,14 @@ impl<E: Engine> Attachments<E> {
             let step = step.await.map_err(|error| BlobError::Storage(error.to_string()))??;
             match step {
                 None => return Ok(()),
-                Some(going_on) => writer = going_on,
+                Some(unfinished) => writer = unfinished,
             }
-            if self.node.is_over() {
+            if self.node.should_stop() {
                 return Err(BlobError::Unavailable("this node is stopping".into()));
             }
-            if urgency == Urgency::Background {
-                runtime::sleep(pace(length, self.node.settings().attachment_pace.pull_bytes_per_s)).await;
+            if priority == Priority::Background {
+                runtime::sleep(transfer_time(length, self.node.settings().attachment_pace.pull_bytes_per_s))
+                    .await;
             }
         }
     }

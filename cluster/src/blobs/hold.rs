@@ -22,13 +22,13 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_RENEW_MS};
 pub(super) const HOLD_DEADLINE: Duration = Duration::from_secs(20);
 
 /// Timeout for this node's own fetches. Shorter than [`HOLD_DEADLINE`], so that the response arrives in time.
-const KEEP_DEADLINE: Duration = Duration::from_secs(15);
+const LOCAL_FETCH_DEADLINE: Duration = Duration::from_secs(15);
 
 /// How long to retry voters that were unreachable or could not fetch. Long enough for a restart and reconnect.
-const AGAIN_MAX: Duration = Duration::from_secs(3);
+const RETRY_MAX: Duration = Duration::from_secs(3);
 
 /// Delay between those retries.
-const AGAIN_PAUSE: Duration = Duration::from_millis(100);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The holders of each attachment, from the responses that arrived in time.
 #[derive(Debug, Default)]
@@ -64,15 +64,15 @@ impl<E: Engine> Attachments<E> {
     /// Asks the voters to store `ids` and returns the holders. Returns when a majority holds all of them, when all
     /// voters report that one is missing, or on timeout. Running fetches continue afterwards.
     pub(crate) async fn hold(self: &Arc<Self>, ids: &[AttachmentId], deadline: Instant) -> Holders {
-        let again = runtime::after(runtime::now(), AGAIN_MAX.min(runtime::remaining(deadline)));
+        let retry_until = runtime::after(runtime::now(), RETRY_MAX.min(runtime::remaining(deadline)));
         loop {
             let holding = self.hold_once(ids, deadline).await;
             let enough = |common: BTreeSet<u64>| is_majority(&self.node.configurations(), &common);
             let settled = ids.is_empty() || holding.of_all(ids).is_none_or(enough);
-            if settled || runtime::remaining(again) <= AGAIN_PAUSE {
+            if settled || runtime::remaining(retry_until) <= RETRY_PAUSE {
                 return holding;
             }
-            runtime::sleep(AGAIN_PAUSE).await;
+            runtime::sleep(RETRY_PAUSE).await;
         }
     }
 
@@ -124,7 +124,7 @@ impl<E: Engine> Attachments<E> {
         ids: Vec<AttachmentId>,
     ) -> Option<Vec<bool>> {
         if voter == self.node.id().0 {
-            return Some(self.keep(ids, at, None).await);
+            return Some(self.store_locally(ids, at, None).await);
         }
         let member = self.node.member(NodeId(voter))?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
@@ -142,17 +142,17 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Renews the attachments that are stored locally and fetches the others. Returns which are stored afterwards.
-    pub(super) async fn keep(
+    pub(super) async fn store_locally(
         self: &Arc<Self>,
         ids: Vec<AttachmentId>,
         at: LogTime,
         from: Option<NodeId>,
     ) -> Vec<bool> {
         let at = at.max(self.storing_time());
-        let deadline = runtime::after(runtime::now(), KEEP_DEADLINE);
+        let deadline = runtime::after(runtime::now(), LOCAL_FETCH_DEADLINE);
         let names = ids.clone();
         let here = self.on_disk(move |blobs| {
-            names.into_iter().map(|id| wanted(blobs, id, at)).collect::<Result<Vec<bool>, _>>()
+            names.into_iter().map(|id| renew_if_stored(blobs, id, at)).collect::<Result<Vec<bool>, _>>()
         });
         let here = here.await.unwrap_or_else(|error| {
             tracing::warn!(%error, "stored attachments could not be checked");
@@ -175,12 +175,12 @@ impl<E: Engine> Attachments<E> {
         if ids.len() > ATTACHMENT_NAMES_MAX {
             return Err(BlobError::Refused("too many attachment ids".into()));
         }
-        Ok(self.keep(ids, at, Some(peer)).await)
+        Ok(self.store_locally(ids, at, Some(peer)).await)
     }
 }
 
 /// Whether the attachment is stored. Renews its timestamp if that is old.
-fn wanted<F: store::blobs::BlobFiles>(
+fn renew_if_stored<F: store::blobs::BlobFiles>(
     blobs: &store::Blobs<F>,
     id: AttachmentId,
     at: LogTime,

@@ -42,7 +42,7 @@ pub use rule::{BucketChecks, named_by};
 pub use upload::{BlobUpload, StoredBlob};
 
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
-const NAP: Duration = Duration::from_millis(250);
+const SLEEP_STEP_MAX: Duration = Duration::from_millis(250);
 
 /// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
@@ -96,9 +96,9 @@ pub struct BlobStatus {
     pub fetched_total: u64,
 }
 
-type Flight = watch::Receiver<Option<Result<(), BlobError>>>;
+type PendingFetch = watch::Receiver<Option<Result<(), BlobError>>>;
 
-fn add(counter: &AtomicU64) {
+fn increment(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
 }
 
@@ -112,7 +112,7 @@ pub(crate) struct Attachments<E: Engine> {
     pulls: Semaphore,
     /// Limits concurrent reads for peers.
     answers: Semaphore,
-    flights: Mutex<BTreeMap<AttachmentId, Flight>>,
+    pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
     missing: Mutex<BTreeSet<AttachmentId>>,
     /// Set when `missing` may be incomplete, so that all referenced ids must be scanned.
     sweep: AtomicBool,
@@ -132,7 +132,7 @@ impl<E: Engine> Attachments<E> {
             fetches: Semaphore::new(ATTACHMENT_FETCHES_MAX),
             pulls: Semaphore::new(ATTACHMENT_PULLS_MAX),
             answers: Semaphore::new(ATTACHMENT_ANSWERS_MAX),
-            flights: Mutex::default(),
+            pending: Mutex::default(),
             missing: Mutex::default(),
             sweep: AtomicBool::new(true),
             unavailable: AtomicU64::new(0),
@@ -194,14 +194,14 @@ impl<E: Engine> Attachments<E> {
         if let Some(opened) = opened {
             return Ok(opened);
         }
-        self.set_aside(id).await?;
+        self.quarantine(id).await?;
         Ok(None)
     }
 
     /// Quarantines a damaged attachment and logs it.
-    async fn set_aside(&self, id: AttachmentId) -> Result<(), BlobError> {
+    async fn quarantine(&self, id: AttachmentId) -> Result<(), BlobError> {
         if self.on_disk(move |blobs| blobs.set_aside(id)).await? {
-            add(&self.damaged);
+            increment(&self.damaged);
             if !self.node.settings().edge && !self.node.storage().writes_to_bucket() {
                 self.note_missing(id);
             }
@@ -231,8 +231,8 @@ impl<E: Engine> Attachments<E> {
         ledger.log_time.max(self.node.now())
     }
 
-    fn flights(&self) -> MutexGuard<'_, BTreeMap<AttachmentId, Flight>> {
-        self.flights.lock().unwrap_or_else(PoisonError::into_inner)
+    fn pending(&self) -> MutexGuard<'_, BTreeMap<AttachmentId, PendingFetch>> {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn missing(&self) -> MutexGuard<'_, BTreeSet<AttachmentId>> {
@@ -250,20 +250,20 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Sleeps. Returns `false` if the node stopped meanwhile.
-    async fn nap(&self, duration: Duration) -> bool {
+    async fn sleep(&self, duration: Duration) -> bool {
         let end = runtime::after(runtime::now(), duration);
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             let left = runtime::remaining(end);
             if left.is_zero() {
                 return true;
             }
-            runtime::sleep(left.min(NAP)).await;
+            runtime::sleep(left.min(SLEEP_STEP_MAX)).await;
         }
         false
     }
 }
 
 /// The time that `bytes` take at the given rate.
-fn pace(bytes: u64, bytes_per_s: u64) -> Duration {
+fn transfer_time(bytes: u64, bytes_per_s: u64) -> Duration {
     Duration::from_micros(bytes.saturating_mul(1_000_000).div_euclid(bytes_per_s.max(1)))
 }

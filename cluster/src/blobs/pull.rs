@@ -56,9 +56,9 @@ impl<E: Engine> Attachments<E> {
         let (mut after, mut sweeps) = (None, Sweeps::default());
         let (mut idle, mut wait) = (0_u32, 0_u32);
         let mut storage = self.node.storage();
-        while self.nap(ROUND).await {
+        while self.sleep(ROUND).await {
             if std::mem::replace(&mut storage, self.node.storage()) != storage {
-                // What was missing or lost under the other storage says nothing about this one.
+                // The missing and lost counts apply only to the previous storage.
                 sweeps = Sweeps::default();
                 self.missing().clear();
                 self.unavailable.store(0, Ordering::Relaxed);
@@ -68,7 +68,7 @@ impl<E: Engine> Attachments<E> {
             if storage.writes_to_bucket() {
                 continue;
             }
-            let named = self.note_named().await;
+            let named = self.note_referenced().await;
             if let Err(error) = named.and(self.sweep(&mut sweeps).await) {
                 tracing::warn!(%error, "referenced attachments could not be checked");
                 self.sweep.store(true, Ordering::Relaxed);
@@ -77,14 +77,14 @@ impl<E: Engine> Attachments<E> {
                 wait = wait.saturating_sub(1);
                 continue;
             }
-            let (tried, came) = self.pull_some(&mut after).await;
-            idle = if tried > 0 && came == 0 { idle.saturating_add(1).min(IDLE_ROUNDS_MAX) } else { 0 };
+            let (tried, succeeded) = self.pull_batch(&mut after).await;
+            idle = if tried > 0 && succeeded == 0 { idle.saturating_add(1).min(IDLE_ROUNDS_MAX) } else { 0 };
             wait = idle;
         }
     }
 
     /// Adds newly referenced attachments that are not stored here to the missing set.
-    async fn note_named(&self) -> Result<(), BlobError> {
+    async fn note_referenced(&self) -> Result<(), BlobError> {
         let NewAttachments::These(names) = self.node.machine().take_named() else {
             self.sweep.store(true, Ordering::Relaxed);
             return Ok(());
@@ -122,14 +122,14 @@ impl<E: Engine> Attachments<E> {
             sweep.after = Some(last);
             sweep.unavailable += unavailable;
             sweep.lost += if sweep.silent.is_empty() { unavailable } else { 0 };
-            if !self.nap(SWEEP_PAUSE).await {
+            if !self.sleep(SWEEP_PAUSE).await {
                 break;
             }
         }
         Ok(())
     }
 
-    /// Notes those of `names` that only peers store. Returns how many are on no node that answers.
+    /// Notes the `names` that only peers store. Returns how many are on no node that answers.
     async fn note_absent(
         &self,
         names: Vec<AttachmentId>,
@@ -157,27 +157,27 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Fetches the next missing attachments, round-robin. Returns the numbers of attempts and of successes.
-    async fn pull_some(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, usize) {
-        let some: Vec<AttachmentId> = {
+    async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, usize) {
+        let batch: Vec<AttachmentId> = {
             let missing = self.missing();
             let later = missing.iter().filter(|id| after.is_none_or(|after| **id > after));
             later.take(TRIED_MAX).copied().collect()
         };
-        *after = some.last().copied();
-        let mut came = 0_usize;
-        for few in some.chunks(ATTACHMENT_PULLS_MAX) {
-            let fetched = few.iter().map(|id| self.fetch_in_background(*id));
+        *after = batch.last().copied();
+        let mut succeeded = 0_usize;
+        for group in batch.chunks(ATTACHMENT_PULLS_MAX) {
+            let fetched = group.iter().map(|id| self.fetch_in_background(*id));
             let fetched = futures_util::future::join_all(fetched).await;
-            for (id, fetched) in few.iter().zip(fetched) {
+            for (id, fetched) in group.iter().zip(fetched) {
                 match fetched {
-                    Ok(()) => came += 1,
+                    Ok(()) => succeeded += 1,
                     Err(error) => self.note_failed(*id, &error),
                 }
             }
-            if self.node.is_over() {
+            if self.node.should_stop() {
                 break;
             }
         }
-        (some.len(), came)
+        (batch.len(), succeeded)
     }
 }

@@ -18,7 +18,7 @@ pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.
 pub fn named_by(items: &[Item]) -> BTreeSet<AttachmentId> {
-    items.iter().filter_map(naming).flat_map(|naming| naming.attachments.iter().copied()).collect()
+    items.iter().filter_map(attachment_refs).flat_map(|refs| refs.attachments.iter().copied()).collect()
 }
 
 /// The attachments that an item references, and their claimed holders.
@@ -28,7 +28,7 @@ pub(crate) struct AttachmentRefs<'a> {
 }
 
 /// Returns the item's attachment references, if it has any.
-pub(crate) fn naming(item: &Item) -> Option<AttachmentRefs<'_>> {
+pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
     let Command::OnForm { step, .. } = &item.command else { return None };
     match step {
         FormStep::Report { submission: Submission { attachments, holders, .. } }
@@ -65,8 +65,8 @@ pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
 
 /// Whether an item may be proposed: it references no attachment, its holders are a majority, or the bucket has them.
 pub(crate) fn admits(configurations: &[BTreeSet<u64>], writes_to_bucket: bool, item: &Item) -> bool {
-    naming(item).is_none_or(|naming| {
-        let holders: BTreeSet<u64> = naming.holders.iter().map(|node| node.0).collect();
+    attachment_refs(item).is_none_or(|refs| {
+        let holders: BTreeSet<u64> = refs.holders.iter().map(|node| node.0).collect();
         is_majority(configurations, &holders) || (writes_to_bucket && holders.is_empty())
     })
 }

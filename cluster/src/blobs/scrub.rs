@@ -12,7 +12,7 @@ use store::{Blobs, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime};
 use tally::query::StateQueries as _;
 
-use super::{Attachments, BlobError, add, pace};
+use super::{Attachments, BlobError, increment, transfer_time};
 use crate::settings::ATTACHMENT_UNNAMED_MS;
 
 /// Ids per directory listing.
@@ -28,7 +28,7 @@ const SAVE_PAUSE: Duration = Duration::from_mins(1);
 impl<E: Engine> Attachments<E> {
     pub(super) async fn scrub_attachments(self: &Arc<Self>) {
         let pause = Duration::from_millis(self.node.settings().attachment_pace.scrub_pause_ms);
-        while self.nap(pause).await {
+        while self.sleep(pause).await {
             if let Err(error) = self.scrub_all().await {
                 tracing::warn!(%error, "scrubbing the attachments failed; retrying later");
             }
@@ -46,7 +46,7 @@ impl<E: Engine> Attachments<E> {
             for id in page {
                 let bytes = self.scrub(id).await?;
                 let rate = self.node.settings().attachment_pace.scrub_bytes_per_s;
-                if !self.nap(pace(bytes.saturating_add(CHECK_COST_BYTES), rate)).await {
+                if !self.sleep(transfer_time(bytes.saturating_add(CHECK_COST_BYTES), rate)).await {
                     return Ok(());
                 }
             }
@@ -74,9 +74,9 @@ impl<E: Engine> Attachments<E> {
                 Ok((condition, record.map_or(0, |record| record.size)))
             })
             .await?;
-        add(&self.scrubbed);
+        increment(&self.scrubbed);
         if condition == Condition::Damaged {
-            self.set_aside(id).await?;
+            self.quarantine(id).await?;
             if let Err(error) = self.fetch_in_background(id).await {
                 tracing::warn!(%error, attachment = tally::ids::hex(&id.0), "a damaged attachment could not be fetched from a peer yet");
             }
@@ -96,7 +96,7 @@ impl<E: Engine> Attachments<E> {
                     SAVE_PAUSE
                 }
             };
-            if !self.nap(pause).await {
+            if !self.sleep(pause).await {
                 return;
             }
         }

@@ -14,7 +14,7 @@ use crate::runtime;
 use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PART_BYTES};
 
 /// Longest time a request waits for a read slot.
-const TURN_DEADLINE: Duration = Duration::from_secs(4);
+const SLOT_DEADLINE: Duration = Duration::from_secs(4);
 
 impl<E: Engine> Attachments<E> {
     /// Reads one part for a peer. Returns `None` if the attachment is missing or damaged.
@@ -22,8 +22,8 @@ impl<E: Engine> Attachments<E> {
         &self,
         part: wire::blobs::Part,
     ) -> Result<Option<PartResponse>, BlobError> {
-        let turn = runtime::timeout(TURN_DEADLINE, self.answers.acquire()).await;
-        let _turn = turn
+        let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
+        let _slot = slot
             .map_err(|_| BlobError::Unavailable("too many concurrent attachment requests".into()))?
             .map_err(|error| BlobError::Unavailable(error.to_string()))?;
         // Otherwise a damaged last copy would count as available until the scrubber finds it.

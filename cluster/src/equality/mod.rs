@@ -149,7 +149,7 @@ impl<E: Engine> Equality<E> {
             tables.insert(myself.0, table(&own));
         }
         let comparison = compare(&voters(membership), &tables);
-        self.take_note(&comparison, &tables);
+        self.log_findings(&comparison, &tables);
         if let Some(index) = comparison.differing.get(&myself.0) {
             let reason = self.explain(*index, &tables).await;
             let equality = Arc::clone(self);
@@ -166,16 +166,16 @@ impl<E: Engine> Equality<E> {
     }
 
     /// Logs the findings that are new since the previous comparison.
-    fn take_note(&self, comparison: &Comparison, tables: &BTreeMap<u64, HashHistory>) {
+    fn log_findings(&self, comparison: &Comparison, tables: &BTreeMap<u64, HashHistory>) {
         let before = self.comparison();
         if let Some(index) = comparison.split.filter(|index| before.split != Some(*index)) {
             let hashes: Vec<String> = tables
                 .iter()
-                .filter_map(|(node, table)| Some(format!("{node}: {}", shown(*table.get(&index)?))))
+                .filter_map(|(node, table)| Some(format!("{node}: {}", hash_hex(*table.get(&index)?))))
                 .collect();
             tracing::error!(
                 index,
-                told = hashes.join(", "),
+                "told" = hashes.join(", "),
                 "states differ and none has a majority; no snapshot is installed until one has"
             );
         }
@@ -211,7 +211,7 @@ impl<E: Engine> Equality<E> {
         let parts = parts.unwrap_or_else(|| "an unknown part".to_owned());
         format!(
             "at index {index} the state hash is {} here and another one on nodes {others:?}; it differs in: {parts}",
-            shown(own)
+            hash_hex(own)
         )
     }
 
@@ -234,6 +234,6 @@ fn table(points: &Points) -> HashHistory {
     points.points.iter().map(|point| (point.index, point.hash)).collect()
 }
 
-fn shown(hash: u128) -> String {
+fn hash_hex(hash: u128) -> String {
     hex(&hash.to_be_bytes())
 }

@@ -72,7 +72,7 @@ impl<E: Engine> Equality<E> {
     /// Sleeps, unless the node stops.
     fn rest(&self, time: Duration) -> ControlFlow<()> {
         let end = runtime::after(runtime::now(), time);
-        while !self.node.is_over() {
+        while !self.node.should_stop() {
             if runtime::now() >= end {
                 return ControlFlow::Continue(());
             }

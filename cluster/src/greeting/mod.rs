@@ -37,7 +37,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// A round that ended within this time counts as current.
 const RECENT: Duration = Duration::from_millis(200);
 /// Longest wait for a requested round. One unreachable peer stretches a round to a second.
-const WANTED_MAX: Duration = Duration::from_millis(1_500);
+const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
 /// Quick rounds without peers before the normal interval applies. A starting node learns its members a moment later.
 const EARLY_ROUNDS: u32 = 20;
 /// Clock readings older than this are ignored.
@@ -55,7 +55,7 @@ pub(crate) struct PeerReport {
     /// Whether it runs with an edge certificate.
     pub(crate) edge: bool,
     pub(crate) obstacles: u8,
-    pub(crate) room: DiskLevel,
+    pub(crate) pressure: DiskLevel,
     pub(crate) applied: u64,
     /// Its clock minus this node's, in milliseconds.
     pub(crate) clock_offset_ms: i64,
@@ -78,7 +78,7 @@ impl PeerReport {
             levels: hello.levels,
             edge: hello.edge,
             obstacles: hello.obstacles,
-            room: hello.room,
+            pressure: hello.pressure,
             applied: hello.applied,
             clock_offset_ms: i64::try_from(offset).unwrap_or(if offset < 0 { i64::MIN } else { i64::MAX }),
             clock_error_ms: half,
@@ -118,7 +118,7 @@ pub(crate) struct Greetings<E: Engine> {
     transfers: Arc<Transfers>,
     reports: Mutex<BTreeMap<NodeId, PeerReport>>,
     /// Requests an extra round.
-    wanted: Notify,
+    requested: Notify,
     rounds: watch::Sender<Rounds>,
     /// How many of the [`EARLY_ROUNDS`] are left.
     early_rounds: AtomicU32,
@@ -126,7 +126,7 @@ pub(crate) struct Greetings<E: Engine> {
     /// Whether a peer's refusal of this node was already logged.
     refusal_logged: AtomicBool,
     /// When a leader last refused this node because it is not a member.
-    expelled_at: Mutex<Option<Instant>>,
+    removed_at: Mutex<Option<Instant>>,
 }
 
 impl<E: Engine> Greetings<E> {
@@ -135,12 +135,12 @@ impl<E: Engine> Greetings<E> {
             node,
             transfers,
             reports: Mutex::default(),
-            wanted: Notify::new(),
+            requested: Notify::new(),
             rounds: watch::Sender::default(),
             early_rounds: AtomicU32::new(EARLY_ROUNDS),
             presence: Presence::default(),
             refusal_logged: AtomicBool::new(false),
-            expelled_at: Mutex::default(),
+            removed_at: Mutex::default(),
         }
     }
 
@@ -167,29 +167,29 @@ impl<E: Engine> Greetings<E> {
         {
             return;
         }
-        let wanted = std::pin::pin!(self.wanted.notified());
-        select(wanted, std::pin::pin!(self.node.pause(INTERVAL.saturating_sub(PAUSE)))).await;
+        let requested = std::pin::pin!(self.requested.notified());
+        select(requested, std::pin::pin!(self.node.pause(INTERVAL.saturating_sub(PAUSE)))).await;
     }
 
     /// Whether a round ended so recently that another would add nothing.
-    pub(crate) fn heard_peers_recently(&self) -> bool {
+    pub(crate) fn polled_recently(&self) -> bool {
         let ended_at = self.rounds.borrow().ended_at;
         ended_at.is_some_and(|at| runtime::since(at) < RECENT)
     }
 
-    /// Requests a round that begins after this call and waits for its end, for at most [`WANTED_MAX`].
-    pub(crate) async fn hear_peers(&self) {
+    /// Requests a round that begins after this call and waits for its end, for at most [`POLL_WAIT_MAX`].
+    pub(crate) async fn poll_peers(&self) {
         let mut rounds = self.rounds.subscribe();
         let begun = rounds.borrow_and_update().begun;
-        self.wanted.notify_one();
+        self.requested.notify_one();
         // This cannot fail while `self` holds the sender.
         let round = async { rounds.wait_for(|rounds| rounds.ended > begun).await.is_ok() };
-        runtime::timeout(WANTED_MAX, round).await.ok();
+        runtime::timeout(POLL_WAIT_MAX, round).await.ok();
     }
 
     /// Greets one peer now. Returns `None` if it does not answer.
     pub(crate) async fn greet(&self, member: &Member) -> Option<PeerReport> {
-        self.node.peers().find(member);
+        self.node.peers().update_address(member);
         let (began, began_ms) = (runtime::now(), self.node.now().0);
         let answer = hello::request(&self.node.peers().link(member, Purpose::Control)).await;
         let (presence, name) = (&self.presence, self.node.peers().runs().name(member.id));
@@ -205,7 +205,7 @@ impl<E: Engine> Greetings<E> {
             Err(PeerError::Refused(why)) => {
                 // The protocol has no code for it, and every release begins its reason with these words.
                 if why.starts_with(&format!("node {} is not a member", self.node.id().0)) {
-                    *self.expelled_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(runtime::now());
+                    *self.removed_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(runtime::now());
                 }
                 if !self.refusal_logged.swap(true, Ordering::Relaxed) {
                     tracing::error!(peer = member.id.0, why, "a peer refuses this node");
@@ -222,12 +222,12 @@ impl<E: Engine> Greetings<E> {
     }
 
     /// The time since a leader last refused this node because it is not a member.
-    pub(crate) fn since_expelled(&self) -> Option<Duration> {
+    pub(crate) fn since_removal(&self) -> Option<Duration> {
         // Every public request asks, so the usual case takes no lock.
         if !self.refusal_logged.load(Ordering::Relaxed) {
             return None;
         }
-        self.expelled_at.lock().unwrap_or_else(PoisonError::into_inner).map(runtime::since)
+        self.removed_at.lock().unwrap_or_else(PoisonError::into_inner).map(runtime::since)
     }
 
     fn compare_lag(&self, peer: NodeId) {

@@ -114,13 +114,13 @@ impl<E: Engine> Cluster<E> {
             }
             if machine.bytes_since_flush() > REPLAYED_BYTES_MAX { machine.flush().map(drop) } else { Ok(()) }
         });
-        in_time(flushed).await
+        await_flush(flushed).await
     }
 
     /// Shortens the next start. Call it before a shutdown, while the node still serves requests.
     pub async fn flush(&self) -> Result<(), OperateError> {
         let machine = self.features().node.machine().clone();
-        in_time(TypeConfig::spawn_blocking(move || machine.flush().map(drop))).await
+        await_flush(TypeConfig::spawn_blocking(move || machine.flush().map(drop))).await
     }
 
     /// Verifies all data once in the background. Skipped in the simulator, which has no threads and no bit rot.
@@ -129,8 +129,8 @@ impl<E: Engine> Cluster<E> {
             return Ok(());
         }
         let node = Arc::downgrade(&self.features().node);
-        let go_on = move || node.upgrade().is_some_and(|node| !node.is_stopping());
-        self.features().node.machine().verify_in_background(go_on)
+        let should_continue = move || node.upgrade().is_some_and(|node| !node.is_stopping());
+        self.features().node.machine().verify_in_background(should_continue)
     }
 }
 
@@ -155,7 +155,7 @@ fn storage(error: impl ToString) -> StartError {
 }
 
 /// Waits for a flush before a shutdown. The next start replays what a late one misses.
-async fn in_time(
+async fn await_flush(
     flush: impl Future<Output = io::Result<Result<(), StoreError>>> + Send,
 ) -> Result<(), OperateError> {
     let Ok(result) = runtime::timeout(STOP_DEADLINE, flush).await else {

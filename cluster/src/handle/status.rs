@@ -28,7 +28,7 @@ impl<E: Engine> Cluster<E> {
 
     /// This node's disk space level.
     pub fn room(&self) -> DiskLevel {
-        self.features().disk.room()
+        self.features().disk.pressure()
     }
 
     /// Free bytes on this node's disk at the last check.
@@ -54,7 +54,7 @@ impl<E: Engine> Cluster<E> {
             u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
         };
         self.features().node.is_listed()
-            && self.features().greetings.since_expelled().is_none_or(is_confirmed_since)
+            && self.features().greetings.since_removal().is_none_or(is_confirmed_since)
     }
 
     /// An upper bound on the staleness of the local state: every write acknowledged at least this many milliseconds ago
@@ -143,7 +143,7 @@ impl<E: Engine> Cluster<E> {
                 } else {
                     report.is_some_and(|report| Obstacle::Draining.is_in(report.obstacles))
                 },
-                room: self.features().disk.room_of(member.id),
+                room: self.features().disk.pressure_of(member.id),
                 lost_index: self.features().replication.fence.lost(&member),
                 clock_offset_ms: if own { Some(0) } else { report.map(|report| report.clock_offset_ms) },
                 member,

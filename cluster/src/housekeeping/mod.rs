@@ -60,17 +60,17 @@ impl<E: Engine> Housekeeping<E> {
     pub(crate) async fn run(&self) {
         let mut marks = self.earlier_marks().await;
         while !self.node.is_stopping() {
-            self.rest_a_round(&mut marks).await;
+            self.sample_for_one_round(&mut marks).await;
             let cloned = self.node.peers().runs().refused_by().is_some();
-            if cloned || self.node.machine().damage().is_some() || self.node.overtaken().is_some() {
-                self.stop_for_good().await;
+            if cloned || self.node.machine().damage().is_some() || self.node.newer_epoch().is_some() {
+                self.stop_after_failure().await;
                 return;
             }
-            if self.node.is_over() {
+            if self.node.should_stop() {
                 return;
             }
             self.begin_segments_when_due().await;
-            self.cut_log_when_due(&marks).await;
+            self.compact_log_when_due(&marks).await;
             self.preload().await;
         }
     }
@@ -93,7 +93,7 @@ impl<E: Engine> Housekeeping<E> {
     }
 
     /// Sleeps for one round. Samples the applied index and bytes several times, so that a burst yields several marks.
-    async fn rest_a_round(&self, marks: &mut Marks) {
+    async fn sample_for_one_round(&self, marks: &mut Marks) {
         let (end, mut applied) = (runtime::after(runtime::now(), ROUND), self.node.applied());
         while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
             marks.note(*applied.borrow_and_update(), self.applied_bytes.load(Ordering::Relaxed));
@@ -104,7 +104,7 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Stops a node that is a clone, whose epoch was abandoned, or whose data is damaged. A fault that hit one block
     /// may also have hit others that still read without error.
-    async fn stop_for_good(&self) {
+    async fn stop_after_failure(&self) {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(%error, "raft did not stop");
@@ -141,7 +141,7 @@ impl<E: Engine> Housekeeping<E> {
     /// Runs until the node stops. It is a task of its own, because a snapshot can take minutes.
     pub(crate) async fn flush_regularly(&self) {
         let mut flushed_at = runtime::now();
-        while self.node.pause(ROUND).await && !self.node.is_over() {
+        while self.node.pause(ROUND).await && !self.node.should_stop() {
             self.flush_when_due(&mut flushed_at).await;
         }
     }
@@ -164,7 +164,7 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    async fn cut_log_when_due(&self, marks: &Marks) {
+    async fn compact_log_when_due(&self, marks: &Marks) {
         let retention = self.node.settings().log_retention;
         let snapshot = self.snapshot_index();
         let entries = self.node.applied_index().saturating_sub(snapshot.unwrap_or_default());

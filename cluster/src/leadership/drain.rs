@@ -86,11 +86,11 @@ impl<E: Engine> Drain<E> {
     /// whole log. Needs several consecutive checks, because one silent period may be a stall of this node.
     pub(crate) fn end_drain_without_leader(&self) {
         let timers = self.node.settings().timers;
-        let patience = Duration::from_millis(timers.election_max_ms.saturating_mul(LEADERLESS_ELECTIONS));
+        let timeout = Duration::from_millis(timers.election_max_ms.saturating_mul(LEADERLESS_ELECTIONS));
         let leaderless = self.fitness.has(Obstacle::Draining)
             && !self.node.settings().edge
             && !self.node.is_leader()
-            && self.contact.silence() > patience
+            && self.contact.silence() > timeout
             && self.reaches_majority();
         let rounds =
             if leaderless { self.leaderless_rounds.load(Ordering::Relaxed).saturating_add(1) } else { 0 };

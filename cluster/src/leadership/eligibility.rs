@@ -48,7 +48,7 @@ impl<E: Engine> Eligibility<E> {
         if Obstacle::Draining.is_in(obstacles) {
             return Some(texts::successor_draining(id.0));
         }
-        if self.disk.room_of(id) > DiskLevel::Plenty {
+        if self.disk.pressure_of(id) > DiskLevel::Plenty {
             return Some(texts::successor_disk_full(id.0));
         }
         (obstacles != 0).then(|| texts::successor_unwilling(id.0))

@@ -90,15 +90,15 @@ impl<E: Engine> LeaderTransfer<E> {
             if to == self.node.id() {
                 return Ok(to);
             }
-            self.give_way(to).await?;
+            self.start_transfer(to).await?;
         }
-        let patience = self.node.settings().timers.election_max_ms.saturating_mul(3).saturating_add(500);
-        let new_leader = self.wait_other_leader(Duration::from_millis(patience)).await;
+        let timeout = self.node.settings().timers.election_max_ms.saturating_mul(3).saturating_add(500);
+        let new_leader = self.wait_other_leader(Duration::from_millis(timeout)).await;
         new_leader.ok_or_else(|| OperateError::Unavailable(texts::successor_late()))
     }
 
     /// Holds proposals briefly while `to` catches up, then starts the transfer.
-    pub(crate) async fn give_way(self: &Arc<Self>, to: NodeId) -> Result<(), OperateError> {
+    pub(crate) async fn start_transfer(self: &Arc<Self>, to: NodeId) -> Result<(), OperateError> {
         let hold = ProposalHold::new(&self.admission);
         let caught_up = |metrics: &RaftMetrics| matched(metrics, to.0) >= metrics.last_log_index;
         // A small lag is fine: the successor waits for the remaining entries before it stands for election.
@@ -119,9 +119,9 @@ impl<E: Engine> LeaderTransfer<E> {
     /// a candidate, because one that has just started may not answer yet.
     async fn successor(&self, to: Option<NodeId>) -> Result<Option<NodeId>, OperateError> {
         let timers = self.node.settings().timers;
-        let patience = Duration::from_millis(timers.election_max_ms.saturating_mul(3));
+        let timeout = Duration::from_millis(timers.election_max_ms.saturating_mul(3));
         let heartbeat = Duration::from_millis(timers.heartbeat_ms);
-        let (began, mut news) = (runtime::now(), self.node.watch_metrics());
+        let (began, mut changes) = (runtime::now(), self.node.watch_metrics());
         loop {
             let metrics = self.node.metrics();
             if metrics.state != ServerState::Leader {
@@ -131,12 +131,12 @@ impl<E: Engine> LeaderTransfer<E> {
             // without a retry.
             let answering = self.answering(&metrics);
             let chosen = self.choose(&metrics, &answering, to);
-            if chosen.is_ok() || !self.may_come(&metrics, &answering, to) {
+            if chosen.is_ok() || !self.has_silent_candidate(&metrics, &answering, to) {
                 return chosen.map(Some);
             }
-            let left = patience.saturating_sub(runtime::since(began));
+            let left = timeout.saturating_sub(runtime::since(began));
             // openraft reports no event for a late response, so poll at the heartbeat interval.
-            let next_check = runtime::timeout(left.min(heartbeat), news.changed()).await;
+            let next_check = runtime::timeout(left.min(heartbeat), changes.changed()).await;
             if left.is_zero() || matches!(next_check, Ok(Err(_))) {
                 return chosen.map(Some);
             }
@@ -144,7 +144,12 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 
     /// Whether an eligible voter has not answered yet.
-    fn may_come(&self, metrics: &RaftMetrics, answering: &BTreeSet<u64>, to: Option<NodeId>) -> bool {
+    fn has_silent_candidate(
+        &self,
+        metrics: &RaftMetrics,
+        answering: &BTreeSet<u64>,
+        to: Option<NodeId>,
+    ) -> bool {
         let myself = self.node.id().0;
         let silent = |id: u64| !answering.contains(&id) || matched(metrics, id).is_none();
         let wanted = |id: u64| id != myself && to.is_none_or(|to| to.0 == id);
@@ -201,7 +206,7 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 
     /// Waits until another node leads and has committed an entry of its term. From then on it can serve all requests.
-    async fn wait_other_leader(&self, patience: Duration) -> Option<NodeId> {
+    async fn wait_other_leader(&self, timeout: Duration) -> Option<NodeId> {
         let myself = self.node.id();
         let mut metrics = self.node.watch_metrics();
         let wait = async {
@@ -213,7 +218,7 @@ impl<E: Engine> LeaderTransfer<E> {
                 metrics.changed().await.ok()?;
             }
         };
-        runtime::timeout(patience, wait).await.ok().flatten()
+        runtime::timeout(timeout, wait).await.ok().flatten()
     }
 }
 

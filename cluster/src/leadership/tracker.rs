@@ -13,7 +13,7 @@ use crate::local::LocalNode;
 use crate::types::store_log_id;
 
 /// Number of leaderships kept in the history.
-const REMEMBERED: usize = 8;
+const HISTORY_MAX: usize = 8;
 
 /// The start of a leadership, as this node observed it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -45,7 +45,7 @@ impl Leaderships {
             self.changes.fetch_add(1, Ordering::Relaxed);
         }
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        if last.len() >= REMEMBERED {
+        if last.len() >= HISTORY_MAX {
             last.pop_front();
         }
         last.push_back(Leadership { term, leader, at: at() });
@@ -96,7 +96,7 @@ impl<E: Engine> LeaderTracker<E> {
 
     /// Resolves when a peer has acknowledged a heartbeat since the last call.
     pub(crate) async fn acknowledged(&self) {
-        self.followers.news().await;
+        self.followers.changed().await;
     }
 
     /// Number of leader changes since this node first saw a leader.
@@ -126,6 +126,6 @@ mod tests {
         for term in 13..40 {
             leaderships.note(term, NodeId(1), || LogTime(100));
         }
-        assert_eq!(leaderships.last().len(), REMEMBERED);
+        assert_eq!(leaderships.last().len(), HISTORY_MAX);
     }
 }

@@ -51,7 +51,7 @@ impl<E: Engine> LocalNode<E> {
         if let Some(failure) = self.machine.failed_flush() {
             return Some(format!("{failure}; check the disk before starting this node again"));
         }
-        if let Some(epoch) = self.overtaken() {
+        if let Some(epoch) = self.newer_epoch() {
             return Some(format!(
                 "epoch {epoch} of this cluster has begun elsewhere, this node's data is of epoch {}: that history was \
                  abandoned; move the data away and let the node join again under a new number",
@@ -76,7 +76,7 @@ impl<E: Engine> LocalNode<E> {
     }
 
     /// The newer epoch that a peer has reported, if any.
-    pub(crate) fn overtaken(&self) -> Option<u64> {
+    pub(crate) fn newer_epoch(&self) -> Option<u64> {
         self.peers.newest_epoch().after(self.settings.epoch)
     }
 
@@ -90,7 +90,7 @@ impl<E: Engine> LocalNode<E> {
     /// Sleeps for `duration`. Returns `false` as soon as the node stops, because a lingering task would keep the data
     /// directory locked.
     pub(crate) async fn pause(&self, duration: Duration) -> bool {
-        runtime::timeout(duration, self.stopped()).await.is_err() && !self.is_over()
+        runtime::timeout(duration, self.stopped()).await.is_err() && !self.should_stop()
     }
 
     /// Watches for the end of Raft on behalf of all waiters.
@@ -109,7 +109,7 @@ impl<E: Engine> LocalNode<E> {
     }
 
     /// Whether this node is stopping or has failed.
-    pub(crate) fn is_over(&self) -> bool {
+    pub(crate) fn should_stop(&self) -> bool {
         self.is_stopping() || self.lifecycle.end.borrow().is_some() || self.failure().is_some()
     }
 

@@ -24,7 +24,7 @@ const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(500);
 
 impl<E: Engine> Membership<E> {
     /// Refuses a member whose release does not support the active level. It could never apply the log.
-    pub(super) async fn refuse_other_release(&self, id: NodeId) -> Result<(), OperateError> {
+    pub(super) async fn refuse_incompatible_release(&self, id: NodeId) -> Result<(), OperateError> {
         let reported = match self.node.member(id) {
             Some(member) => self.greetings.levels_now(&member).await,
             None => None,
@@ -45,7 +45,7 @@ impl<E: Engine> Membership<E> {
         }
     }
 
-    pub(super) fn refuse_unknown_number(&self, id: NodeId) -> Result<(), OperateError> {
+    pub(super) fn refuse_unallocated_id(&self, id: NodeId) -> Result<(), OperateError> {
         let ledger = self.node.view().ledger().map_err(|error| OperateError::Failed(error.to_string()))?;
         if id < ledger.next_node {
             return Ok(());

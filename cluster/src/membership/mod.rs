@@ -71,7 +71,7 @@ impl<E: Engine> Membership<E> {
 
     /// A leader does not remove itself. It transfers leadership first, which avoids an election timeout, and its
     /// successor makes the change.
-    fn pass_on(&self, change: Change) -> BoxFuture<'_, Result<(), OperateError>> {
+    fn change_at_successor(&self, change: Change) -> BoxFuture<'_, Result<(), OperateError>> {
         Box::pin(async move {
             self.transfer.transfer_here(None).await?;
             self.change(change).await.map(drop)
@@ -111,7 +111,7 @@ impl<E: Engine> Membership<E> {
         if member.role == MemberRole::Edge && edges >= EDGES_MAX {
             return Err(OperateError::Precondition(texts::too_many_edges(EDGES_MAX)));
         }
-        self.refuse_unknown_number(member.id)?;
+        self.refuse_unallocated_id(member.id)?;
         let change = ChangeMembers::AddNodes(BTreeMap::from([(member.id.0, member)]));
         self.change_members(&basis, change, true).await
     }
@@ -123,7 +123,7 @@ impl<E: Engine> Membership<E> {
         if !target.insert(id.0) && membership.get_joint_config().len() == 1 {
             return Ok(());
         }
-        self.refuse_other_release(id).await?;
+        self.refuse_incompatible_release(id).await?;
         self.refuse_dead_quorum(&target).await?;
         self.wait_complete(id, &target).await?;
         self.change_members(&basis, ChangeMembers::ReplaceAllVoters(target), true).await
@@ -135,27 +135,27 @@ impl<E: Engine> Membership<E> {
         if old == new {
             return Err(OperateError::Precondition(texts::replaced_by_itself(old.0)));
         }
-        self.refuse_unknown_number(old)?;
+        self.refuse_unallocated_id(old)?;
         let mut target = next_voters(membership);
-        let goes = target.remove(&old.0);
-        let comes = target.insert(new.0);
-        if goes && !comes {
+        let removes_old = target.remove(&old.0);
+        let adds_new = target.insert(new.0);
+        if removes_old && !adds_new {
             return Err(OperateError::Precondition(texts::replacement_votes(new.0, old.0)));
         }
-        if !goes && !comes && membership.get_joint_config().len() == 1 {
+        if !removes_old && !adds_new && membership.get_joint_config().len() == 1 {
             // A retry of a completed replacement. An intervening change may have left the old voter as a learner.
             return self.remove_learner(&basis, old).await;
         }
         // A voter whose removal was interrupted still votes.
-        if comes && !voters(membership).contains(&old.0) {
+        if adds_new && !voters(membership).contains(&old.0) {
             return Err(OperateError::Precondition(texts::replaced_not_a_voter(old.0)));
         }
-        self.refuse_other_release(new).await?;
+        self.refuse_incompatible_release(new).await?;
         self.refuse_dead_quorum(&target).await?;
         self.refuse_during_move(old)?;
         self.wait_complete(new, &target).await?;
         if old == self.node.id() {
-            return self.pass_on(Change::Replace { old, new }).await;
+            return self.change_at_successor(Change::Replace { old, new }).await;
         }
         self.change_members(&basis, ChangeMembers::ReplaceAllVoters(target), false).await
     }
@@ -179,7 +179,7 @@ impl<E: Engine> Membership<E> {
         let membership = basis.membership();
         if membership.get_node(&id.0).is_none() {
             // A retry of a completed removal succeeds, unless the id was never allocated.
-            return self.refuse_unknown_number(id);
+            return self.refuse_unallocated_id(id);
         }
         if !voters(membership).contains(&id.0) {
             return self.remove_learner(&basis, id).await;
@@ -197,7 +197,7 @@ impl<E: Engine> Membership<E> {
         self.refuse_during_move(id)?;
         self.refuse_losing_copies(&target, forced).await?;
         if id == self.node.id() {
-            return self.pass_on(Change::Remove { id, forced }).await;
+            return self.change_at_successor(Change::Remove { id, forced }).await;
         }
         self.change_members(&basis, ChangeMembers::ReplaceAllVoters(target), false).await
     }
@@ -220,7 +220,7 @@ impl<E: Engine> Membership<E> {
         // Its last report may predate a certificate change.
         self.greetings.greet(&member).await;
         if self.greetings.reports().get(&id).is_none_or(|report| report.edge) {
-            return Err(only_reads(id));
+            return Err(edge_cannot_vote(id));
         }
         let member = Member { role: MemberRole::Voter, ..member };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(id.0, member)]));
@@ -233,6 +233,6 @@ fn not_a_member(id: NodeId) -> OperateError {
     OperateError::Precondition(texts::member_not_added(id.0))
 }
 
-fn only_reads(id: NodeId) -> OperateError {
+fn edge_cannot_vote(id: NodeId) -> OperateError {
     OperateError::Precondition(texts::member_is_edge(id.0))
 }

@@ -14,7 +14,7 @@ use crate::runtime::Instant;
 
 impl<E: Engine> Proposals<E> {
     /// Proposes items that reference attachments. Each item either gets its list of holders or is refused here.
-    pub(super) async fn propose_naming(
+    pub(super) async fn propose_with_attachments(
         &self,
         principal: Principal,
         mut items: Vec<Item>,
@@ -39,15 +39,15 @@ impl<E: Engine> Proposals<E> {
                 refusals.push(Some(ProposeError::AttachmentNotHeld));
                 continue;
             }
-            let Some(naming) = rule::naming(item) else {
+            let Some(refs) = rule::attachment_refs(item) else {
                 refusals.push(None);
                 continue;
             };
-            let mut checks = naming.attachments.iter().map(|id| checked.get(id));
+            let mut checks = refs.attachments.iter().map(|id| checked.get(id));
             let holders = match checks.clone().flatten().find_map(|check| check.err()) {
                 Some(error) => Err(error),
                 None if checks.all(|check| check.is_some()) => Ok(BTreeSet::new()),
-                None => match holding.of_all(naming.attachments) {
+                None => match holding.of_all(refs.attachments) {
                     Some(holders) if is_majority(&configurations, &holders) => Ok(holders),
                     Some(_) => Err(ProposeError::AttachmentNotHeld),
                     None => Err(ProposeError::AttachmentUnknown),

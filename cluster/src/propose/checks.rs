@@ -43,7 +43,7 @@ impl<E: Engine> WriteChecks<E> {
             // Leadership is moving to a node with a correct clock.
             return Some(Attempt::NotWritten);
         }
-        if !self.disk.has_room_for(proposal.header.principal, deadline).await {
+        if !self.disk.allows_write_by(proposal.header.principal, deadline).await {
             return Some(Attempt::Refused(ProposeError::DiskFull));
         }
         if self.node.apply_lag() > APPLY_LAG_ENTRIES_MAX {
@@ -51,9 +51,9 @@ impl<E: Engine> WriteChecks<E> {
         }
         // The proposing node collected the holders. The leader decides whether they are a majority.
         let configurations = LazyCell::new(|| self.node.configurations());
-        let mut naming = proposal.items.iter().filter(|item| rule::naming(item).is_some());
+        let mut referencing = proposal.items.iter().filter(|item| rule::attachment_refs(item).is_some());
         let writes_to_bucket = LazyCell::new(|| self.node.storage().writes_to_bucket());
-        if !naming.all(|item| rule::admits(&configurations, *writes_to_bucket, item)) {
+        if !referencing.all(|item| rule::admits(&configurations, *writes_to_bucket, item)) {
             return Some(Attempt::Refused(ProposeError::AttachmentNotHeld));
         }
         self.refuse_above_level(proposal, deadline).await

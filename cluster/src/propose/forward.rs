@@ -44,21 +44,21 @@ impl<E: Engine> Proposals<E> {
         }
         let link = self.node.peers().link(&member, Purpose::Forward);
         let frame = wire::forward::encode_request(proposal);
-        let patience = runtime::remaining(deadline);
+        let timeout = runtime::remaining(deadline);
         let call = if self.may_stream() {
-            Either::Left(self.forwarding.call(&link, frame, patience))
+            Either::Left(self.forwarding.call(&link, frame, timeout))
         } else {
-            Either::Right(Box::pin(link.call(Route::Forward, frame, patience)))
+            Either::Right(Box::pin(link.call(Route::Forward, frame, timeout)))
         };
         let call = std::pin::pin!(call.instrument(tracing::debug_span!("forward", leader = leader.0)));
-        let unseated = std::pin::pin!(self.unseated(leader));
-        let answer = match select(call, unseated).await {
+        let leader_changed = std::pin::pin!(self.leader_changed(leader));
+        let answer = match select(call, leader_changed).await {
             Either::Left((answer, _)) => answer,
             Either::Right(((), _)) => return Attempt::Unknown,
         };
         match answer {
             Ok(frame) => match wire::forward::decode_response(frame) {
-                Ok(results) => judge(results),
+                Ok(results) => attempt_outcome(results),
                 Err(error) => {
                     tracing::warn!(%error, leader = leader.0, "the leader's answers cannot be read");
                     Attempt::Unknown
@@ -85,7 +85,7 @@ impl<E: Engine> Proposals<E> {
     }
 
     /// Resolves when another node is known to lead.
-    async fn unseated(&self, leader: NodeId) {
+    async fn leader_changed(&self, leader: NodeId) {
         let mut metrics = self.node.watch_server_metrics();
         loop {
             if self.node.leader().is_some_and(|now| now != leader) || metrics.changed().await.is_err() {
@@ -96,7 +96,7 @@ impl<E: Engine> Proposals<E> {
 }
 
 /// Combines the leader's results for a chunk into the outcome of the attempt.
-fn judge(results: wire::forward::Results) -> Attempt {
+fn attempt_outcome(results: wire::forward::Results) -> Attempt {
     let mut errors = results.iter().filter_map(|result| result.as_ref().err());
     let Some(first) = errors.next().copied() else {
         return Attempt::Answered(results.into_iter().flatten().collect());

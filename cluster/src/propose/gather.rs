@@ -21,14 +21,14 @@ use crate::types::{ProposalBytes, RaftLogId, TypeConfig};
 
 type Committed = OneshotReceiverOf<TypeConfig, RaftLogId>;
 
-struct Queued {
+struct QueuedWrite {
     proposal: ProposalBytes,
     responder: WriteResponderOf<TypeConfig>,
     committed: Committed,
 }
 
-/// The entrance of Raft. Its task ends when this is dropped or Raft stops.
-pub(super) struct Gatherer(mpsc::Sender<Queued>);
+/// The queue that feeds Raft. Its task ends when this is dropped or Raft stops.
+pub(super) struct Gatherer(mpsc::Sender<QueuedWrite>);
 
 impl Gatherer {
     pub(super) fn start<E: Engine>(raft: RaftHandle<E>, applied: watch::Receiver<u64>) -> Self {
@@ -40,7 +40,7 @@ impl Gatherer {
     /// Writes one entry. Returns its index and answers, or how the attempt ended instead.
     pub(super) async fn write(&self, proposal: ProposalBytes) -> Result<(u64, Vec<Answer>), Attempt> {
         let (responder, committed, answered) = ProgressResponder::new();
-        self.0.try_send(Queued { proposal, responder, committed }).map_err(|error| match error {
+        self.0.try_send(QueuedWrite { proposal, responder, committed }).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => Attempt::Refused(ProposeError::Overloaded),
             mpsc::error::TrySendError::Closed(_) => Attempt::NotWritten,
         })?;
@@ -59,7 +59,7 @@ impl Gatherer {
 async fn run<E: Engine>(
     raft: RaftHandle<E>,
     mut applied: watch::Receiver<u64>,
-    mut queue: mpsc::Receiver<Queued>,
+    mut queue: mpsc::Receiver<QueuedWrite>,
 ) {
     let mut before: Option<Committed> = None;
     let mut group = Vec::new();
@@ -75,7 +75,7 @@ async fn run<E: Engine>(
         }
         group.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
         // openraft joins the writes that it finds in its channel into one append.
-        for Queued { proposal, responder, committed } in group.drain(..) {
+        for QueuedWrite { proposal, responder, committed } in group.drain(..) {
             if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
                 return;
             }

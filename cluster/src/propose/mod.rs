@@ -26,7 +26,7 @@ use self::gather::Gatherer;
 use self::size::{split, weight};
 use crate::adapter::RaftHandle;
 use crate::admission::queue::QueueOverload;
-use crate::admission::{Admission, Share};
+use crate::admission::{Admission, Reservation};
 use crate::blobs::{Attachments, BucketChecks, rule};
 use crate::error::{OperateError, ProposeError};
 use crate::local::LocalNode;
@@ -90,11 +90,11 @@ impl<E: Engine> Proposals<E> {
         let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
         let count = items.len();
         let bytes = items.iter().map(weight).fold(0, usize::saturating_add);
-        let Some(_share) = self.share(principal, count, bytes) else {
+        let Some(_reservation) = self.reserve(principal, count, bytes) else {
             return vec![Err(ProposeError::Overloaded); count];
         };
-        if !self.node.settings().edge && items.iter().any(|item| rule::naming(item).is_some()) {
-            return self.propose_naming(principal, items, checked, deadline).await;
+        if !self.node.settings().edge && items.iter().any(|item| rule::attachment_refs(item).is_some()) {
+            return self.propose_with_attachments(principal, items, checked, deadline).await;
         }
         self.propose_chunks(principal, items, deadline, true).await
     }
@@ -111,7 +111,7 @@ impl<E: Engine> Proposals<E> {
         let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
         let count = items.len();
         let bytes = items.iter().map(weight).fold(0, usize::saturating_add);
-        let Some(_share) = self.share(principal, count, bytes) else {
+        let Some(_reservation) = self.reserve(principal, count, bytes) else {
             return vec![Err(ProposeError::Overloaded); count];
         };
         self.propose_chunks(principal, items, deadline, false).await
@@ -119,7 +119,7 @@ impl<E: Engine> Proposals<E> {
 
     /// Reserves capacity for a write. Public writes are shed first: they are admitted only while the node is almost
     /// idle.
-    fn share(&self, principal: Principal, items: usize, bytes: usize) -> Option<Share> {
+    fn reserve(&self, principal: Principal, items: usize, bytes: usize) -> Option<Reservation> {
         let admission = &self.admission;
         match principal {
             Principal::Public => admission.enter_idle(items, bytes),
@@ -178,11 +178,11 @@ impl<E: Engine> Proposals<E> {
     ) -> Result<Vec<Answer>, ProposeError> {
         let may_repeat = proposal.items.iter().all(|item| item.request.is_some());
         let mut maybe_written = false;
-        let mut news = self.node.watch_server_metrics();
+        let mut changes = self.node.watch_server_metrics();
         loop {
             // Mark the current value as seen. A new receiver reports it as a change, which would skip the pause between
             // attempts.
-            news.changed().now_or_never();
+            changes.changed().now_or_never();
             let attempt = match self.node.leader() {
                 Some(leader) if leader == self.node.id() => self.write_here(proposal, deadline).await,
                 Some(leader) if may_forward => self.forward(leader, proposal, deadline).await,
@@ -202,12 +202,12 @@ impl<E: Engine> Proposals<E> {
                 }
                 Attempt::NotWritten => {}
             }
-            if runtime::now() >= deadline || self.node.is_over() {
+            if runtime::now() >= deadline || self.node.should_stop() {
                 return Err(if maybe_written { ProposeError::Unknown } else { ProposeError::NoLeader });
             }
             // Wait briefly for a leader change. The next attempt reads the leader again either way.
-            let patience = RETRY.min(runtime::remaining(deadline));
-            runtime::timeout(patience, news.changed()).await.ok();
+            let timeout = RETRY.min(runtime::remaining(deadline));
+            runtime::timeout(timeout, changes.changed()).await.ok();
         }
     }
 
@@ -215,11 +215,11 @@ impl<E: Engine> Proposals<E> {
     async fn write_here(&self, proposal: &mut Proposal, deadline: Instant) -> Attempt {
         // Queue first, so that the checks below are current when the entry enters Raft. System and operator entries
         // skip the queue: they are few, and queued writes may depend on them.
-        let _place = match proposal.header.principal {
+        let _slot = match proposal.header.principal {
             Principal::System | Principal::Operator => None,
             Principal::Session { .. } | Principal::Sms { .. } | Principal::Public => {
                 match self.admission.queue().enter(deadline).await {
-                    Ok(place) => Some(place),
+                    Ok(slot) => Some(slot),
                     Err(QueueOverload) => return Attempt::Refused(ProposeError::Overloaded),
                 }
             }

@@ -28,7 +28,7 @@ enum Answer {
     /// It follows.
     Follows,
     /// It has voted for, or follows, a later leader.
-    Left,
+    HigherVote,
     /// It does not answer.
     Silent,
 }
@@ -48,7 +48,7 @@ impl<E: Engine> Reads<E> {
                     following.insert(voter);
                 }
                 Some((_, Answer::Silent)) => {}
-                Some((_, Answer::Left)) | None => return false,
+                Some((_, Answer::HigherVote)) | None => return false,
             }
         }
         true
@@ -69,7 +69,7 @@ impl<E: Engine> Reads<E> {
         let Ok(answer) = link.ask(Route::Heartbeat, frame, deadline).await else { return Answer::Silent };
         match append::decode_response(answer) {
             Ok((Ok(_) | Err(AppendError::Conflict { .. }), _)) => Answer::Follows,
-            Ok((Err(AppendError::HigherVote(_)), _)) => Answer::Left,
+            Ok((Err(AppendError::HigherVote(_)), _)) => Answer::HigherVote,
             Err(_) => Answer::Silent,
         }
     }

@@ -58,7 +58,7 @@ pub(crate) struct Reads<E: Engine> {
     /// The round that reads may still join.
     pending: Mutex<Option<Round>>,
     /// Limits concurrent rounds.
-    turns: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
 }
 
 impl<E: Engine> Reads<E> {
@@ -74,7 +74,7 @@ impl<E: Engine> Reads<E> {
             freshness,
             fence,
             pending: Mutex::new(None),
-            turns: Arc::new(Semaphore::new(ROUNDS_MAX)),
+            slots: Arc::new(Semaphore::new(ROUNDS_MAX)),
         }
     }
 
@@ -89,7 +89,7 @@ impl<E: Engine> Reads<E> {
         }
         match mode {
             ReadMode::Local => {}
-            ReadMode::Bounded { max_age_ms } => self.heard_recently(max_age_ms)?,
+            ReadMode::Bounded { max_age_ms } => self.check_age(max_age_ms)?,
             ReadMode::Linearizable => {
                 let deadline =
                     runtime::after(runtime::now(), Duration::from_millis(LINEARIZABLE_DEADLINE_MS));
@@ -106,14 +106,14 @@ impl<E: Engine> Reads<E> {
             }
             // The wait for the index may have exceeded the allowed age.
             if let ReadMode::Bounded { max_age_ms } = mode {
-                self.heard_recently(max_age_ms)?;
+                self.check_age(max_age_ms)?;
             }
         }
         Ok(self.node.machine().view())
     }
 
     /// Fails if the local state may be older than `max_age_ms`.
-    fn heard_recently(&self, max_age_ms: u64) -> Result<(), ReadError> {
+    fn check_age(&self, max_age_ms: u64) -> Result<(), ReadError> {
         let age_ms = self.freshness.age_ms();
         let recent = u64::try_from(age_ms).is_ok_and(|age| age <= max_age_ms);
         if recent { Ok(()) } else { Err(ReadError::TooOld { age_ms }) }
@@ -122,11 +122,11 @@ impl<E: Engine> Reads<E> {
     /// Returns an index that covers every write acknowledged before the call.
     async fn read_index(self: &Arc<Self>, deadline: Instant) -> Option<u64> {
         loop {
-            let patience = runtime::remaining(deadline);
-            if patience.is_zero() || self.node.is_stopping() {
+            let timeout = runtime::remaining(deadline);
+            if timeout.is_zero() || self.node.is_stopping() {
                 return None;
             }
-            match runtime::timeout(patience, self.join_round()).await {
+            match runtime::timeout(timeout, self.join_round()).await {
                 Ok(Some(index)) => return Some(index),
                 Ok(None) => runtime::sleep(RETRY.min(runtime::remaining(deadline))).await,
                 Err(_) => return None,
@@ -140,9 +140,9 @@ impl<E: Engine> Reads<E> {
             return round.clone();
         }
         let reads = Arc::clone(self);
-        let turns = Arc::clone(&self.turns);
+        let slots = Arc::clone(&self.slots);
         let round = async move {
-            let _turn = turns.acquire_owned().await.ok()?;
+            let _slot = slots.acquire_owned().await.ok()?;
             reads.close_round();
             runtime::timeout(ROUND_DEADLINE, reads.ask_index()).await.ok().flatten()
         };

@@ -62,7 +62,11 @@ impl Session {
     }
 
     /// Checks a response before openraft sees it. Fences a peer that denies an entry it had acknowledged.
-    pub(crate) fn judge(&self, sent: AppendInfo, result: &AppendResult<TypeConfig>) -> Result<(), PeerError> {
+    pub(crate) fn check_response(
+        &self,
+        sent: AppendInfo,
+        result: &AppendResult<TypeConfig>,
+    ) -> Result<(), PeerError> {
         let peer = self.link.peer();
         match result {
             Ok(Some(matching)) => {
@@ -77,7 +81,7 @@ impl Session {
                         denied = at.index,
                         "a peer lost entries that it had acknowledged; it is fenced and must rejoin"
                     );
-                    self.log_fenced(index);
+                    self.notify_fenced(index);
                 }
                 self.fenced()
             }
@@ -86,7 +90,7 @@ impl Session {
     }
 
     /// Notifies the fenced peer, which checks its log and stops.
-    fn log_fenced(&self, index: u64) {
+    fn notify_fenced(&self, index: u64) {
         let (link, deadline) = (Arc::clone(&self.link), self.deadline);
         runtime::spawn(async move {
             if let Err(error) = link.call(Route::Fenced, wire::query::encode_fenced(index), deadline).await {
@@ -181,10 +185,10 @@ impl Pipeline {
                 }
                 continue;
             }
-            match runtime::timeout(self.patience(), self.advance()).await {
+            match runtime::timeout(self.timeout(), self.advance()).await {
                 Ok(Ok(Some(answer))) => {
-                    let goes_on = answer.is_ok();
-                    return Some((Ok(answer), goes_on.then_some(self)));
+                    let continues = answer.is_ok();
+                    return Some((Ok(answer), continues.then_some(self)));
                 }
                 Ok(Ok(None)) => {}
                 Ok(Err(error)) => return Some((Err(self.failed(&error)), None)),
@@ -198,8 +202,8 @@ impl Pipeline {
 
     /// Handles one event: a new request (returns `None`) or a response.
     async fn advance(&mut self) -> Result<Option<AppendResult<TypeConfig>>, PeerError> {
-        let room = self.in_flight.len() < APPENDS_IN_FLIGHT_MAX && self.waiting.is_empty();
-        let answer = match self.input.as_mut().filter(|_| room) {
+        let has_capacity = self.in_flight.len() < APPENDS_IN_FLIGHT_MAX && self.waiting.is_empty();
+        let answer = match self.input.as_mut().filter(|_| has_capacity) {
             Some(input) => {
                 let answer = std::pin::pin!(self.answers.next());
                 match select(input.next(), answer).await {
@@ -225,9 +229,9 @@ impl Pipeline {
         let frame = frame.ok_or_else(|| PeerError::Broken("the peer ended the stream".into()))?;
         let answer = wire::append::decode_response(frame);
         let (answer, stamp) = answer.map_err(|error| PeerError::Broken(error.to_string()))?;
-        self.session.echo.heard(stamp);
+        self.session.echo.record(stamp);
         if let Some(sent) = self.in_flight.pop_front() {
-            self.session.judge(sent, &answer)?;
+            self.session.check_response(sent, &answer)?;
             self.session.batch.answered(sent.bytes, runtime::since(sent.at));
         }
         self.send_waiting();
@@ -262,7 +266,7 @@ impl Pipeline {
         self.in_flight.iter().map(|sent| sent.bytes).fold(0, usize::saturating_add)
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         self.session.deadline.saturating_add(self.session.batch.transfer_time(self.bytes_in_flight()))
     }
 

@@ -120,8 +120,8 @@ mod tests {
     }
 
     fn request(sizes: &[usize]) -> AppendEntriesRequest<TypeConfig> {
-        let entry = |(place, size): (usize, &usize)| RaftEntry {
-            log_id: raft_log_id(id(u64::try_from(place).unwrap().saturating_add(11))),
+        let entry = |(position, size): (usize, &usize)| RaftEntry {
+            log_id: raft_log_id(id(u64::try_from(position).unwrap().saturating_add(11))),
             payload: EntryPayload::Normal(ProposalBytes(Bytes::from(vec![0; *size]))),
         };
         AppendEntriesRequest {

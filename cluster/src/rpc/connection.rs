@@ -107,7 +107,7 @@ impl Link {
     }
 
     /// Switches to `address`, and drops a connection to any other address.
-    pub(crate) fn find_at(&self, address: &str) {
+    pub(crate) fn set_address(&self, address: &str) {
         let mut state = self.state();
         if state.address != address {
             *state = State { address: address.to_owned(), ..State::default() };
@@ -128,7 +128,7 @@ impl Link {
     ) -> Result<Bytes, PeerError> {
         let unanswered = CallGuard { link: self, answered: false };
         let result = runtime::timeout(deadline, self.exchange(route, frame)).await;
-        unanswered.judge(result.unwrap_or(Err(PeerError::Timeout)))
+        unanswered.record(result.unwrap_or(Err(PeerError::Timeout)))
     }
 
     /// Like [`Self::call`], but cancelling it before the deadline does not count as an unanswered call.
@@ -139,7 +139,7 @@ impl Link {
         deadline: Duration,
     ) -> Result<Bytes, PeerError> {
         let result = runtime::timeout(deadline, self.exchange(route, frame)).await;
-        CallGuard { link: self, answered: false }.judge(result.unwrap_or(Err(PeerError::Timeout)))
+        CallGuard { link: self, answered: false }.record(result.unwrap_or(Err(PeerError::Timeout)))
     }
 
     /// Opens a stream of frames in both directions.
@@ -151,7 +151,7 @@ impl Link {
         let (frames, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
         let unanswered = CallGuard { link: self, answered: false };
         let opened = runtime::timeout(deadline, self.request(route, PeerBody::Stream(receiver))).await;
-        let body = unanswered.judge(opened.unwrap_or(Err(PeerError::Timeout)))?;
+        let body = unanswered.record(opened.unwrap_or(Err(PeerError::Timeout)))?;
         Ok((frames, Frames::new(body)))
     }
 
@@ -186,7 +186,7 @@ impl Link {
             return Ok(body);
         }
         if self.peer.role == MemberRole::Voter {
-            self.newest_epoch.heard_in(&head.headers);
+            self.newest_epoch.record_header(&head.headers);
             self.runs.refused(self.peer.id, &head.headers);
         }
         let text = collect(body).await.unwrap_or_default();
@@ -200,7 +200,7 @@ impl Link {
             // hyper reports a request that was never sent as canceled.
             return PeerError::Unreachable("the peer closed the connection".into());
         }
-        tracing::debug!(%error, peer = self.peer.id.0, "a call of a peer failed");
+        tracing::debug!(%error, peer = self.peer.id.0, "a request to a peer failed");
         PeerError::Broken("the connection was lost".into())
     }
 
@@ -300,7 +300,7 @@ struct CallGuard<'a> {
 }
 
 impl CallGuard<'_> {
-    fn judge<T>(mut self, result: Result<T, PeerError>) -> Result<T, PeerError> {
+    fn record<T>(mut self, result: Result<T, PeerError>) -> Result<T, PeerError> {
         self.answered = !matches!(result, Err(PeerError::Timeout));
         result
     }

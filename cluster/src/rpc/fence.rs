@@ -35,7 +35,7 @@ impl Acknowledgements {
     }
 }
 
-/// The marks of all peers, by incarnation. A member that rejoins starts without a mark.
+/// The acknowledgements of all peers, by incarnation. A member that rejoins starts with none.
 #[derive(Debug, Default)]
 pub(crate) struct Fence(Mutex<BTreeMap<(NodeId, [u8; 16]), Acknowledgements>>);
 

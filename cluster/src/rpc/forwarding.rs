@@ -1,6 +1,6 @@
 //! Carries forwarded writes to the leader over one stream, with one frame for all that are waiting.
 //!
-//! Invariant: responses arrive in request order. When the stream fails, a write that was not sent yet says so, and all
+//! Invariant: responses arrive in request order. When the stream fails, an unsent write fails as not sent, and all
 //! others have an unknown outcome.
 
 use std::collections::VecDeque;
@@ -132,7 +132,7 @@ impl Stream {
 
     /// Sends the first calls as one group. Leaves out those whose callers have given up.
     fn send(&mut self, unsent: &mut VecDeque<Call>) -> Result<(), PeerError> {
-        let place = self.sender.try_reserve().map_err(|error| PeerError::Broken(error.to_string()))?;
+        let slot = self.sender.try_reserve().map_err(|error| PeerError::Broken(error.to_string()))?;
         let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);
         while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
             if !reply.is_closed() {
@@ -142,7 +142,7 @@ impl Stream {
             }
         }
         if !frames.is_empty() {
-            place.send(wire::forward::encode_group(Kind::ForwardRequests, &frames));
+            slot.send(wire::forward::encode_group(Kind::ForwardRequests, &frames));
             self.in_flight.push_back((replies, runtime::now()));
         }
         Ok(())
@@ -154,8 +154,8 @@ impl Stream {
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,
             Some((_, sent_at)) => {
-                let patience = runtime::remaining(runtime::after(*sent_at, SILENCE_MAX));
-                runtime::timeout(patience, self.responses.next()).await.map_err(|_| PeerError::Timeout)?
+                let timeout = runtime::remaining(runtime::after(*sent_at, SILENCE_MAX));
+                runtime::timeout(timeout, self.responses.next()).await.map_err(|_| PeerError::Timeout)?
             }
         };
         let frame =

@@ -16,27 +16,27 @@ impl Heartbeats {
         (self.sent.load(Ordering::Relaxed), self.unanswered.load(Ordering::Relaxed))
     }
 
-    /// Counts a heartbeat. It counts as unanswered unless [`Beat::answered`] is called.
-    pub(crate) fn send(self: &Arc<Self>) -> Beat {
+    /// Counts a heartbeat. It counts as unanswered unless [`HeartbeatGuard::answered`] is called.
+    pub(crate) fn send(self: &Arc<Self>) -> HeartbeatGuard {
         self.sent.fetch_add(1, Ordering::Relaxed);
-        Beat { heartbeats: Arc::clone(self), answered: false }
+        HeartbeatGuard { heartbeats: Arc::clone(self), answered: false }
     }
 }
 
 /// A heartbeat in flight. The call ends when the next one is due.
 #[derive(Debug)]
-pub(crate) struct Beat {
+pub(crate) struct HeartbeatGuard {
     heartbeats: Arc<Heartbeats>,
     answered: bool,
 }
 
-impl Beat {
+impl HeartbeatGuard {
     pub(crate) fn answered(mut self) {
         self.answered = true;
     }
 }
 
-impl Drop for Beat {
+impl Drop for HeartbeatGuard {
     fn drop(&mut self) {
         if !self.answered {
             self.heartbeats.unanswered.fetch_add(1, Ordering::Relaxed);

@@ -124,14 +124,14 @@ pub(crate) struct NewestEpoch(AtomicU64);
 
 impl NewestEpoch {
     /// Records the epoch of a peer that has a voter's certificate for this cluster.
-    pub(crate) fn heard(&self, epoch: u64) {
+    pub(crate) fn record(&self, epoch: u64) {
         self.0.fetch_max(epoch, Ordering::Relaxed);
     }
 
     /// Records the epoch in the headers of a refusal.
-    pub(crate) fn heard_in(&self, headers: &HeaderMap) {
+    pub(crate) fn record_header(&self, headers: &HeaderMap) {
         if let Some(epoch) = headers.get(EPOCH_HEADER).and_then(|value| value.to_str().ok()?.parse().ok()) {
-            self.heard(epoch);
+            self.record(epoch);
         }
     }
 
@@ -227,11 +227,11 @@ mod tests {
             headers.insert(EPOCH_HEADER, HeaderValue::from_static(value));
             headers
         };
-        newest.heard_in(&HeaderMap::new());
-        newest.heard_in(&said("nonsense"));
-        newest.heard_in(&said("2"));
+        newest.record_header(&HeaderMap::new());
+        newest.record_header(&said("nonsense"));
+        newest.record_header(&said("2"));
         assert_eq!((newest.after(1), newest.after(2)), (Some(2), None));
-        newest.heard_in(&said("1"));
+        newest.record_header(&said("1"));
         assert_eq!(newest.after(1), Some(2));
     }
 

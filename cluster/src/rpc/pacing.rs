@@ -140,8 +140,10 @@ mod tests {
                     assert_eq!(runtime::now(), due(entry.log_id.index), "an entry is never delayed");
                     last = Some(entry.log_id);
                 }
-                let oldest_untold = committed.map_or(0, |id: RaftLogId| id.index.saturating_add(1));
-                assert!(runtime::now() <= runtime::after(due(oldest_untold), INTERVAL.saturating_mul(2)));
+                let oldest_uncommitted = committed.map_or(0, |id: RaftLogId| id.index.saturating_add(1));
+                assert!(
+                    runtime::now() <= runtime::after(due(oldest_uncommitted), INTERVAL.saturating_mul(2))
+                );
                 (count, committed) = (count.saturating_add(1), request.leader_commit);
             }
             count

@@ -54,11 +54,11 @@ impl Peers {
     }
 
     /// Points the existing links to a member at its current address. Holders of a link need not know.
-    pub(crate) fn find(&self, peer: &Member) {
+    pub(crate) fn update_address(&self, peer: &Member) {
         let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         let range = (peer.id, Purpose::Control)..=(peer.id, Purpose::Bulk);
         for (_, link) in links.range(range).filter(|(_, link)| link.is_to(peer)) {
-            link.find_at(&peer.peer_address);
+            link.set_address(&peer.peer_address);
         }
     }
 

@@ -56,8 +56,8 @@ pub(crate) async fn send<E: Engine>(
     runtime::spawn(async move {
         let stopped = transfer.node_stopped();
         let result = {
-            let wanted = || !sender.is_closed() || may_continue();
-            let sending = std::pin::pin!(send_with_retries(&link, transfer, vote, &handle, &wanted));
+            let is_needed = || !sender.is_closed() || may_continue();
+            let sending = std::pin::pin!(send_with_retries(&link, transfer, vote, &handle, &is_needed));
             let is_needless = async {
                 while !(sender.is_closed() && has_state_of(&link, &handle).await) {
                     runtime::sleep(NEED_INTERVAL).await;
@@ -88,12 +88,12 @@ async fn send_with_retries<E: Engine>(
     mut transfer: Transfer,
     vote: RaftVote,
     handle: &SnapshotHandle<E>,
-    wanted: &(impl Fn() -> bool + Sync),
+    is_needed: &(impl Fn() -> bool + Sync),
 ) -> Result<Response, PeerError> {
     let mut retries_left = 0;
     loop {
         let before = transfer.bytes();
-        let error = match send_files(link, &mut transfer, vote, handle, wanted).await {
+        let error = match send_files(link, &mut transfer, vote, handle, is_needed).await {
             Ok(response) => {
                 transfer.finish();
                 return Ok(response);
@@ -103,7 +103,7 @@ async fn send_with_retries<E: Engine>(
         if transfer.bytes() > before {
             retries_left = RETRIES_MAX;
         }
-        if retries_left == 0 || !wanted() || matches!(error, PeerError::Refused(_)) {
+        if retries_left == 0 || !is_needed() || matches!(error, PeerError::Refused(_)) {
             return Err(error);
         }
         retries_left -= 1;
@@ -116,9 +116,9 @@ async fn send_files<E: Engine>(
     transfer: &mut Transfer,
     vote: RaftVote,
     handle: &SnapshotHandle<E>,
-    wanted: &(impl Fn() -> bool + Sync),
+    is_needed: &(impl Fn() -> bool + Sync),
 ) -> Result<Response, PeerError> {
-    let check = || wanted().then_some(()).ok_or_else(|| PeerError::Unreachable("cancelled".into()));
+    let check = || is_needed().then_some(()).ok_or_else(|| PeerError::Unreachable("cancelled".into()));
     let manifest = handle.manifest().clone();
     let asked_at = runtime::now();
     hello::request(link).await?;
@@ -129,8 +129,8 @@ async fn send_files<E: Engine>(
     if offsets.len() != manifest.files.len() {
         return Err(PeerError::Broken("the receiver reports a different number of files".into()));
     }
-    let mut left_bytes = offsets.iter().fold(manifest.size(), |left, there| left.saturating_sub(*there));
-    for ((place, file), from) in (0_u32..).zip(&manifest.files).zip(offsets) {
+    let mut left_bytes = offsets.iter().fold(manifest.size(), |left, present| left.saturating_sub(*present));
+    for ((position, file), from) in (0_u32..).zip(&manifest.files).zip(offsets) {
         let mut offset = from;
         while offset < file.size {
             check()?;
@@ -139,7 +139,7 @@ async fn send_files<E: Engine>(
                 return Err(PeerError::Broken(format!("{} ends early", file.name)));
             }
             let sent = units::to_u64(bytes.len());
-            let chunk = Chunk { snapshot: manifest.id.clone(), file: place, offset, bytes };
+            let chunk = Chunk { snapshot: manifest.id.clone(), file: position, offset, bytes };
             let sent_at = runtime::now();
             link.call(Route::SnapshotChunk, wire::snapshot::encode_chunk(&chunk), CHUNK_DEADLINE).await?;
             let took = runtime::since(sent_at).saturating_sub(round_trip);

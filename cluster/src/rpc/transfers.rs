@@ -40,7 +40,7 @@ struct LogHold {
 /// Log holds, the concurrency limit and byte counters of snapshot transfers.
 pub(crate) struct Transfers {
     holds: Mutex<BTreeMap<NodeId, LogHold>>,
-    turns: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     stopped: watch::Sender<bool>,
     /// By receiver and topic.
     pub(crate) reminders: Reminders<(NodeId, &'static str)>,
@@ -65,7 +65,7 @@ impl Default for Transfers {
     fn default() -> Self {
         Self {
             holds: Mutex::default(),
-            turns: Arc::new(Semaphore::new(TRANSFERS_MAX)),
+            slots: Arc::new(Semaphore::new(TRANSFERS_MAX)),
             stopped: watch::Sender::default(),
             reminders: Reminders::default(),
             sent: AtomicU64::new(0),
@@ -83,7 +83,7 @@ pub(crate) struct Transfer {
     index: u64,
     began: Instant,
     bytes: u64,
-    _turn: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 impl Transfers {
@@ -99,14 +99,14 @@ impl Transfers {
             }
         };
         self.holds().entry(peer).and_modify(renew).or_insert(fresh);
-        let turn = Arc::clone(&self.turns).acquire_owned().await.ok()?;
+        let slot = Arc::clone(&self.slots).acquire_owned().await.ok()?;
         Some(Transfer {
             transfers: Arc::clone(self),
             peer,
             index,
             began: runtime::now(),
             bytes: 0,
-            _turn: turn,
+            _slot: slot,
         })
     }
 
@@ -119,7 +119,7 @@ impl Transfers {
 
     /// Ends all transfers. A running one would keep the data directory locked.
     pub(crate) fn stop(&self) {
-        self.turns.close();
+        self.slots.close();
         self.stopped.send_replace(true);
     }
 
@@ -127,9 +127,9 @@ impl Transfers {
     pub(crate) fn held(&self, last: u64) -> Option<u64> {
         let mut holds = self.holds();
         for (peer, hold) in &mut *holds {
-            let long = runtime::since(hold.progress_at) > HOLD_MAX;
-            let much = last.saturating_sub(hold.index) > HOLD_ENTRIES_MAX;
-            if (long || much) && !hold.warned {
+            let stalled = runtime::since(hold.progress_at) > HOLD_MAX;
+            let too_far_behind = last.saturating_sub(hold.index) > HOLD_ENTRIES_MAX;
+            if (stalled || too_far_behind) && !hold.warned {
                 hold.warned = true;
                 tracing::error!(
                     peer = peer.0,
@@ -151,7 +151,7 @@ impl Transfers {
         self.resumed.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// What was sent, received and resumed so far.
+    /// Bytes sent, received and resumed so far.
     pub(crate) fn bytes(&self) -> SnapshotBytes {
         let [sent, received, resumed] =
             [&self.sent, &self.received, &self.resumed].map(|bytes| bytes.load(Ordering::Relaxed));

@@ -127,16 +127,16 @@ impl<E: Engine> Handlers<E> {
 
     /// This node's response to a greeting.
     async fn hello(&self) -> Hello {
-        if self.disk.room() >= DiskLevel::Scarce {
+        if self.disk.pressure() >= DiskLevel::Scarce {
             // The peer may be checking whether the disk is still full, so measure again.
-            self.disk.note_room().await;
+            self.disk.measure().await;
         }
         Hello {
             release: self.node.settings().release.clone(),
             levels: self.node.machine().levels(),
             edge: self.node.settings().edge,
             obstacles: self.fitness.bits(),
-            room: self.disk.room(),
+            pressure: self.disk.pressure(),
             applied: self.node.applied_index(),
             clock_ms: self.node.now().0,
         }

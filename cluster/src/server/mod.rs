@@ -41,7 +41,7 @@ pub(crate) struct PeerServer<E: Engine> {
     handlers: Handlers<E>,
     connections: Semaphore,
     /// Signals all connections to close.
-    renewed: watch::Sender<()>,
+    close_signal: watch::Sender<()>,
 }
 
 impl<E: Engine> PeerServer<E> {
@@ -50,13 +50,13 @@ impl<E: Engine> PeerServer<E> {
             node,
             handlers,
             connections: Semaphore::new(PEER_CONNECTIONS_MAX),
-            renewed: watch::Sender::default(),
+            close_signal: watch::Sender::default(),
         }
     }
 
     /// Closes all inbound connections.
     pub(crate) fn close_connections(&self) {
-        self.renewed.send_replace(());
+        self.close_signal.send_replace(());
     }
 
     /// Serves an accepted peer connection until it closes.
@@ -67,7 +67,7 @@ impl<E: Engine> PeerServer<E> {
     ) -> impl Future<Output = ()> + Send + 'static {
         let server = Arc::clone(self);
         async move {
-            let Ok(_place) = server.connections.try_acquire() else {
+            let Ok(_slot) = server.connections.try_acquire() else {
                 tracing::warn!(peer = identity.node.0, "too many peer connections; one was closed");
                 return;
             };
@@ -87,12 +87,12 @@ impl<E: Engine> PeerServer<E> {
                 .serve_connection(TokioIo::new(io), service);
             // A stopping node closes its connections at once, so that peers fail over.
             let stopped = std::pin::pin!(server.node.stopped());
-            let mut renewed = server.renewed.subscribe();
-            let renewed = std::pin::pin!(renewed.changed());
-            let over = futures_util::future::select(stopped, renewed);
+            let mut close_signal = server.close_signal.subscribe();
+            let close_signal = std::pin::pin!(close_signal.changed());
+            let over = futures_util::future::select(stopped, close_signal);
             match futures_util::future::select(std::pin::pin!(connection), over).await {
                 futures_util::future::Either::Left((Err(error), _)) => {
-                    tracing::debug!(%error, peer = identity.node.0, "a connection of a peer ended");
+                    tracing::debug!(%error, peer = identity.node.0, "an inbound peer connection ended");
                 }
                 futures_util::future::Either::Left((Ok(()), _)) | futures_util::future::Either::Right(_) => {}
             }
@@ -141,11 +141,11 @@ impl<E: Engine> PeerServer<E> {
         let known = self.node.member(envelope.from).map(|member| member.incarnation);
         let checked = self.node.peers().myself().check(&envelope, &certificate, known);
         // Only a voter whose header matches its certificate can announce a newer epoch, which stops this node.
-        let honest = !certificate.edge && certificate.node == envelope.from;
+        let is_trusted = !certificate.edge && certificate.node == envelope.from;
         if let Err(IdentityError::Epoch { theirs, .. }) = checked
-            && honest
+            && is_trusted
         {
-            self.node.peers().newest_epoch().heard(theirs);
+            self.node.peers().newest_epoch().record(theirs);
         }
         checked?;
         let route = Route::of_path(head.uri.path());

@@ -57,7 +57,7 @@ impl<E: Engine> RaftHandlers<E> {
             async move {
                 let frame = frames.next().await.ok().flatten()?;
                 match wire::append::decode_request(frame) {
-                    Ok(append) if !reader.disk.takes(&append.request.entries) => {
+                    Ok(append) if !reader.disk.accepts(&append.request.entries) => {
                         // Delay the close, because the leader retries at once. A longer delay would look like a dead
                         // link. The lack of space is already logged.
                         let pause_ms = reader.node.settings().timers.election_min_ms.div_euclid(2);

@@ -33,7 +33,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(3);
 const SILENT_ELECTIONS: u64 = 10;
 
 /// The one transfer that this node accepts.
-struct Inbox<E: Engine> {
+struct IncomingTransfer<E: Engine> {
     sender: NodeId,
     active_at: Instant,
     /// Each running request of the sender holds a clone.
@@ -49,7 +49,7 @@ pub(crate) struct SnapshotReceiver<E: Engine> {
     disk: Arc<DiskMonitor<E>>,
     equality: Arc<Equality<E>>,
     transfers: Arc<Transfers>,
-    inbox: Mutex<Option<Inbox<E>>>,
+    incoming: Mutex<Option<IncomingTransfer<E>>>,
 }
 
 impl<E: Engine> SnapshotReceiver<E> {
@@ -60,12 +60,12 @@ impl<E: Engine> SnapshotReceiver<E> {
         equality: Arc<Equality<E>>,
         transfers: Arc<Transfers>,
     ) -> Self {
-        Self { raft, node, disk, equality, transfers, inbox: Mutex::new(None) }
+        Self { raft, node, disk, equality, transfers, incoming: Mutex::new(None) }
     }
 
     /// Handles a leader's offer. Returns the bytes already received for each file.
     pub(crate) async fn offer(&self, sender: NodeId, manifest: Bytes) -> Result<Vec<u64>, String> {
-        if self.disk.room() >= DiskLevel::Critical {
+        if self.disk.pressure() >= DiskLevel::Critical {
             return Err("this node's disk is almost full".into());
         }
         self.refuse_while_split()?;
@@ -89,14 +89,14 @@ impl<E: Engine> SnapshotReceiver<E> {
             offsets.map(|offsets| (receiving, offsets)).map_err(|error| error.to_string())
         });
         let (receiving, offsets) = received.await.map_err(|error| error.to_string())??;
-        let (there, whole) =
+        let (resumed_bytes, total_bytes) =
             (offsets.iter().fold(0, |sum: u64, here| sum.saturating_add(*here)), receiving.manifest().size());
-        self.transfers.resumed(there);
+        self.transfers.resumed(resumed_bytes);
         let id = &receiving.manifest().id;
         tracing::info!(
             id,
-            bytes = whole,
-            there,
+            bytes = total_bytes,
+            there = resumed_bytes,
             "receiving a snapshot; bytes already here are not sent again"
         );
         self.put(sender, Some(receiving));
@@ -117,9 +117,9 @@ impl<E: Engine> SnapshotReceiver<E> {
         let bytes = units::to_u64(chunk.bytes.len());
         let node = Arc::clone(&self.node);
         let written = TypeConfig::spawn_blocking(move || {
-            let place = usize::try_from(chunk.file).map_err(|error| error.to_string())?;
+            let position = usize::try_from(chunk.file).map_err(|error| error.to_string())?;
             let file =
-                receiving.manifest().files.get(place).ok_or("there is no such file in the manifest")?;
+                receiving.manifest().files.get(position).ok_or("there is no such file in the manifest")?;
             let name = file.name.clone();
             receiving.write(&name, chunk.offset, &chunk.bytes).map_err(|error| refusal(&node, &error))?;
             Ok::<_, String>(receiving)
@@ -166,15 +166,16 @@ impl<E: Engine> SnapshotReceiver<E> {
 
     /// Accepts `sender` unless another sender is active. Its offer would delete what has arrived.
     fn admit(&self, sender: NodeId) -> Result<Arc<()>, String> {
-        let mut inbox = self.inbox();
-        let is_active = |inbox: &Inbox<E>| {
-            Arc::strong_count(&inbox.requests) > 1 || runtime::since(inbox.active_at) < self.silence_max()
+        let mut incoming = self.incoming();
+        let is_active = |incoming: &IncomingTransfer<E>| {
+            Arc::strong_count(&incoming.requests) > 1
+                || runtime::since(incoming.active_at) < self.silence_max()
         };
-        if inbox.as_ref().is_some_and(|inbox| inbox.sender != sender && is_active(inbox)) {
+        if incoming.as_ref().is_some_and(|incoming| incoming.sender != sender && is_active(incoming)) {
             return Err(OTHER_SENDER.to_owned());
         }
         let requests = Arc::new(());
-        *inbox = Some(Inbox {
+        *incoming = Some(IncomingTransfer {
             sender,
             active_at: runtime::now(),
             requests: Arc::clone(&requests),
@@ -185,23 +186,23 @@ impl<E: Engine> SnapshotReceiver<E> {
 
     /// Records progress, unless another sender has taken over.
     fn put(&self, sender: NodeId, snapshot: Option<IncomingSnapshot<E>>) {
-        if let Some(inbox) = self.inbox().as_mut().filter(|inbox| inbox.sender == sender) {
-            (inbox.active_at, inbox.snapshot) = (runtime::now(), snapshot);
+        if let Some(incoming) = self.incoming().as_mut().filter(|incoming| incoming.sender == sender) {
+            (incoming.active_at, incoming.snapshot) = (runtime::now(), snapshot);
         }
     }
 
     /// Takes the snapshot, so that only one request works on it. Two senders may use one id for different files.
     fn take(&self, sender: NodeId, id: &str) -> Result<(IncomingSnapshot<E>, Arc<()>), String> {
-        let mut inbox = self.inbox();
-        let found = inbox.as_mut().filter(|inbox| inbox.sender == sender).and_then(|inbox| {
-            let snapshot = inbox.snapshot.take_if(|receiving| receiving.manifest().id == id)?;
-            Some((snapshot, Arc::clone(&inbox.requests)))
+        let mut incoming = self.incoming();
+        let found = incoming.as_mut().filter(|incoming| incoming.sender == sender).and_then(|incoming| {
+            let snapshot = incoming.snapshot.take_if(|receiving| receiving.manifest().id == id)?;
+            Some((snapshot, Arc::clone(&incoming.requests)))
         });
         found.ok_or_else(|| format!("snapshot {id} is not being received here; offer it again"))
     }
 
-    fn inbox(&self) -> MutexGuard<'_, Option<Inbox<E>>> {
-        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
+    fn incoming(&self) -> MutexGuard<'_, Option<IncomingTransfer<E>>> {
+        self.incoming.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -21,7 +21,7 @@ use tally::region::{RegionCode, StationCode};
 use tally::rules::RuleSet;
 use tally::station::{StationKind, Submission};
 
-use super::harness::{PATIENCE, World, member, settings, until};
+use super::harness::{TIMEOUT, World, member, settings, until};
 use crate::settings::{ATTACHMENT_UNNAMED_MS, Settings};
 use crate::{BlobError, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredBlob};
 
@@ -44,7 +44,7 @@ async fn store<E: Engine>(
 }
 
 async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>, BlobError> {
-    let reader = node.open_blob(id, PATIENCE).await?;
+    let reader = node.open_blob(id, TIMEOUT).await?;
     let mut bytes = Vec::new();
     loop {
         let part = reader.read(u64::try_from(bytes.len()).unwrap(), 100_000)?;
@@ -68,7 +68,7 @@ fn station(number: u64) -> StationCode {
 }
 
 /// Defines a village with stations, a contest and an officer.
-async fn found(node: &Cluster<MemoryEngine>) {
+async fn define_election(node: &Cluster<MemoryEngine>) {
     let region =
         |code: &str| RegionDefinition { code: RegionCode::parse(code).unwrap(), name: code.to_owned() };
     let defined = |number| StationDefinition {
@@ -138,7 +138,7 @@ fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
     }
 }
 
-async fn name(node: &Cluster<MemoryEngine>, number: u64, id: AttachmentId) {
+async fn report_with(node: &Cluster<MemoryEngine>, number: u64, id: AttachmentId) {
     let results = node.propose(OFFICER, vec![report(number, &[id], &[])]).await;
     let outcome = &results[0].as_ref().unwrap().outcome;
     assert!(matches!(outcome, Outcome::Tallied { .. }), "{outcome:?}");
@@ -149,9 +149,9 @@ async fn attachment_reaches_majority_before_form_references_it() {
     let mut world = World::of(3).await;
     let follower = world.node(world.follower().await);
     let leader = world.node(world.leader().await);
-    found(&follower).await;
+    define_election(&follower).await;
     let bytes = content(1, 700_000);
-    let stored = store(&follower, &bytes, PATIENCE).await.unwrap();
+    let stored = store(&follower, &bytes, TIMEOUT).await.unwrap();
     let id = stored.record.id;
     assert!(stored.holders.len() >= 2, "{stored:?}");
     for node in world.all().iter().filter(|node| stored.holders.contains(&node.settings().node)) {
@@ -209,7 +209,7 @@ async fn upload_without_majority_fails_as_not_held() {
     let node = world.node(1);
     world.kill(2).await;
     world.kill(3).await;
-    let stored = store(&node, &content(1, 10), PATIENCE).await;
+    let stored = store(&node, &content(1, 10), TIMEOUT).await;
     assert_eq!(stored, Err(BlobError::NotHeld(vec![NodeId(1)])));
     assert_eq!(node.blob_status().count, 1);
     let read = node.open_blob(AttachmentId([3; 32]), Duration::from_millis(300)).await;
@@ -219,20 +219,20 @@ async fn upload_without_majority_fails_as_not_held() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     let world = World::of(3).await;
-    found(&world.node(1)).await;
+    define_election(&world.node(1)).await;
     let away = world.follower().await;
-    let of_away = world.node(away).settings().clone();
+    let away_settings = world.node(away).settings().clone();
     world.kill(away).await;
     let leader = world.node(world.leader().await);
     let (first, second) = (content(1, 600_000), content(2, 1_000));
     let mut ids = Vec::new();
     for (number, bytes) in [(1, &first), (2, &second)] {
-        let id = store(&leader, bytes, PATIENCE).await.unwrap().record.id;
-        name(&leader, number, id).await;
+        let id = store(&leader, bytes, TIMEOUT).await.unwrap().record.id;
+        report_with(&leader, number, id).await;
         ids.push(id);
     }
-    let back = world.start(of_away).await;
-    back.wait_ready(PATIENCE).await.unwrap();
+    let back = world.start(away_settings).await;
+    back.wait_ready(TIMEOUT).await.unwrap();
     until("it has pulled what it missed", || ids.iter().all(|id| holds(&back, *id))).await;
     until("nothing is missing", || back.blob_status().missing == 0).await;
     assert_eq!(back.blob_status().fetched_total, 2);
@@ -266,12 +266,12 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_attachments_are_counted_without_blocking_membership_changes() {
     let mut world = World::of(3).await;
-    found(&world.node(1)).await;
+    define_election(&world.node(1)).await;
     let leader = world.node(world.leader().await);
     let mut ids = Vec::new();
     for number in 1..=3 {
-        let id = store(&leader, &content(number, 1_000), PATIENCE).await.unwrap().record.id;
-        name(&leader, number.into(), id).await;
+        let id = store(&leader, &content(number, 1_000), TIMEOUT).await.unwrap().record.id;
+        report_with(&leader, number.into(), id).await;
         ids.push(id);
     }
     until("all have them", || world.all().iter().all(|node| ids.iter().all(|id| holds(node, *id)))).await;
@@ -304,10 +304,10 @@ async fn lost_attachments_are_counted_without_blocking_membership_changes() {
 async fn failed_attachment_flush_stops_node() {
     let world = World::of(1).await;
     let node = world.node(1);
-    found(&node).await;
+    define_election(&node).await;
     world.disk(1).fail_next_file_sync("blobs/");
-    assert!(store(&node, &content(1, 1_000), PATIENCE).await.is_err());
-    let why = tokio::time::timeout(PATIENCE, node.stopped()).await.unwrap();
+    assert!(store(&node, &content(1, 1_000), TIMEOUT).await.is_err());
+    let why = tokio::time::timeout(TIMEOUT, node.stopped()).await.unwrap();
     assert!(why.contains("flushing blobs/") && why.contains("check the disk"), "{why}");
 }
 
@@ -315,7 +315,7 @@ async fn failed_attachment_flush_stops_node() {
 async fn unreferenced_attachment_is_removed_after_48_hours() {
     let world = World::of(1).await;
     let node = world.node(1);
-    found(&node).await;
+    define_election(&node).await;
     let blobs = node.machine().blobs().clone();
     let now = node.view().ledger().unwrap().log_time.0;
     let put = |number: u8, hours: u64| {
@@ -326,13 +326,13 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
     };
     assert_eq!(ATTACHMENT_UNNAMED_MS, 48 * 3_600_000);
     let (named, fresh) = (put(1, 1), put(2, 40));
-    name(&node, 1, named).await;
+    report_with(&node, 1, named).await;
     // Simulate an attachment that was stored long before it was referenced.
     blobs.remove(named).unwrap();
     let (old_named, old) = (put(1, 60), put(3, 49));
     assert_eq!(old_named, named);
     until("it is removed", || !blobs.contains(old).unwrap()).await;
-    let looks = node.blob_status().scrubbed_total;
-    until("others were looked at again", || node.blob_status().scrubbed_total > looks + 4).await;
+    let scrubbed = node.blob_status().scrubbed_total;
+    until("the others are scrubbed again", || node.blob_status().scrubbed_total > scrubbed + 4).await;
     assert!(holds(&node, named) && holds(&node, fresh));
 }

@@ -8,8 +8,8 @@ use store::engine::Disk as _;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
-use super::harness::{PATIENCE, World, member, settings, until, write};
-use super::steps::{Death, StepDisk, StepEngine, Steps};
+use super::harness::{TIMEOUT, World, member, settings, until, write};
+use super::steps::{CrashMode, StepDisk, StepEngine, Steps};
 use crate::settings::Settings;
 use crate::timers::Timers;
 use crate::{Cluster, OperateError, Role, runtime};
@@ -41,14 +41,14 @@ enum PowerLossTime {
 
 /// The operation under test.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Order {
+enum Operation {
     Promote,
     Remove,
     Level(u32),
 }
 
 fn disk() -> Disk {
-    StepDisk { inner: MemoryDisk::new(), steps: Steps::new(u64::MAX, Death::Errors) }
+    StepDisk { inner: MemoryDisk::new(), steps: Steps::new(u64::MAX, CrashMode::Errors) }
 }
 
 /// Settings with fast elections, because these tests hold many.
@@ -61,11 +61,11 @@ fn level_of(node: &Node) -> u32 {
     node.view().ledger().unwrap().level
 }
 
-async fn give(node: &Node, order: Order, id: u64) -> Result<(), OperateError> {
-    match order {
-        Order::Promote => node.promote(NodeId(id)).await,
-        Order::Remove => node.remove(NodeId(id), false).await,
-        Order::Level(level) => {
+async fn execute(node: &Node, operation: Operation, id: u64) -> Result<(), OperateError> {
+    match operation {
+        Operation::Promote => node.promote(NodeId(id)).await,
+        Operation::Remove => node.remove(NodeId(id), false).await,
+        Operation::Level(level) => {
             let raised = node.raise_level(level).await.map(drop);
             // A retry reports success.
             if level_of(node) == level { Ok(()) } else { raised }
@@ -74,7 +74,7 @@ async fn give(node: &Node, order: Order, id: u64) -> Result<(), OperateError> {
 }
 
 /// Finds the leader, even if some nodes know none: a removed node may keep running without knowing it.
-async fn leading(world: &World<Disk>, what: &str) -> Node {
+async fn find_leader(world: &World<Disk>, what: &str) -> Node {
     let mut leader = None;
     until(what, || {
         leader = world.all().into_iter().find(Cluster::is_leader);
@@ -85,10 +85,10 @@ async fn leading(world: &World<Disk>, what: &str) -> Node {
 }
 
 /// Retries an operation on live nodes until it succeeds. Only retryable errors are accepted.
-async fn insist(world: &World<Disk>, order: Order, id: u64, what: &str) {
-    let deadline = runtime::after(runtime::now(), PATIENCE);
+async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, what: &str) {
+    let deadline = runtime::after(runtime::now(), TIMEOUT);
     loop {
-        match give(&leading(world, what).await, order, id).await {
+        match execute(&find_leader(world, what).await, operation, id).await {
             Ok(()) => return,
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
             // The others must first notice that the victim is back.
@@ -106,20 +106,24 @@ async fn insist(world: &World<Disk>, order: Order, id: u64, what: &str) {
 }
 
 /// Starts an operation and waits until the disk loses power or all nodes are idle.
-async fn strike(world: &World<Disk>, disk: &Disk, (asked, order, id): (&Node, Order, u64)) -> PowerLossTime {
+async fn run_until_power_loss(
+    world: &World<Disk>,
+    disk: &Disk,
+    (coordinator, operation, id): (&Node, Operation, u64),
+) -> PowerLossTime {
     let mut no_power = std::pin::pin!(async {
         while !disk.steps.over() {
             runtime::sleep(Duration::from_millis(1)).await;
         }
     });
     tokio::select! {
-        _ = give(asked, order, id) => {}
+        _ = execute(coordinator, operation, id) => {}
         () = no_power.as_mut() => {}
     }
     if disk.steps.over() {
         return PowerLossTime::Before;
     }
-    if order == Order::Remove {
+    if operation == Operation::Remove {
         return PowerLossTime::Never;
     }
     // A majority does not wait for the victim, which may reach its steps after the response.
@@ -131,52 +135,58 @@ async fn strike(world: &World<Disk>, disk: &Disk, (asked, order, id): (&Node, Or
 
 /// Starts an operation, cuts the victim's power after `step` more steps, restores it and retries. Returns when the
 /// power failed.
-async fn interrupt(world: &World<Disk>, order: Order, id: u64, victim: Victim, step: u64) -> PowerLossTime {
-    let what = format!("{order:?}, {victim:?} at step {step}");
+async fn interrupt(
+    world: &World<Disk>,
+    operation: Operation,
+    id: u64,
+    victim: Victim,
+    step: u64,
+) -> PowerLossTime {
+    let what = format!("{operation:?}, {victim:?} at step {step}");
     let leader = world.leader().await;
     let dies = if victim == Victim::Leader { leader } else { id };
     let disk = world.disk(dies);
-    let asked = world.all().into_iter().find(|node| ![dies, leader].contains(&node.settings().node.0));
-    let asked = asked.unwrap();
+    let coordinator = world.all().into_iter().find(|node| ![dies, leader].contains(&node.settings().node.0));
+    let coordinator = coordinator.unwrap();
     disk.steps.arm(step);
-    let struck = strike(world, &disk, (&asked, order, id)).await;
+    let loss = run_until_power_loss(world, &disk, (&coordinator, operation, id)).await;
     // Writes that the last response did not wait for may still be unflushed. Losing them is harmless.
     world.kill(dies).await;
     // No task of the killed node may write once the power is back.
-    until("the dead lets go of its data", || disk.inner.lock().unwrap().is_some()).await;
+    until("the killed node unlocks its data", || disk.inner.lock().unwrap().is_some()).await;
     disk.inner.crash();
     disk.steps.arm(u64::MAX);
-    let gone = order == Order::Remove && dies == id;
+    let gone = operation == Operation::Remove && dies == id;
     if !gone {
         world.start(quick(dies)).await;
     }
-    insist(world, order, id, &what).await;
+    retry_until_done(world, operation, id, &what).await;
     let role = |node: &Node| {
         node.status().members.iter().find(|member| member.member.id.0 == id).map(|member| member.role)
     };
-    let wanted = match order {
-        Order::Promote => Some(Role::Voter),
-        Order::Remove => None,
-        Order::Level(_) => role(&asked),
+    let wanted = match operation {
+        Operation::Promote => Some(Role::Voter),
+        Operation::Remove => None,
+        Operation::Level(_) => role(&coordinator),
     };
-    if order == Order::Remove && !gone {
+    if operation == Operation::Remove && !gone {
         world.kill(id).await;
     }
     until(&what, || world.all().iter().all(|node| role(node) == wanted)).await;
-    if let Order::Level(level) = order {
+    if let Operation::Level(level) = operation {
         until(&what, || world.all().iter().all(|node| level_of(node) == level)).await;
     }
     let leader = world.leader().await;
     write(&world.node(leader), world.item()).await;
     world.agree().await;
-    struck
+    loss
 }
 
 /// Retries `ask` on the leader until it is available. Restarted nodes may still trigger an election.
 async fn unless_unavailable<T>(world: &World<Disk>, ask: impl AsyncFn(Node) -> Result<T, OperateError>) -> T {
-    let deadline = runtime::after(runtime::now(), PATIENCE);
+    let deadline = runtime::after(runtime::now(), TIMEOUT);
     loop {
-        match ask(leading(world, "a leader for a newcomer").await).await {
+        match ask(find_leader(world, "a leader for a newcomer").await).await {
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
             answer => return answer.unwrap(),
         }
@@ -195,27 +205,27 @@ async fn newcomer(world: &mut World<Disk>) -> u64 {
 
 async fn at_every_step(victim: Victim) {
     let mut world = World::with((1..=3).map(|id| (id, disk())).collect(), quick).await;
-    let (mut struck, mut struck_after) = (0_u64, 0_u64);
+    let (mut losses, mut losses_after) = (0_u64, 0_u64);
     for step in 0..STEPS_MAX {
-        let (id, before) = (newcomer(&mut world).await, struck);
+        let (id, before) = (newcomer(&mut world).await, losses);
         let level = level_of(&world.node(world.leader().await)).saturating_add(1);
-        for order in [Order::Promote, Order::Level(level), Order::Remove] {
-            match interrupt(&world, order, id, victim, step).await {
-                PowerLossTime::Before => struck += 1,
-                PowerLossTime::After => struck_after += 1,
+        for operation in [Operation::Promote, Operation::Level(level), Operation::Remove] {
+            match interrupt(&world, operation, id, victim, step).await {
+                PowerLossTime::Before => losses += 1,
+                PowerLossTime::After => losses_after += 1,
                 PowerLossTime::Never => {}
             }
         }
-        if step >= STEPS_MIN && struck == before {
+        if step >= STEPS_MIN && losses == before {
             break;
         }
     }
     // A leader flushes before it responds. A new node's first step has no fixed time.
     let enough = match victim {
-        Victim::Leader => struck,
-        Victim::Newcomer => struck + struck_after,
+        Victim::Leader => losses,
+        Victim::Newcomer => losses + losses_after,
     };
-    assert!(enough >= 2, "the power went {struck} times before an answer, {struck_after} after");
+    assert!(enough >= 2, "the power went {losses} times before an answer, {losses_after} after");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -9,7 +9,7 @@ use tally::command::Command;
 use tally::ids::NodeId;
 use tally::row::{Row, RowKey};
 
-use super::harness::{PATIENCE, World, settings, until, write};
+use super::harness::{TIMEOUT, World, settings, until, write};
 use crate::{Cluster, ReadError, ReadMode, Scrub, Settings};
 
 /// Key of the ledger row, `docs/developing/data-format.md`.
@@ -41,10 +41,10 @@ async fn tampered(settings: impl Fn(u64) -> Settings) -> (World<MemoryDisk>, u64
     until("it has what was written", || world.node(wrong).machine().applied().id >= written).await;
     world.node(wrong).machine().flush().unwrap();
     world.kill(wrong).await;
-    world.let_go(wrong).await;
+    world.wait_disk_released(wrong).await;
     tamper(&world.disk(wrong));
     let back = world.start(settings(wrong)).await;
-    back.wait_ready(PATIENCE).await.unwrap();
+    back.wait_ready(TIMEOUT).await.unwrap();
     (world, wrong)
 }
 
@@ -77,7 +77,7 @@ async fn tampered_row_quarantines_only_that_node() {
     let back = world.start(settings(wrong)).await;
     assert_eq!(back.quarantine(), Some(reason));
     let refused = world.node(right[0]).transfer(Some(NodeId(wrong))).await;
-    assert!(refused.is_err(), "nobody hands over to it: {refused:?}");
+    assert!(refused.is_err(), "a transfer to it is refused: {refused:?}");
 
     // It still votes and appends, so it forms a majority with either of the other nodes.
     let leader = world.leader().await;
@@ -94,7 +94,7 @@ async fn diverged_leader_transfers_leadership() {
     world.node(wrong).transfer(Some(NodeId(wrong))).await.unwrap();
     assert_eq!(world.leader().await, wrong);
     point(&world).await;
-    until("it is set apart", || world.node(wrong).quarantine().is_some()).await;
+    until("it is quarantined", || world.node(wrong).quarantine().is_some()).await;
     let leader = world.leader_of_others(wrong).await;
     write(&world.node(leader), world.item()).await;
     assert!(world.node(leader).quarantine().is_none());
@@ -107,7 +107,7 @@ async fn scrubber_detects_tampered_row_without_reads() {
     until("the scrubber found it", || world.node(wrong).quarantine().is_some()).await;
     let reason = world.node(wrong).quarantine().unwrap();
     assert!(reason.contains("scrubber") && reason.contains("ledger"), "{reason}");
-    until("the others are told", || world.all().iter().all(|node| differing(node) == [NodeId(wrong)])).await;
+    until("the others report it", || world.all().iter().all(|node| differing(node) == [NodeId(wrong)])).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -13,9 +13,9 @@ use crate::{Clock, OperateError, Settings, SystemClock};
 
 /// A clock with an adjustable offset.
 #[derive(Default)]
-struct Ahead(AtomicU64);
+struct SkewedClock(AtomicU64);
 
-impl Clock for Ahead {
+impl Clock for SkewedClock {
     fn now(&self) -> LogTime {
         LogTime(SystemClock.now().0.saturating_add(self.0.load(Ordering::Relaxed)))
     }
@@ -25,7 +25,7 @@ impl Clock for Ahead {
 async fn leader_with_wrong_clock_stops_leading_until_corrected() {
     let world = World::of(3).await;
     let id = world.follower().await;
-    let clock = Arc::new(Ahead::default());
+    let clock = Arc::new(SkewedClock::default());
     world.kill(id).await;
     let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
     until("it follows", || node.leader().is_some()).await;
@@ -60,7 +60,7 @@ async fn log_time_ignores_leader_clock_jump() {
     const HOURS_7_MS: u64 = 7 * 60 * 60 * 1000;
     let world = World::of(3).await;
     let id = world.follower().await;
-    let clock = Arc::new(Ahead::default());
+    let clock = Arc::new(SkewedClock::default());
     world.kill(id).await;
     let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
     until("it follows", || node.leader().is_some()).await;
@@ -140,7 +140,7 @@ async fn release_below_active_level_is_never_promoted() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
-    until("the others have told their levels", || {
+    until("the others have reported their levels", || {
         (1..=3).map(NodeId).filter(|id| leader.features().greetings.reports().contains_key(id)).count() >= 2
     })
     .await;

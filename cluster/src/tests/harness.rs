@@ -21,9 +21,9 @@ use crate::timers::Timers;
 use crate::{BoxedIo, Cluster, Dial, Member, PeerIdentity, ProposeError, Purpose};
 
 pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
-pub(super) const PATIENCE: Duration = Duration::from_mins(1);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// All nodes that run, and whom each may reach.
+/// The running nodes and the network between them.
 pub(super) struct Hub<E: Engine> {
     running: Mutex<BTreeMap<NodeId, Cluster<E>>>,
     cut: Mutex<BTreeSet<NodeId>>,
@@ -77,7 +77,7 @@ impl<E: Engine> Dial for Pipes<E> {
             let (ours, mut theirs) = tokio::io::duplex(PIPE_BYTES);
             if !delay.is_zero() {
                 let (near, far) = tokio::io::duplex(PIPE_BYTES);
-                runtime::spawn(carry_late(theirs, near, delay));
+                runtime::spawn(relay_with_delay(theirs, near, delay));
                 theirs = far;
             }
             runtime::spawn(cluster.serve_peer(Box::new(theirs), from));
@@ -91,16 +91,16 @@ impl<E: Engine> Dial for Pipes<E> {
 const PIPE_BYTES: usize = 256 * 1024;
 
 /// Relays both directions with a fixed delay.
-async fn carry_late(one: DuplexStream, other: DuplexStream, delay: Duration) {
+async fn relay_with_delay(one: DuplexStream, other: DuplexStream, delay: Duration) {
     let ((from_one, to_one), (from_other, to_other)) = (split(one), split(other));
     futures_util::future::join(
-        carry_one_way(from_one, to_other, delay),
-        carry_one_way(from_other, to_one, delay),
+        relay_one_way(from_one, to_other, delay),
+        relay_one_way(from_other, to_one, delay),
     )
     .await;
 }
 
-async fn carry_one_way(mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<DuplexStream>, delay: Duration) {
+async fn relay_one_way(mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<DuplexStream>, delay: Duration) {
     let (sender, mut parts) = tokio::sync::mpsc::unbounded_channel();
     let reading = async move {
         let mut buffer = vec![0; PIPE_BYTES];
@@ -231,7 +231,7 @@ impl<D: Disk> World<D> {
     pub(super) async fn start_release(&self, settings: Settings, level_newest: u32) -> Cluster<D::Engine> {
         let options = || options(level_newest, self.memory);
         let disk = &self.disks[&settings.node.0];
-        self.let_go(settings.node.0).await;
+        self.wait_disk_released(settings.node.0).await;
         let stores = match open_on(disk, None, options()) {
             Ok(stores) => stores,
             Err(_) => create_on(disk, &identity(&settings), options()).unwrap(),
@@ -245,8 +245,8 @@ impl<D: Disk> World<D> {
     }
 
     /// Waits until a killed node has released its disk. Until then it may still apply committed entries.
-    pub(super) async fn let_go(&self, id: u64) {
-        until("the data is let go of", || self.disks[&id].lock().unwrap().is_some()).await;
+    pub(super) async fn wait_disk_released(&self, id: u64) {
+        until("the data directory is unlocked", || self.disks[&id].lock().unwrap().is_some()).await;
     }
 
     pub(super) fn disk(&self, id: u64) -> D {
@@ -349,9 +349,9 @@ pub(super) fn numbers(results: &[Result<Answer, ProposeError>]) -> Vec<u64> {
     results.iter().map(|result| number(result.as_ref().unwrap())).collect()
 }
 
-/// Polls until a condition holds. Panics after [`PATIENCE`].
+/// Polls until a condition holds. Panics after [`TIMEOUT`].
 pub(super) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = runtime::after(runtime::now(), PATIENCE);
+    let deadline = runtime::after(runtime::now(), TIMEOUT);
     while !holds() {
         assert!(runtime::now() < deadline, "not in time: {what}");
         runtime::sleep(Duration::from_millis(5)).await;

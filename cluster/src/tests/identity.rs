@@ -122,14 +122,14 @@ async fn newer_epoch_is_learned_from_voter_request_or_refusal() {
         let why = call_as(&world, myself, certificate, member(1), Route::Hello).await.unwrap_err();
         assert!(why.contains("epoch 2"), "{why}");
     }
-    assert_eq!(world.node(1).features().node.overtaken(), None);
+    assert_eq!(world.node(1).features().node.newer_epoch(), None);
     let pipes: Pipes<MemoryEngine> = Pipes { hub: Arc::clone(&world.hub), from: certificate };
     let link = Peers::new(later, Arc::new(pipes), Runs::default()).link(&member(1), Purpose::Control);
     let error = crate::rpc::hello::request(&link).await.unwrap_err().to_string();
     // The node stops at once, so its refusal may be lost with the connection.
     assert!(error.contains("epoch 2") || error.contains("connection was lost"), "{error}");
-    let overtaken = world.node(1);
-    until("it ends", || overtaken.failure().is_some_and(|why| why.contains("epoch 2"))).await;
+    let abandoned = world.node(1);
+    until("it ends", || abandoned.failure().is_some_and(|why| why.contains("epoch 2"))).await;
 
     let pipes: Pipes<MemoryEngine> = Pipes { hub: Arc::clone(&world.hub), from: certificate };
     let earlier = Peers::new(LocalIdentity { epoch: 0, ..later }, Arc::new(pipes), Runs::default());

@@ -17,10 +17,10 @@ async fn level_raise_is_refused_while_member_is_offline() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
-    until("all have told their levels", || leader.features().greetings.reports().len() == 2).await;
+    until("all have reported their levels", || leader.features().greetings.reports().len() == 2).await;
     let away = world.follower().await;
     world.kill(away).await;
-    world.let_go(away).await;
+    world.wait_disk_released(away).await;
     // Its earlier report may be outdated when it returns.
     let refused = leader.raise_level(before.saturating_add(1)).await.unwrap_err();
     assert!(

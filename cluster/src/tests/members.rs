@@ -11,7 +11,7 @@ use tally::command::Principal;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
-use super::harness::{PATIENCE, World, item_with_key, member, number, settings, until, write};
+use super::harness::{TIMEOUT, World, item_with_key, member, number, settings, until, write};
 use crate::adapter::entry::raft_entry;
 use crate::handle::start::REPLAYED_BYTES_MAX;
 use crate::timers::Timers;
@@ -26,7 +26,7 @@ async fn leadership_transfer_fails_no_concurrent_write() {
         let leader = world.leader().await;
         let other = world.follower().await;
         let writer = world.node(other);
-        let under_way = tokio::spawn(async move {
+        let in_flight = tokio::spawn(async move {
             for offset in 0..50 {
                 write(&writer, item_with_key(key + offset)).await;
             }
@@ -35,7 +35,7 @@ async fn leadership_transfer_fails_no_concurrent_write() {
         // Any node accepts the request, and the leader executes it.
         let now = world.node(other).transfer(Some(NodeId(other))).await.unwrap();
         assert_eq!(now, NodeId(other));
-        under_way.await.unwrap();
+        in_flight.await.unwrap();
         assert_ne!(world.leader().await, leader);
     }
     world.agree().await;
@@ -86,7 +86,7 @@ async fn member_can_be_added_promoted_and_removed() {
     until("it is a learner", || role(&joined) == Some(Role::Learner)).await;
     follower.promote(NodeId(id)).await.unwrap();
     until("it votes", || role(&joined) == Some(Role::Voter)).await;
-    joined.wait_ready(PATIENCE).await.unwrap();
+    joined.wait_ready(TIMEOUT).await.unwrap();
     write(&joined, world.item()).await;
     world.agree().await;
     follower.remove(NodeId(id), false).await.unwrap();
@@ -258,7 +258,7 @@ async fn membership_change_waits_for_commit_in_current_term() {
     until("it holds a lease", || next.features().node.metrics().last_quorum_acked.is_some()).await;
     let change = ChangeMembers::ReplaceAllVoters([leader.settings().node.0, next.settings().node.0].into());
     let refused = next.features().membership.change_members(&earlier, change, true);
-    let refused = crate::runtime::timeout(PATIENCE, refused).await.expect("the change was written");
+    let refused = crate::runtime::timeout(TIMEOUT, refused).await.expect("the change was written");
     assert!(matches!(refused, Err(OperateError::Unavailable(_))), "{refused:?}");
     world.hub.no_appends.store(false, Ordering::Relaxed);
     assert_eq!(basis.await.unwrap().membership(), earlier.membership());
@@ -276,7 +276,7 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
     }
     let (led, successor) = (leader.features().node.metrics().current_term, others[0].settings().node);
     world.kill(successor.0).await;
-    leader.features().transfer.give_way(successor).await.unwrap();
+    leader.features().transfer.start_transfer(successor).await.unwrap();
     until("it leads in a later term", || {
         leader.is_leader() && leader.features().node.metrics().current_term > led
     })
@@ -293,7 +293,7 @@ async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
         node.features().raft.runtime_config().elect(false);
     }
     world.kill(successor).await;
-    leader.features().transfer.give_way(NodeId(successor)).await.unwrap();
+    leader.features().transfer.start_transfer(NodeId(successor)).await.unwrap();
     until("it steps down", || !leader.is_leader()).await;
 }
 

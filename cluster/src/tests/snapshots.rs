@@ -5,7 +5,7 @@ use std::time::Duration;
 use store::{MemoryDisk, MemoryEngine};
 use tally::command::Principal;
 
-use super::harness::{PATIENCE, World, until, write};
+use super::harness::{TIMEOUT, World, until, write};
 use crate::{Cluster, Settings};
 
 /// Stops a follower and purges the leader's log beyond it. Returns the follower's settings and last index.
@@ -74,7 +74,7 @@ async fn next_leader_sends_snapshot_when_sender_dies() {
     let id = sender.settings().node.0;
     drop(sender);
     world.kill(id).await;
-    world.let_go(id).await;
+    world.wait_disk_released(id).await;
     world.leader_of_others(id).await;
     world.agree().await;
     write(&receiver, world.item()).await;
@@ -87,7 +87,7 @@ async fn failed_flush_of_received_snapshot_stops_node() {
     let (settings, _) = leave_behind(&world).await;
     world.disk(settings.node.0).fail_next_file_sync("staging/");
     let back = world.start(settings).await;
-    let why = tokio::time::timeout(PATIENCE, back.stopped()).await.unwrap();
+    let why = tokio::time::timeout(TIMEOUT, back.stopped()).await.unwrap();
     assert!(why.contains("flushing staging/") && why.contains("check the disk"), "{why}");
 }
 
@@ -96,7 +96,7 @@ async fn node_behind_purged_log_receives_snapshot() {
     let world = World::of(3).await;
     let (settings, behind) = leave_behind(&world).await;
     let back = world.start(settings).await;
-    back.wait_ready(PATIENCE).await.unwrap();
+    back.wait_ready(TIMEOUT).await.unwrap();
     until("it has the snapshot", || back.status().snapshot.is_some_and(|index| index > behind)).await;
     world.agree().await;
     write(&back, world.item()).await;

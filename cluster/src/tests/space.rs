@@ -35,7 +35,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
     })
     .await;
     // The current leader learns it within one round of greetings.
-    let deadline = crate::runtime::after(crate::runtime::now(), super::harness::PATIENCE);
+    let deadline = crate::runtime::after(crate::runtime::now(), super::harness::TIMEOUT);
     while submit(3).await != Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may still write");
     }
@@ -54,7 +54,7 @@ async fn alternating_full_disks_refuse_no_write() {
     let leader = world.leader().await;
     let [mut full, mut free] = [leader % 3 + 1, (leader + 1) % 3 + 1];
     let known =
-        |id: u64| world.node(leader).features().disk.room_of(tally::ids::NodeId(id)) == DiskLevel::Scarce;
+        |id: u64| world.node(leader).features().disk.pressure_of(tally::ids::NodeId(id)) == DiskLevel::Scarce;
     fill(&world, full, 3);
     until("the leader knows", || known(full)).await;
     for _ in 0..3 {
@@ -83,7 +83,7 @@ async fn full_follower_refuses_client_entries_until_space_is_freed() {
     assert!(world.node(full).status().last_index < last + 3);
     assert!(world.node(full).failure().is_none());
     until("the leader knows", || {
-        leader.features().disk.room_of(tally::ids::NodeId(full)) == DiskLevel::Critical
+        leader.features().disk.pressure_of(tally::ids::NodeId(full)) == DiskLevel::Critical
     })
     .await;
     let refused = leader.transfer(Some(tally::ids::NodeId(full))).await.unwrap_err();

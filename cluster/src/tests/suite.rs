@@ -84,19 +84,19 @@ where
     }
 }
 
-async fn all_of_it<D: Disk>(disk: impl Fn() -> (Guard, D) + Send + Sync + 'static) {
+async fn run_suite<D: Disk>(disk: impl Fn() -> (Guard, D) + Send + Sync + 'static) {
     let builder = Builder::<D, _>(disk, PhantomData);
     Suite::<TypeConfig, _, _, _, _>::test_all(builder).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn memory_engine_passes_openraft_storage_suite() {
-    all_of_it(|| (None, MemoryDisk::new())).await;
+    run_suite(|| (None, MemoryDisk::new())).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rocksdb_passes_openraft_storage_suite() {
-    all_of_it(|| {
+    run_suite(|| {
         let directory = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(directory.path());
         (Some(directory), disk)

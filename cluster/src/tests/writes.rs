@@ -8,7 +8,7 @@ use tally::account::{Role, Scope};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, Principal};
 use tally::query::StateQueries as _;
 
-use super::harness::{PATIENCE, World, item_with_key, member, number, numbers, settings, until, write};
+use super::harness::{TIMEOUT, World, item_with_key, member, number, numbers, settings, until, write};
 use crate::timers::Timers;
 use crate::{Cluster, ProposeError, ReadError, ReadMode, Settings, runtime};
 
@@ -89,7 +89,7 @@ async fn survive_the_leader(world: World<MemoryDisk>) {
     world.kill(leader).await;
     let mut given = Vec::new();
     for writer in writers {
-        given.push(tokio::time::timeout(PATIENCE, writer).await.unwrap().unwrap());
+        given.push(tokio::time::timeout(TIMEOUT, writer).await.unwrap().unwrap());
     }
     given.sort_unstable();
     // 4 is the first free id. Each id was allocated exactly once.
@@ -198,7 +198,7 @@ async fn restarted_follower_catches_up() {
         write(&leader, world.item()).await;
     }
     let back = world.start(settings).await;
-    back.wait_ready(PATIENCE).await.unwrap();
+    back.wait_ready(TIMEOUT).await.unwrap();
     world.agree().await;
     until("its age is known", || back.leader_age_ms() >= 0).await;
     until("its release is known", || {
@@ -225,7 +225,7 @@ async fn rocksdb_cluster_keeps_writes_across_full_restart() {
         world.start(settings(id)).await;
     }
     let node = world.node(2);
-    node.wait_ready(PATIENCE).await.unwrap();
+    node.wait_ready(TIMEOUT).await.unwrap();
     assert_eq!(number(&write(&node, world.item()).await), last + 1);
     world.agree().await;
 }

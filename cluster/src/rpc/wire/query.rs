@@ -21,7 +21,7 @@ pub(crate) struct Hello {
     /// Its obstacles to leading, one bit each.
     pub(crate) obstacles: u8,
     /// Its disk space level.
-    pub(crate) room: DiskLevel,
+    pub(crate) pressure: DiskLevel,
     /// Index it has applied.
     pub(crate) applied: u64,
     /// Its clock, in milliseconds since 1970.
@@ -79,7 +79,7 @@ pub(crate) fn encode_hello_response(hello: &Hello) -> Bytes {
         writer.u32(hello.levels.newest);
         writer.flag(hello.edge);
         writer.u8(hello.obstacles);
-        writer.u8(hello.room.number());
+        writer.u8(hello.pressure.number());
         writer.u64(hello.applied);
         writer.u64(hello.clock_ms);
     })
@@ -92,7 +92,7 @@ pub(crate) fn decode_hello_response(frame: Bytes) -> Result<Hello, WireError> {
         levels: Levels { oldest: reader.u32()?, newest: reader.u32()? },
         edge: reader.flag()?,
         obstacles: reader.u8()?,
-        room: DiskLevel::of_number(reader.u8()?).ok_or(WireError::Value)?,
+        pressure: DiskLevel::of_number(reader.u8()?).ok_or(WireError::Value)?,
         applied: reader.u64()?,
         clock_ms: reader.u64()?,
     };

@@ -51,7 +51,7 @@ fn a_part() -> blobs::Part {
     blobs::Part { id: AttachmentId([3; 32]), offset: 5, length: 6 }
 }
 
-fn a_found() -> blobs::PartResponse {
+fn a_part_response() -> blobs::PartResponse {
     let scan = Scan { at: LogTime(7), engine: "clamav".into(), verdict: ScanResult::Clean };
     let about = AttachmentMetadata { media_type: MediaType::Pdf, scan: Some(scan) };
     blobs::PartResponse { size: 8, about, bytes: Bytes::from_static(b"xyz") }
@@ -64,14 +64,14 @@ fn attachment_frames_round_trip() {
     assert_eq!(blobs::decode_hold_request(hold), Ok((LogTime(9), names.clone())));
     assert_eq!(blobs::decode_hold_response(blobs::encode_hold_response(&[true])), Ok(vec![true]));
     assert_eq!(blobs::decode_read_request(blobs::encode_read_request(&a_part())), Ok(a_part()));
-    for found in [None, Some(a_found())] {
+    for found in [None, Some(a_part_response())] {
         let frame = blobs::encode_read_response(found.as_ref());
         assert_eq!(blobs::decode_read_response(frame), Ok(found));
     }
     assert_eq!(blobs::decode_check_request(blobs::encode_check_request(&names)), Ok(names));
     assert_eq!(blobs::decode_check_response(blobs::encode_check_response(&[])), Ok(vec![]));
     // An engine name that is too long for its field on disk.
-    let mut long = a_found();
+    let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
     let frame = blobs::encode_read_response(Some(&long));
     assert_eq!(blobs::decode_read_response(frame), Err(WireError::TooLarge));
@@ -106,7 +106,7 @@ fn frames_match_golden_bytes() {
     assert_eq!(hex(&blobs::encode_hold_request(LogTime(9), &names)), GOLDEN_BLOB_HOLD);
     assert_eq!(hex(&blobs::encode_hold_response(&[true, false])), GOLDEN_BLOB_HELD);
     assert_eq!(hex(&blobs::encode_read_request(&a_part())), GOLDEN_BLOB_READ);
-    assert_eq!(hex(&blobs::encode_read_response(Some(&a_found()))), GOLDEN_BLOB_FOUND);
+    assert_eq!(hex(&blobs::encode_read_response(Some(&a_part_response()))), GOLDEN_BLOB_FOUND);
     assert_eq!(hex(&blobs::encode_check_request(&names[..1])), GOLDEN_BLOB_CHECK);
     assert_eq!(hex(&blobs::encode_check_response(&[false])), GOLDEN_BLOB_CHECKED);
     assert_eq!(hex(&membership::encode(&a_membership())), GOLDEN_MEMBERSHIP);
@@ -120,7 +120,7 @@ fn hello_and_fenced_frames_match_golden_bytes() {
         levels: tally::Levels { oldest: 1, newest: 2 },
         edge: true,
         obstacles: 5,
-        room: DiskLevel::Critical,
+        pressure: DiskLevel::Critical,
         applied: 7,
         clock_ms: 8,
     };
@@ -296,7 +296,7 @@ fn stream_split_at_any_byte_yields_same_frames() {
 }
 
 /// Wraps a body in valid frames and feeds them to every decoder.
-fn read_everything(body: &[u8]) {
+fn decode_as_every_kind(body: &[u8]) {
     let frame = |kind| encode(kind, body.len(), |writer| writer.fixed(body));
     vote::decode_request(frame(Kind::VoteRequest)).ok();
     drop(vote::decode_response(frame(Kind::VoteResponse)));
@@ -335,7 +335,7 @@ fn read_everything(body: &[u8]) {
 proptest! {
     #[test]
     fn decoders_never_panic_on_random_bytes(body in proptest::collection::vec(any::<u8>(), 0..200)) {
-        read_everything(&body);
+        decode_as_every_kind(&body);
     }
 
     #[test]
@@ -344,7 +344,7 @@ proptest! {
         if let Some(byte) = membership.get_mut(place) {
             *byte = value;
         }
-        read_everything(&membership);
+        decode_as_every_kind(&membership);
     }
 }
 
