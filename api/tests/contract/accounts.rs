@@ -72,12 +72,8 @@ async fn admin_creates_changes_resets_and_disables_accounts() {
     created(&world, "admin", "kpps-1", "officer", STATION).await;
     refused(&created(&world, "admin", "kpps-1", "officer", STATION).await, 409, "invalid-state");
     refused(&created(&world, "petugas", "kpps-2", "officer", STATION).await, 403, "forbidden");
-    let keyed = || vec![("idempotency-key".to_owned(), uuid())];
     let by = async |token: &str, method: &str, path: &str, body: Option<&Value>| {
-        let headers = keyed();
-        let headers: Vec<(&str, &str)> =
-            headers.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-        world.by(token, method, path, &headers, body).await
+        world.by(token, method, path, &[("idempotency-key", &uuid())], body).await
     };
     let patched =
         by(&admin, "PATCH", "/api/v1/accounts/kpps-1", Some(&json!({"role": "reviewer", "scope": "3175"})))
@@ -193,12 +189,8 @@ async fn totp_is_required_from_enrolment_until_removal() {
             .find(|text| second_factor::step_of(&secret, text, at).is_some_and(|step| step == at.0 / 30_000))
             .expect("a code")
     };
-    let set = |method: &'static str, body: Value| {
-        let admin = admin.clone();
-        let world = &world;
-        async move {
-            world.by(&admin, method, "/api/v1/me/totp", &[("idempotency-key", &uuid())], Some(&body)).await
-        }
+    let set = async |method: &str, body: Value| {
+        world.by(&admin, method, "/api/v1/me/totp", &[("idempotency-key", &uuid())], Some(&body)).await
     };
     let first = code(now());
     refused(&set("PUT", json!({"secret": offer.body["secret"], "totp": "000000"})).await, 403, "forbidden");
@@ -233,12 +225,9 @@ async fn password_change_invalidates_old_password_and_session() {
     refused(&change(json!({"current": "salah", "password": "kata sandi yang baru"})).await, 403, "forbidden");
     assert_eq!(change(json!({"current": PASSWORD, "password": "kata sandi yang baru"})).await.status, 204);
     refused(&world.by(&petugas, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
-    let sign_in = |password: &'static str| {
-        let world = &world;
-        async move {
-            let body = json!({"username": "petugas", "password": password});
-            call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await
-        }
+    let sign_in = async |password: &str| {
+        let body = json!({"username": "petugas", "password": password});
+        call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await
     };
     refused(&sign_in(PASSWORD).await, 401, "unauthenticated");
     assert_eq!(sign_in("kata sandi yang baru").await.status, 201);
@@ -294,7 +283,7 @@ async fn audit_log_shows_auditors_failed_sign_ins_and_denials() {
     let petugas = world.token("petugas").await;
     refused(&world.by(&petugas, "GET", "/api/v1/audit", &[], None).await, 403, "forbidden");
     let auditor = world.token("pemantau").await;
-    // Sightings are batched for a while before they reach the audit log.
+    // Rejected requests are batched before they reach the audit log.
     let records = loop {
         let records = whole_log(&world, &auditor).await;
         if records.iter().any(|record| record["event"] == "denied") {

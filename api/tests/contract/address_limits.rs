@@ -21,10 +21,10 @@ async fn ask(world: &World, host: u8, path: &str) -> Response<Body> {
     world.public.clone().oneshot(request).await.unwrap()
 }
 
-/// Holds `most` responses unread. Checks that this address then gets no more, while another address does.
-async fn has_a_share(world: &World, path: &str, most: usize) {
+/// Holds `limit` responses unread. Checks that this address then gets no more, while another address does.
+async fn assert_address_limit(world: &World, path: &str, limit: usize) {
     let mut unread = Vec::new();
-    for _ in 0..most {
+    for _ in 0..limit {
         let answer = ask(world, 1, path).await;
         assert_eq!(answer.status(), 200, "{path}");
         unread.push(answer);
@@ -39,8 +39,8 @@ async fn has_a_share(world: &World, path: &str, most: usize) {
 #[tokio::test]
 async fn slow_reader_is_limited_per_address() {
     let world = World::new().await;
-    has_a_share(&world, "/api/v1/exports/ppwp/0.csv", 64).await;
-    has_a_share(&world, "/api/v1/contests", 256).await;
+    assert_address_limit(&world, "/api/v1/exports/ppwp/0.csv", 64).await;
+    assert_address_limit(&world, "/api/v1/contests", 256).await;
 }
 
 #[tokio::test]
@@ -72,14 +72,18 @@ async fn change_feed_long_polls_share_one_view_per_entry() {
     // The paused clock advances only when all tasks are idle.
     let pause = || tokio::time::sleep(std::time::Duration::from_secs(1));
     pause().await;
-    let before = world.node.looks.load(Ordering::Relaxed);
+    let before = world.node.local_views.load(Ordering::Relaxed);
     for _ in 0..5 {
         let again =
             Command::Found { cluster: [1; 16], name: "uji".to_owned(), epoch: 1, next_node: NodeId(4) };
         world.node.apply(Principal::System, vec![Item { request: None, command: again }]);
         pause().await;
     }
-    assert_eq!(world.node.looks.load(Ordering::Relaxed) - before, 5, "one for each entry that is no change");
+    assert_eq!(
+        world.node.local_views.load(Ordering::Relaxed) - before,
+        5,
+        "one for each entry that is no change"
+    );
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
     for reply in waiting {
         assert_eq!(reply.await.unwrap().body["changes"][0]["station"], STATION);
@@ -141,5 +145,5 @@ async fn long_contest_list_takes_a_download_slot() {
         long["id"] = id.into();
         world.define("contests", &json!({"contests": [long]})).await;
     }
-    has_a_share(&world, "/api/v1/contests", 64).await;
+    assert_address_limit(&world, "/api/v1/contests", 64).await;
 }

@@ -1,4 +1,4 @@
-//! Photos: every refusal of an upload, and downloads.
+//! Attachments: every refusal of an upload, and downloads.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -29,8 +29,9 @@ async fn upload(world: &World, token: &str, kind: &str, bytes: Vec<u8>) -> Reply
     raw(&world.officer, "POST", UPLOAD, &[("authorization", &bearer), ("content-type", kind)], bytes).await
 }
 
-fn kept(world: &World) -> (usize, usize) {
-    (world.photos.stored.lock().unwrap().len(), world.photos.waiting.load(Ordering::Relaxed))
+/// Stored attachments, and temporary files of uploads.
+fn file_counts(world: &World) -> (usize, usize) {
+    (world.attachments.stored.lock().unwrap().len(), world.attachments.waiting.load(Ordering::Relaxed))
 }
 
 /// Status, headers and all bytes.
@@ -55,7 +56,7 @@ async fn attachment_is_served_once_a_form_names_it() {
     let reply = upload(&world, &token, "Image/JPEG; q=1", image_as(ImageFormat::Jpeg, 7)).await;
     assert_eq!(reply.status, 201, "{reply:?}");
     assert_eq!((&reply.body["media_type"], &reply.body["scan"]), (&json!("image/jpeg"), &json!("clean")));
-    assert_eq!(kept(&world), (1, 0));
+    assert_eq!(file_counts(&world), (1, 0));
     let path = format!("{UPLOAD}/{}", reply.body["sha256"].as_str().unwrap());
     refused(&world.get(&path).await, 404, "not-found");
     report(&world, &token, &reply.body["sha256"]).await;
@@ -100,18 +101,18 @@ async fn refused_upload_has_its_code_and_leaves_no_file() {
     ];
     for (kind, bytes, status, code) in cases {
         refused(&upload(&world, &token, kind, bytes).await, status, code);
-        assert_eq!(kept(&world), (0, 0), "{kind} {code}");
+        assert_eq!(file_counts(&world), (0, 0), "{kind} {code}");
     }
     refused(&raw(&world.officer, "POST", UPLOAD, &[], jpeg()).await, 401, "unauthenticated");
     let auditor = world.token("pemantau").await;
     refused(&upload(&world, &auditor, "image/jpeg", jpeg()).await, 403, "forbidden");
     refused(&raw(&world.public, "POST", UPLOAD, &[], jpeg()).await, 405, "method-not-allowed");
-    world.photos.scanner_gone.store(true, Ordering::Relaxed);
+    world.attachments.scanner_gone.store(true, Ordering::Relaxed);
     refused(&upload(&world, &token, "image/jpeg", jpeg()).await, 503, "scanner-unavailable");
-    world.photos.scanner_gone.store(false, Ordering::Relaxed);
-    world.photos.disk_full.store(true, Ordering::Relaxed);
+    world.attachments.scanner_gone.store(false, Ordering::Relaxed);
+    world.attachments.disk_full.store(true, Ordering::Relaxed);
     refused(&upload(&world, &token, "image/jpeg", jpeg()).await, 507, "disk-full");
-    assert_eq!(kept(&world), (0, 0));
+    assert_eq!(file_counts(&world), (0, 0));
 }
 
 #[tokio::test]
@@ -126,7 +127,7 @@ async fn concurrent_uploads_are_limited_per_account() {
         tokio::spawn(world.officer.clone().oneshot(request))
     };
     let waiting: Vec<_> = (0..16).map(|_| endless()).collect();
-    while world.photos.waiting.load(Ordering::Relaxed) < 16 {
+    while world.attachments.waiting.load(Ordering::Relaxed) < 16 {
         tokio::task::yield_now().await;
     }
     let more = upload(&world, &token, "image/jpeg", image_as(ImageFormat::Jpeg, 7)).await;
@@ -137,7 +138,7 @@ async fn concurrent_uploads_are_limited_per_account() {
         one.abort();
         drop(one.await);
     }
-    assert_eq!(world.photos.waiting.load(Ordering::Relaxed), 0, "an aborted upload leaves no file");
+    assert_eq!(world.attachments.waiting.load(Ordering::Relaxed), 0, "an aborted upload leaves no file");
     assert_eq!(upload(&world, &token, "image/jpeg", image_as(ImageFormat::Jpeg, 9)).await.status, 201);
 }
 
@@ -147,8 +148,8 @@ async fn attachment_found_infected_by_rescan_is_410() {
     let token = world.token("petugas").await;
     let never = raw(&world.ops, "GET", "/api/v1/attachments/rescan", &[], Vec::new()).await;
     assert_eq!((never.status, &never.body["state"]), (200, &json!("never")));
-    let bad = world.photos.put(BAD);
-    let good = world.photos.put(b"baik");
+    let bad = world.attachments.put(BAD);
+    let good = world.attachments.put(b"baik");
     let name = json!(tally::ids::hex(&bad.id.0));
     report(&world, &token, &name).await;
     let path = format!("{UPLOAD}/{}", name.as_str().unwrap());
@@ -158,18 +159,21 @@ async fn attachment_found_infected_by_rescan_is_410() {
     assert_eq!(begun.status, 202, "{begun:?}");
     let ended = async {
         loop {
-            let told = raw(&world.ops, "GET", "/api/v1/attachments/rescan", &[], Vec::new()).await;
-            if told.body["state"] != "running" {
-                return told.body;
+            let rescan = raw(&world.ops, "GET", "/api/v1/attachments/rescan", &[], Vec::new()).await;
+            if rescan.body["state"] != "running" {
+                return rescan.body;
             }
             tokio::task::yield_now().await;
         }
     };
-    let told = tokio::time::timeout(Duration::from_secs(20), ended).await.expect("an end");
-    assert_eq!((&told["state"], &told["scanned"], &told["infected"]), (&json!("done"), &json!(2), &json!(1)));
-    assert_eq!(told["found"], json!([name]));
+    let rescan = tokio::time::timeout(Duration::from_secs(20), ended).await.expect("an end");
+    assert_eq!(
+        (&rescan["state"], &rescan["scanned"], &rescan["infected"]),
+        (&json!("done"), &json!(2), &json!(1))
+    );
+    assert_eq!(rescan["found"], json!([name]));
     refused(&world.get(&path).await, 410, "gone");
-    let known = world.photos.stored.lock().unwrap()[&good.id].0.scan.clone();
+    let known = world.attachments.stored.lock().unwrap()[&good.id].0.scan.clone();
     assert!(known.is_some_and(|scan| scan.clean && scan.engine == "Uji 1.0"));
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
     assert_eq!(page.body["attachments"][0]["sha256"], name, "the form is untouched");

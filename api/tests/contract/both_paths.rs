@@ -78,7 +78,7 @@ fn variants(body: &Value) -> Vec<String> {
 }
 
 /// An answer without what differs between any two requests.
-fn essence(reply: &Reply) -> (u16, Vec<String>, String) {
+fn comparable(reply: &Reply) -> (u16, Vec<String>, String) {
     let id = reply.header("request-id");
     let headers = reply.headers.iter().map(|(name, value)| format!("{name}: {value:?}").replace(id, ""));
     let mut headers: Vec<String> = headers.filter(|line| !line.starts_with("content-length")).collect();
@@ -102,7 +102,7 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
         let router = api::officer_router(&general.api);
         let by_short_path = raw(&short.officer, method, path, &headers, text.clone().into()).await;
         let by_router = raw(&router, method, path, &headers, text.clone().into()).await;
-        assert_eq!(essence(&by_short_path), essence(&by_router), "{text}");
+        assert_eq!(comparable(&by_short_path), comparable(&by_router), "{text}");
         // The rows include the fingerprint of the request.
         assert!(short.node.rows() == general.node.rows(), "{text}");
         plain += usize::from(is_plain(text.as_bytes()));

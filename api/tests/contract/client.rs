@@ -70,14 +70,14 @@ impl Transport for FakeTransport {
 }
 
 fn client(router: &Router) -> (Client<FakeTransport>, Arc<FakeTransport>) {
-    let wires = Arc::new(FakeTransport {
+    let transport = Arc::new(FakeTransport {
         router: router.clone(),
         dead: Mutex::default(),
         now_ms: Arc::default(),
         sent: Mutex::default(),
     });
     let endpoints = vec!["http://one".to_owned(), "http://two/".to_owned(), "http://three".to_owned()];
-    (Client::new(Arc::clone(&wires), ClientSettings::new(endpoints)), wires)
+    (Client::new(Arc::clone(&transport), ClientSettings::new(endpoints)), transport)
 }
 
 fn body() -> TallyBody {
@@ -124,28 +124,28 @@ async fn client_signs_in_writes_and_reads() {
 #[tokio::test]
 async fn client_fails_over_and_stays_on_next_node() {
     let world = World::new().await;
-    let (client, wires) = client(&world.public);
-    wires.dead.lock().unwrap().push("http://one".to_owned());
+    let (client, transport) = client(&world.public);
+    transport.dead.lock().unwrap().push("http://one".to_owned());
     let answer = client.contests().await.expect("contests");
-    assert_eq!((answer.attempts, wires.now_ms()), (2, 0), "at once, without a pause");
-    wires.sent.lock().unwrap().clear();
+    assert_eq!((answer.attempts, transport.now_ms()), (2, 0), "at once, without a pause");
+    transport.sent.lock().unwrap().clear();
     client.contests().await.expect("contests");
-    assert_eq!(*wires.sent.lock().unwrap(), ["http://two"]);
+    assert_eq!(*transport.sent.lock().unwrap(), ["http://two"]);
 
-    wires.dead.lock().unwrap().clear();
-    wires.sent.lock().unwrap().clear();
+    transport.dead.lock().unwrap().clear();
+    transport.sent.lock().unwrap().clear();
     client.begin_at(0);
     client.contests().await.expect("contests");
-    assert_eq!(*wires.sent.lock().unwrap(), ["http://one"], "until the caller picks another endpoint");
+    assert_eq!(*transport.sent.lock().unwrap(), ["http://one"], "until the caller picks another endpoint");
 }
 
 #[tokio::test]
 async fn client_avoids_a_draining_node() {
     let world = World::new().await;
-    let (client, wires) = client(&world.public);
+    let (client, transport) = client(&world.public);
     let asked = async || {
         client.contests().await.expect("contests");
-        wires.sent.lock().unwrap().drain(..).collect::<Vec<_>>().join(" ")
+        transport.sent.lock().unwrap().drain(..).collect::<Vec<_>>().join(" ")
     };
     world.node.draining.store(true, Ordering::Relaxed);
     assert_eq!(asked().await, "http://one", "the drain is not known yet");
@@ -153,7 +153,7 @@ async fn client_avoids_a_draining_node() {
     assert_eq!(asked().await, "http://two");
     client.begin_at(0);
     assert_eq!(asked().await, "http://two", "it may be away just now");
-    wires.now_ms.fetch_add(5_000, Ordering::Relaxed);
+    transport.now_ms.fetch_add(5_000, Ordering::Relaxed);
     client.begin_at(0);
     assert_eq!(asked().await, "http://one");
 }
@@ -161,26 +161,27 @@ async fn client_avoids_a_draining_node() {
 #[tokio::test]
 async fn client_reports_last_error_at_deadline() {
     let world = World::new().await;
-    let (client, wires) = client(&world.public);
-    *wires.dead.lock().unwrap() = ["http://one", "http://two", "http://three"].map(str::to_owned).to_vec();
+    let (client, transport) = client(&world.public);
+    *transport.dead.lock().unwrap() =
+        ["http://one", "http://two", "http://three"].map(str::to_owned).to_vec();
     let error = client.contests().await.expect_err("no node answers");
     let ClientError::Unavailable { attempts, last, .. } = error else { panic!("{error:?}") };
     assert!(attempts > 10 && last.contains("connection refused"), "{attempts} {last}");
-    assert!(wires.now_ms() <= 30_000);
+    assert!(transport.now_ms() <= 30_000);
 }
 
 #[tokio::test]
 async fn client_honours_retry_after_and_keeps_its_key() {
     let world = World::new().await;
-    let (client, wires) = client(&world.officer);
+    let (client, transport) = client(&world.officer);
     client.sign_in("petugas", PASSWORD).await.expect("a session");
     world.node.fault_after_effect.store(true, Ordering::Relaxed);
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Overloaded { retry_after_s: 3 });
-    wires.sent.lock().unwrap().clear();
+    transport.sent.lock().unwrap().clear();
     let key = Uuid::new_v4();
     let error = client.put_tally(("ppwp", STATION), 0, key, &body()).await.expect_err("never answered");
     assert!(matches!(error, ClientError::Unavailable { .. }), "{error}");
-    let sent = wires.sent.lock().unwrap().len();
+    let sent = transport.sent.lock().unwrap().len();
     assert!((27..=33).contains(&sent), "each of three nodes every three seconds: {sent}");
     *world.node.submit_fault.lock().unwrap() = None;
     let found = client.put_tally(("ppwp", STATION), 0, key, &body()).await.expect("found by its key");

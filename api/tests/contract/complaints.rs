@@ -10,27 +10,19 @@ use super::world::{FAR, Reply, SECOND, STATION, World, call, form, raw_from, ref
 
 const PATH: &str = "/api/v1/stations/3175091001087/complaints";
 
-/// A country in which one station has reported.
-async fn reported() -> World {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
-    assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
-    world
-}
-
 fn complaint(text: &str) -> Value {
     json!({"contest": "ppwp", "revision": 1, "kind": "wrong_number", "field": "/votes/100025", "read": 91, "text": text})
 }
 
 /// Files a complaint under `key`, from the client with that number.
-async fn complain_as(world: &World, somebody: u32, key: &str, body: &Value) -> Reply {
-    let address = IpAddr::V4(Ipv4Addr::from_bits(0xc000_0200 + somebody));
+async fn complain_as(world: &World, client: u32, key: &str, body: &Value) -> Reply {
+    let address = IpAddr::V4(Ipv4Addr::from_bits(0xc000_0200 + client));
     let headers = [("idempotency-key", key), ("content-type", "application/json")];
-    raw_from(&world.officer, Some(address), ("POST", PATH), &headers, body.to_string().into_bytes()).await
+    raw_from(&world.officer, Some(address), "POST", PATH, &headers, body.to_string().into_bytes()).await
 }
 
-async fn complain(world: &World, somebody: u32, text: &str) -> Reply {
-    complain_as(world, somebody, &uuid(), &complaint(text)).await
+async fn complain(world: &World, client: u32, text: &str) -> Reply {
+    complain_as(world, client, &uuid(), &complaint(text)).await
 }
 
 async fn answer(world: &World, token: &str, number: u32, verdict: &str) -> Reply {
@@ -41,17 +33,17 @@ async fn answer(world: &World, token: &str, number: u32, verdict: &str) -> Reply
 
 #[tokio::test]
 async fn anonymous_complaint_is_published_with_its_answer() {
-    let world = reported().await;
+    let world = World::reported().await;
     let taken = complain(&world, 1, "41 terbaca 91").await;
     assert_eq!(taken.status, 201, "{taken:?}");
-    let told = ["contest", "station", "number", "state"].map(|key| taken.body[key].clone());
-    assert_eq!(told, [json!("ppwp"), json!(STATION), json!(1), json!("open")]);
+    let receipt = ["contest", "station", "number", "state"].map(|key| taken.body[key].clone());
+    assert_eq!(receipt, [json!("ppwp"), json!(STATION), json!(1), json!("open")]);
     let listed = world.get(PATH).await;
     let entry = &listed.body["complaints"][0];
     assert_eq!(entry["at"], taken.body["at"]);
-    let said = ["kind", "field", "read", "text", "revision", "answer"].map(|key| entry[key].clone());
+    let fields = ["kind", "field", "read", "text", "revision", "answer"].map(|key| entry[key].clone());
     let expected = json!(["wrong_number", "/votes/100025", 91, "41 terbaca 91", 1, null]);
-    assert_eq!(Value::from(said.to_vec()), expected);
+    assert_eq!(Value::from(fields.to_vec()), expected);
     let reviewer = world.token("pembaca").await;
     let waiting = world.by(&reviewer, "GET", "/api/v1/complaints?region=31", &[], None).await;
     assert_eq!(waiting.body["complaints"][0]["station"], STATION, "{waiting:?}");
@@ -68,7 +60,7 @@ async fn anonymous_complaint_is_published_with_its_answer() {
 
 #[tokio::test]
 async fn station_page_shows_escaped_complaint_and_answer() {
-    let world = reported().await;
+    let world = World::reported().await;
     let script = "<script>alert(1)</script>\"'&";
     assert_eq!(complain(&world, 1, script).await.status, 201);
     let page = world.get(&format!("/tps/{STATION}/ppwp")).await;
@@ -89,7 +81,7 @@ async fn station_page_shows_escaped_complaint_and_answer() {
 
 #[tokio::test]
 async fn public_listener_refuses_complaints() {
-    let world = reported().await;
+    let world = World::reported().await;
     let headers = [("idempotency-key", "0d1a4d9c-4f6f-4c39-9d0c-0a8f3f9f3a11")];
     refused(
         &call(&world.public, "POST", PATH, &headers, Some(&complaint("x"))).await,
@@ -105,7 +97,7 @@ async fn public_listener_refuses_complaints() {
 
 #[tokio::test]
 async fn complaint_rate_limit_per_address_ignores_retries() {
-    let world = reported().await;
+    let world = World::reported().await;
     let key = uuid();
     let first = complain_as(&world, 1, &key, &complaint("pertama")).await;
     assert_eq!(first.status, 201);
@@ -130,9 +122,9 @@ async fn complaint_rate_limit_per_address_ignores_retries() {
 
 #[tokio::test]
 async fn form_takes_at_most_ten_open_complaints() {
-    let world = reported().await;
-    for somebody in 1..=10 {
-        assert_eq!(complain(&world, somebody, "sama").await.status, 201);
+    let world = World::reported().await;
+    for client in 1..=10 {
+        assert_eq!(complain(&world, client, "sama").await.status, 201);
     }
     refused(&complain(&world, 11, "sama").await, 409, "complaints-full");
     let admin = world.token("admin").await;
@@ -142,7 +134,7 @@ async fn form_takes_at_most_ten_open_complaints() {
 
 #[tokio::test]
 async fn invalid_or_stale_complaint_is_refused() {
-    let world = reported().await;
+    let world = World::reported().await;
     let with = |key: &str, value: Value| {
         let mut body = complaint("x");
         body[key] = value;
@@ -180,7 +172,7 @@ async fn invalid_or_stale_complaint_is_refused() {
 
 #[tokio::test]
 async fn complaint_is_answered_once_by_official_in_scope() {
-    let world = reported().await;
+    let world = World::reported().await;
     assert_eq!(complain(&world, 1, "x").await.status, 201);
     for (username, status, code) in [("petugas", 403, "forbidden"), ("pemantau", 403, "forbidden")] {
         let token = world.token(username).await;
@@ -200,7 +192,7 @@ async fn complaint_is_answered_once_by_official_in_scope() {
 
 #[tokio::test]
 async fn shed_complaint_gets_longer_retry_after() {
-    let world = reported().await;
+    let world = World::reported().await;
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Overloaded { retry_after_s: 1 });
     let shed = complain(&world, 1, "x").await;
     refused(&shed, 503, "overloaded");
@@ -209,7 +201,7 @@ async fn shed_complaint_gets_longer_retry_after() {
 
 #[tokio::test]
 async fn open_complaints_are_paginated() {
-    let world = reported().await;
+    let world = World::reported().await;
     let officer = world.token("petugas").await;
     assert_eq!(world.put(&officer, SECOND, 0, &tally(&form())).await.status, 201);
     for station in [STATION, SECOND] {

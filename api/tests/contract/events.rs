@@ -156,18 +156,18 @@ async fn events_reject_invalid_query() {
 
 #[tokio::test]
 async fn event_streams_are_limited_per_address() {
-    const MOST: usize = 256;
+    const STREAMS_MAX: usize = 256;
     let world = World::new().await;
     let ask = async |address: &str| {
         let client = ClientAddress(address.parse().unwrap());
         let request = Request::get(NATION).extension(client).body(Body::empty()).unwrap();
         world.public.clone().oneshot(request).await.unwrap()
     };
-    let mut lines = Vec::new();
-    for _ in 0..MOST {
+    let mut streams = Vec::new();
+    for _ in 0..STREAMS_MAX {
         let response = ask("192.0.2.1").await;
         assert_eq!(response.status(), 200);
-        lines.push(response);
+        streams.push(response);
     }
     let refused = ask("192.0.2.1").await;
     assert_eq!(refused.status(), 429);
@@ -180,6 +180,6 @@ async fn event_streams_are_limited_per_address() {
     let wait_ms: u32 = stream.chunk().await.unwrap().trim().strip_prefix("retry: ").unwrap().parse().unwrap();
     assert!((15_000..30_000).contains(&wait_ms) && stream.chunk().await.is_none(), "{wait_ms}");
     assert_eq!(ask("192.0.2.2").await.status(), 200);
-    drop(lines.pop());
-    assert_eq!(ask("192.0.2.1").await.status(), 200, "a line that ended gives its place back");
+    drop(streams.pop());
+    assert_eq!(ask("192.0.2.1").await.status(), 200, "a closed stream frees its slot");
 }

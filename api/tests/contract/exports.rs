@@ -8,15 +8,7 @@ use http_body_util::BodyExt as _;
 use serde_json::json;
 use tower::ServiceExt as _;
 
-use super::world::{SECOND, STATION, World, form, misread, refused, tally};
-
-async fn counted() -> World {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
-    assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
-    assert_eq!(world.put(&token, SECOND, 0, &tally(&misread(91))).await.status, 201);
-    world
-}
+use super::world::{SECOND, STATION, World, form, refused, tally};
 
 async fn file(world: &World, path: &str, headers: &[(&str, &str)]) -> (u16, HeaderMap, Vec<u8>) {
     let mut request = Request::get(path);
@@ -30,7 +22,7 @@ async fn file(world: &World, path: &str, headers: &[(&str, &str)]) -> (u16, Head
 
 #[tokio::test]
 async fn exports_have_file_name_type_length_and_etag() {
-    let world = counted().await;
+    let world = World::counted().await;
     for (ending, media_type) in [
         ("csv", "text/csv; charset=utf-8; header=present"),
         ("xlsx", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
@@ -51,7 +43,7 @@ async fn exports_have_file_name_type_length_and_etag() {
 
 #[tokio::test]
 async fn csv_export_lists_held_and_absent_forms() {
-    let world = counted().await;
+    let world = World::counted().await;
     let (_, headers, bytes) = file(&world, "/api/v1/exports/ppwp/0.csv", &[]).await;
     let text = String::from_utf8(bytes).unwrap();
     let lines: Vec<&str> = text.split("\r\n").collect();
@@ -75,7 +67,7 @@ async fn csv_export_lists_held_and_absent_forms() {
 
 #[tokio::test]
 async fn gzip_export_has_same_content_and_own_etag() {
-    let world = counted().await;
+    let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/0.csv";
     let (_, plain_headers, plain) = file(&world, path, &[]).await;
     let (_, headers, packed) = file(&world, path, &[("accept-encoding", "gzip, br")]).await;
@@ -91,7 +83,7 @@ async fn gzip_export_has_same_content_and_own_etag() {
 
 #[tokio::test]
 async fn correction_appears_in_next_export() {
-    let world = counted().await;
+    let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175091001.json";
     let (_, first, _) = file(&world, path, &[]).await;
     let (_, same, _) = file(&world, path, &[]).await;
@@ -109,7 +101,7 @@ async fn correction_appears_in_next_export() {
 
 #[tokio::test]
 async fn cached_export_keeps_its_index_until_newer_is_requested() {
-    let world = counted().await;
+    let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175.csv";
     let index = |headers: &HeaderMap| headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap();
     let (_, first, before) = file(&world, path, &[]).await;

@@ -16,7 +16,7 @@ fn stations(reply: &Reply) -> Vec<(String, String)> {
 }
 
 /// The expected content of a list.
-fn these(forms: &[(&str, &str)]) -> Vec<(String, String)> {
+fn owned(forms: &[(&str, &str)]) -> Vec<(String, String)> {
     forms.iter().map(|(station, state)| ((*station).to_owned(), (*state).to_owned())).collect()
 }
 
@@ -29,17 +29,17 @@ async fn form_list_filters_by_state_flag_and_region() {
     assert_eq!((held.status, &held.body["state"]), (201, &json!("held")), "{held:?}");
 
     let all = list(&world, "pemantau", "").await;
-    assert_eq!(stations(&all), these(&[(STATION, "reported"), (SECOND, "held"), (FAR, "absent")]));
+    assert_eq!(stations(&all), owned(&[(STATION, "reported"), (SECOND, "held"), (FAR, "absent")]));
     let absent = list(&world, "pemantau", "?state=absent").await;
-    assert_eq!(stations(&absent), these(&[(FAR, "absent")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?state=held").await), these(&[(SECOND, "held")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?rule=R07").await), these(&[(SECOND, "held")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?rule=R09").await), these(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?flagged=true&state=reported").await), these(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?state=certified").await), these(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?region=32").await), these(&[(FAR, "absent")]));
+    assert_eq!(stations(&absent), owned(&[(FAR, "absent")]));
+    assert_eq!(stations(&list(&world, "pemantau", "?state=held").await), owned(&[(SECOND, "held")]));
+    assert_eq!(stations(&list(&world, "pemantau", "?rule=R07").await), owned(&[(SECOND, "held")]));
+    assert_eq!(stations(&list(&world, "pemantau", "?rule=R09").await), owned(&[]));
+    assert_eq!(stations(&list(&world, "pemantau", "?flagged=true&state=reported").await), owned(&[]));
+    assert_eq!(stations(&list(&world, "pemantau", "?state=certified").await), owned(&[]));
+    assert_eq!(stations(&list(&world, "pemantau", "?region=32").await), owned(&[(FAR, "absent")]));
     // The region defaults to the account's.
-    assert_eq!(stations(&list(&world, "jauh", "").await), these(&[(FAR, "absent")]));
+    assert_eq!(stations(&list(&world, "jauh", "").await), owned(&[(FAR, "absent")]));
 
     let mut found = Vec::new();
     let mut next = Some(String::new());
@@ -60,25 +60,28 @@ async fn request_outcome_is_visible_to_owner_admin_and_auditor() {
     let officer = world.token("petugas").await;
     let key = uuid();
     assert_eq!(world.put_with_key(&officer, STATION, 0, &key, &tally(&form())).await.status, 201);
-    let asked = async |username: &str, query: &str| {
+    let look_up = async |username: &str, query: &str| {
         let token = world.token(username).await;
         world.by(&token, "GET", &format!("/api/v1/requests/{key}{query}"), &[], None).await
     };
-    let own = asked("petugas", "").await;
+    let own = look_up("petugas", "").await;
     assert_eq!((own.status, &own.body["outcome"], &own.body["event"]), (200, &json!("tallied"), &json!(1)));
     assert_eq!((&own.body["station"], &own.body["contest"]), (&json!(STATION), &json!("ppwp")));
     assert!(own.body["index"].as_u64().is_some_and(|index| index > 0));
-    assert_eq!(asked("admin", "?account=petugas").await.body, own.body);
-    assert_eq!(asked("pemantau", "?account=petugas").await.body, own.body);
-    refused(&asked("pembaca", "?account=petugas").await, 403, "forbidden");
-    refused(&asked("pembaca", "?account=tiada").await, 403, "forbidden");
-    refused(&asked("pembaca", "").await, 404, "not-found");
-    refused(&asked("admin", "?account=tiada").await, 404, "not-found");
+    assert_eq!(look_up("admin", "?account=petugas").await.body, own.body);
+    assert_eq!(look_up("pemantau", "?account=petugas").await.body, own.body);
+    refused(&look_up("pembaca", "?account=petugas").await, 403, "forbidden");
+    refused(&look_up("pembaca", "?account=tiada").await, 403, "forbidden");
+    refused(&look_up("pembaca", "").await, 404, "not-found");
+    refused(&look_up("admin", "?account=tiada").await, 404, "not-found");
 
     let again = uuid();
     let stale = world.put_with_key(&officer, STATION, 0, &again, &tally(&form())).await;
     assert_eq!(stale.status, 412, "{stale:?}");
     let token = world.token("petugas").await;
-    let told = world.by(&token, "GET", &format!("/api/v1/requests/{again}"), &[], None).await;
-    assert_eq!((&told.body["outcome"], &told.body["code"]), (&json!("refused"), &json!("stale-revision")));
+    let outcome = world.by(&token, "GET", &format!("/api/v1/requests/{again}"), &[], None).await;
+    assert_eq!(
+        (&outcome.body["outcome"], &outcome.body["code"]),
+        (&json!("refused"), &json!("stale-revision"))
+    );
 }

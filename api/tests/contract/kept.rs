@@ -39,12 +39,12 @@ fn token(account: u8) -> String {
 
 /// A fresh copy of the country, with all accounts signed in.
 async fn country() -> World {
-    static MADE: OnceLock<Arc<ModelNode>> = OnceLock::new();
-    if let Some(made) = MADE.get() {
-        return World::over(made.copy());
+    static TEMPLATE: OnceLock<Arc<ModelNode>> = OnceLock::new();
+    if let Some(template) = TEMPLATE.get() {
+        return World::over(template.copy());
     }
     let node = signed_in().await;
-    World::over(MADE.get_or_init(|| node).copy())
+    World::over(TEMPLATE.get_or_init(|| node).copy())
 }
 
 /// Opens sessions for all accounts directly, because password checks are slow.
@@ -68,52 +68,52 @@ async fn signed_in() -> Arc<ModelNode> {
 
 /// Parses one request: account and listener (one letter each), method and target; headers; an empty line; the body.
 fn request(text: &[u8]) -> Option<(u8, Request<Body>)> {
-    let (&[who, place], rest) = text.split_first_chunk::<2>()?;
+    let (&[account, listener], rest) = text.split_first_chunk::<2>()?;
     let head_ends = rest.windows(2).position(|two| two == b"\n\n").unwrap_or(rest.len());
     let (head, body) = (rest.get(..head_ends)?, rest.get(head_ends + 2..).unwrap_or_default());
     let mut lines = head.split(|byte| *byte == b'\n');
     let mut first = lines.next()?.split(|byte| *byte == b' ');
     let (method, target) = (first.next()?, first.next()?);
     let mut request = Request::builder().method(method).uri(target);
-    if who.is_ascii_digit() {
-        request = request.header("authorization", format!("Bearer {}", token(who - b'0')));
+    if account.is_ascii_digit() {
+        request = request.header("authorization", format!("Bearer {}", token(account - b'0')));
     }
     for line in lines {
         let colon = line.iter().position(|byte| *byte == b':')?;
         request = request.header(line.get(..colon)?, line.get(colon + 1..)?.trim_ascii());
     }
-    Some((place, request.body(Body::from(body.to_vec())).ok()?))
+    Some((listener, request.body(Body::from(body.to_vec())).ok()?))
 }
 
-async fn ask(world: &World, place: u8, request: Request<Body>) {
-    let told = format!("{} {} {:?}", request.method(), request.uri(), request.headers());
-    let router: &Router = match place {
+async fn send(world: &World, listener: u8, request: Request<Body>) {
+    let summary = format!("{} {} {:?}", request.method(), request.uri(), request.headers());
+    let router: &Router = match listener {
         b'p' => &world.public,
         b'o' => &world.ops,
         _ => &world.officer,
     };
     let response = router.clone().oneshot(request).await.expect("an answer");
-    judge(response, &told).await;
+    check(response, &summary).await;
 }
 
-async fn judge(response: Response<Body>, told: &str) {
+async fn check(response: Response<Body>, summary: &str) {
     let (parts, body) = response.into_parts();
     let status = parts.status.as_u16();
     let body = body.collect().await.expect("a body").to_bytes();
     // The fixture's operations have no cluster and return 503.
     assert!(
         status < 500 || matches!(status, 503 | 507),
-        "{status} to {told}: {}",
+        "{status} to {summary}: {}",
         String::from_utf8_lossy(&body)
     );
     let header =
         |name: &str| parts.headers.get(name).map(|value| value.as_bytes().to_vec()).unwrap_or_default();
     for name in ["rakit-node", "rakit-index", "rakit-leader-age-ms", "request-id", "x-content-type-options"] {
-        assert!(!header(name).is_empty(), "{name} is missing: {told}");
+        assert!(!header(name).is_empty(), "{name} is missing: {summary}");
     }
-    if status >= 400 && !told.starts_with("HEAD ") && header("content-type").starts_with(b"application/") {
+    if status >= 400 && !summary.starts_with("HEAD ") && header("content-type").starts_with(b"application/") {
         let problem: Value = serde_json::from_slice(&body).unwrap_or_default();
-        assert_eq!(problem["status"], status, "{told}: {}", String::from_utf8_lossy(&body));
+        assert_eq!(problem["status"], status, "{summary}: {}", String::from_utf8_lossy(&body));
         assert!(problem["code"].is_string() && problem["retryable"].is_boolean(), "{problem}");
     }
 }
@@ -121,16 +121,14 @@ async fn judge(response: Response<Body>, told: &str) {
 /// Sends a sequence of requests to a fresh country.
 pub(crate) fn requests(data: &[u8]) {
     runtime().block_on(async {
-        let mut asked: Vec<_> = Vec::new();
-        for text in data.split(|byte| *byte == NEXT).take(REQUESTS_MAX) {
-            asked.extend(request(text));
-        }
-        if asked.is_empty() {
+        let requests: Vec<_> =
+            data.split(|byte| *byte == NEXT).take(REQUESTS_MAX).filter_map(request).collect();
+        if requests.is_empty() {
             return;
         }
         let world = country().await;
-        for (place, request) in asked {
-            ask(&world, place, request).await;
+        for (listener, request) in requests {
+            send(&world, listener, request).await;
         }
     });
 }

@@ -2,14 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, Reply, STATION, World, form, refused, tally, uuid};
-
-/// A form of one option's votes, its sums broken alike for every reader.
-fn read(votes: u32) -> Value {
-    let mut form = form();
-    form["votes"]["100025"] = votes.into();
-    form
-}
+use super::world::{FAR, Reply, STATION, World, form, misread, refused, tally, uuid};
 
 async fn review(world: &World, username: &str, revision: u32, form: &Value) -> Reply {
     review_with_key(world, username, revision, form, &uuid()).await
@@ -27,8 +20,7 @@ async fn step(world: &World, username: &str, step: &str, revision: u32, body: &V
     let token = world.token(username).await;
     let path = format!("/api/v1/tallies/ppwp/{STATION}/{step}");
     let revision = format!("\"{revision}\"");
-    let headers = [("idempotency-key", uuid()), ("if-match", revision)];
-    let headers: Vec<(&str, &str)> = headers.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let headers = [("idempotency-key", &*uuid()), ("if-match", &revision)];
     world.by(&token, "POST", &path, &headers, Some(body)).await
 }
 
@@ -36,24 +28,16 @@ async fn page(world: &World) -> Value {
     world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
 }
 
-async fn reported(form: &Value) -> World {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
-    let reply = world.put(&token, STATION, 0, &tally(form)).await;
-    assert_eq!(reply.status, 201, "{reply:?}");
-    world
-}
-
 #[tokio::test]
 async fn third_reading_settles_a_disputed_form() {
-    let world = reported(&form()).await;
+    let world = World::reported().await;
     let same = review(&world, "pembaca", 1, &form()).await;
     assert_eq!(
         (same.status, &same.body["state"], &same.body["differences"]),
         (200, &json!("reviewed"), &json!([]))
     );
     assert_eq!(same.body["receipt"]["revision"], 1);
-    let other = review(&world, "pembaca-dua", 1, &read(47)).await;
+    let other = review(&world, "pembaca-dua", 1, &misread(47)).await;
     assert_eq!(
         (&other.body["state"], &other.body["differences"]),
         (&json!("disputed"), &json!(["/votes/100025"]))
@@ -62,7 +46,7 @@ async fn third_reading_settles_a_disputed_form() {
     assert_eq!((&shown["state"], &shown["flags"][0]["rule"]), (&json!("disputed"), &json!("R18")));
     assert_eq!(shown["history"][2]["reading"]["votes"]["100025"], 47);
     assert_eq!(shown["history"][2]["form"]["votes"]["100025"], 41, "what stands is not what was read");
-    let third = review(&world, "pembaca-tiga", 1, &read(47)).await;
+    let third = review(&world, "pembaca-tiga", 1, &misread(47)).await;
     assert_eq!(
         (&third.body["state"], &third.body["receipt"]["revision"]),
         (&json!("reviewed"), &json!(2)),
@@ -82,7 +66,7 @@ async fn third_reading_settles_a_disputed_form() {
 
 #[tokio::test]
 async fn invalid_reviews_get_their_documented_status() {
-    let world = reported(&form()).await;
+    let world = World::reported().await;
     let token = world.token("pembaca").await;
     let path = format!("/api/v1/tallies/ppwp/{STATION}/reviews");
     let body = json!({"form": form()});
@@ -106,8 +90,8 @@ async fn invalid_reviews_get_their_documented_status() {
     let unknown = format!("/api/v1/tallies/ppwp/{FAR}0/reviews");
     let headers = [("idempotency-key", key.as_str()), ("if-match", "\"1\"")];
     refused(&world.by(&token, "POST", &unknown, &headers, Some(&body)).await, 404, "not-found");
-    let first = review_with_key(&world, "pembaca", 1, &read(47), &key).await;
-    let again = review_with_key(&world, "pembaca", 1, &read(47), &key).await;
+    let first = review_with_key(&world, "pembaca", 1, &misread(47), &key).await;
+    let again = review_with_key(&world, "pembaca", 1, &misread(47), &key).await;
     assert_eq!((first.status, &first.body), (200, &again.body));
     assert_eq!(again.header("idempotent-replay"), "true");
     refused(&review_with_key(&world, "pembaca", 1, &form(), &key).await, 422, "idempotency-mismatch");
@@ -125,7 +109,7 @@ async fn author_cannot_review_own_form() {
 
 #[tokio::test]
 async fn form_is_certified_level_by_level() {
-    let world = reported(&form()).await;
+    let world = World::reported().await;
     let reason = json!({"reason": "rapat pleno"});
     refused(&step(&world, "petugas", "certifications", 1, &reason).await, 403, "forbidden");
     let above = json!({"reason": "rapat pleno", "level": "nation"});
@@ -146,14 +130,14 @@ async fn form_is_certified_level_by_level() {
         (&json!("province"), &json!("province"))
     );
     let token = world.token("petugas").await;
-    refused(&world.put(&token, STATION, 1, &tally(&read(47))).await, 409, "invalid-state");
+    refused(&world.put(&token, STATION, 1, &tally(&misread(47))).await, 409, "invalid-state");
     let results = world.get("/api/v1/results/ppwp/0").await.body;
     assert_eq!(results["progress"]["certified"], 1);
 }
 
 #[tokio::test]
 async fn large_correction_needs_approval_before_certification() {
-    let world = reported(&read(41)).await;
+    let world = World::reported().await;
     let token = world.token("petugas").await;
     let mut leads = form();
     leads["votes"] = json!({"100025": 99, "100026": 41, "100027": 60});
@@ -181,9 +165,9 @@ async fn large_correction_needs_approval_before_certification() {
 
 #[tokio::test]
 async fn revote_replaces_form_and_keeps_history() {
-    let world = reported(&form()).await;
+    let world = World::reported().await;
     let token = world.token("petugas").await;
-    let mut body = tally(&read(41));
+    let mut body = tally(&misread(41));
     body["form"]["votes"] = json!({"100025": 60, "100026": 80, "100027": 60});
     body["count_kind"] = "revote".into();
     body["reason"] = "PSU atas putusan Bawaslu".into();

@@ -117,8 +117,7 @@ async fn malformed_master_data_is_400() {
 async fn master_data_on_officer_listener_needs_super_admin() {
     let world = World::new().await;
     let body = json!({"regions": [{"code": "33", "name": "JAWA TENGAH"}]});
-    let headers = [("idempotency-key", uuid())];
-    let headers: Vec<(&str, &str)> = headers.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let headers = [("idempotency-key", &*uuid())];
     let officer = world.token("petugas").await;
     refused(
         &world.by(&officer, "POST", "/api/v1/master/regions", &headers, Some(&body)).await,

@@ -34,7 +34,7 @@ pub(crate) struct ModelNode {
     applied: watch::Sender<u64>,
     pub(crate) clock_ms: AtomicU64,
     /// Number of local views taken.
-    pub(crate) looks: AtomicU64,
+    pub(crate) local_views: AtomicU64,
     /// Rows that local reads see instead of the newest: this node lags.
     lagging: Mutex<Option<(BTreeMap<RowKey, Row>, u64)>>,
     /// How long ago this node heard of a leader.
@@ -69,7 +69,7 @@ impl ModelNode {
             model: Mutex::new(model),
             applied: watch::Sender::new(index),
             clock_ms: AtomicU64::new(BEGIN_MS),
-            looks: AtomicU64::new(0),
+            local_views: AtomicU64::new(0),
             lagging: Mutex::new(None),
             leader_age_ms: AtomicI64::new(42),
             draining: AtomicBool::new(false),
@@ -139,7 +139,7 @@ impl Queries for ModelNode {
     }
 
     fn local(&self) -> Result<Arc<dyn StateView>, ReadError> {
-        self.looks.fetch_add(1, Ordering::Relaxed);
+        self.local_views.fetch_add(1, Ordering::Relaxed);
         if let Some((rows, index)) = self.lagging.lock().unwrap().clone() {
             return Ok(Arc::new(ModelView::new(rows, index, 42, PUBLIC_URL)));
         }

@@ -41,7 +41,7 @@ async fn metrics_cover_listeners_and_node() {
         "rakit_events_regions 0".to_owned(),
         "rakit_next_poll_seconds 15".to_owned(),
     ] {
-        assert!(metrics.text.lines().any(|told| told == line), "{line} in {}", metrics.text);
+        assert!(metrics.text.lines().any(|actual| actual == line), "{line} in {}", metrics.text);
     }
     assert!(metrics.text.ends_with("rakit_applied 9\n"));
     let took = "rakit_http_request_duration_seconds_count{listener=\"public\",kind=\"read\"} ";
@@ -60,15 +60,15 @@ async fn console_shows_cluster_and_halted_rollout() {
         page.text
     );
     assert!(page.headers["content-security-policy"].to_str().unwrap().starts_with("default-src 'none'"));
-    for told in ["Simpul 1", "41.091", "Formulir diterima", "15.50.03"] {
-        assert!(page.text.contains(told), "{told}: {}", page.text);
+    for part in ["Simpul 1", "41.091", "Formulir diterima", "15.50.03"] {
+        assert!(page.text.contains(part), "{part}: {}", page.text);
     }
     let halted = json!({"goal": "0.2.0", "done": [2], "current": 1, "step": "drain", "waiting": [3],
                         "halted": "<simpul 1 tidak kembali>"});
     assert_eq!(call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&halted)).await.status, 204);
     let page = call(&world.ops, "GET", "/", &[], None).await;
-    for told in ["Pergantian berhenti", "&#60;simpul 1 tidak kembali", "Pergantian ke rilis 0.2.0"] {
-        assert!(page.text.contains(told), "{told}: {}", page.text);
+    for part in ["Pergantian berhenti", "&#60;simpul 1 tidak kembali", "Pergantian ke rilis 0.2.0"] {
+        assert!(page.text.contains(part), "{part}: {}", page.text);
     }
     let back = json!({"goal": "back", "done": [], "current": 1, "step": "x", "waiting": [], "halted": null});
     assert_eq!(call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&back)).await.status, 204);
@@ -86,10 +86,10 @@ async fn cluster_status_shows_last_valid_rollout_report() {
         call(&world.ops, "PUT", "/api/v1/cluster/rollout", &[], Some(&body)).await
     };
     let shown = async || call(&world.ops, "GET", "/api/v1/cluster", &[], None).await.body["rollout"].clone();
-    let told =
+    let report =
         json!({"goal": "0.2.0", "done": [2], "current": 1, "step": "drain", "waiting": [3], "halted": null});
-    assert_eq!(put(told.clone()).await.status, 204);
-    let mut expected = told.clone();
+    assert_eq!(put(report.clone()).await.status, 204);
+    let mut expected = report.clone();
     expected["at"] = shown().await["at"].clone();
     assert!(expected["at"].is_string());
     assert_eq!(shown().await, expected);
@@ -102,7 +102,7 @@ async fn cluster_status_shows_last_valid_rollout_report() {
         ("halted", json!("x".repeat(501))),
         ("at", json!("2026-01-01T00:00:00Z")),
     ] {
-        let mut body = told.clone();
+        let mut body = report.clone();
         body[key] = wrong;
         refused(&put(body).await, 400, "bad-request");
     }
@@ -150,9 +150,9 @@ async fn cluster_operations_return_their_documented_status() {
     refused(&call(&world.ops, "DELETE", "/api/v1/cluster/members/9", &[], None).await, 409, "invalid-state");
     let hash = call(&world.ops, "GET", "/api/v1/state-hash?index=1", &[], None).await;
     assert_eq!(hash.body, json!({"index": 1, "hash": "ab".repeat(16)}));
-    let told = call(&world.ops, "GET", "/api/v1/state-hash/points", &[], None).await.body;
-    assert_eq!(told["points"], json!([{"index": 1, "hash": "ab".repeat(16)}]));
-    assert_eq!((&told["now"]["index"], &told["equality"]["differing"]), (&json!(9), &json!([])));
+    let hashes = call(&world.ops, "GET", "/api/v1/state-hash/points", &[], None).await.body;
+    assert_eq!(hashes["points"], json!([{"index": 1, "hash": "ab".repeat(16)}]));
+    assert_eq!((&hashes["now"]["index"], &hashes["equality"]["differing"]), (&json!(9), &json!([])));
     refused(&call(&world.ops, "GET", "/api/v1/state-hash?index=2", &[], None).await, 409, "invalid-state");
 }
 

@@ -20,12 +20,12 @@ use tally::ids::AttachmentId;
 /// The bytes that the test scanner reports as a virus.
 pub(crate) const BAD: &[u8] = b"jahat sekali";
 
-type PhotoMap = Arc<Mutex<BTreeMap<AttachmentId, (AttachmentInfo, Bytes)>>>;
+type AttachmentMap = Arc<Mutex<BTreeMap<AttachmentId, (AttachmentInfo, Bytes)>>>;
 
 /// In-memory implementation of the attachment, scratch and scanner ports.
 #[derive(Default)]
-pub(crate) struct Photos {
-    pub(crate) stored: PhotoMap,
+pub(crate) struct MemoryAttachments {
+    pub(crate) stored: AttachmentMap,
     /// Whether scans fail.
     pub(crate) scanner_gone: AtomicBool,
     pub(crate) disk_full: AtomicBool,
@@ -33,7 +33,7 @@ pub(crate) struct Photos {
     pub(crate) waiting: Arc<AtomicUsize>,
 }
 
-impl Photos {
+impl MemoryAttachments {
     pub(crate) fn new() -> Arc<Self> {
         Arc::default()
     }
@@ -45,7 +45,7 @@ impl Photos {
 }
 
 fn put(
-    stored: &PhotoMap,
+    stored: &AttachmentMap,
     media_type: MediaType,
     bytes: Bytes,
     scan: Option<AttachmentScan>,
@@ -75,36 +75,36 @@ impl AttachmentReader for Reader {
     }
 }
 
-struct Waiting(Vec<u8>, Arc<AtomicUsize>);
+struct Upload(Vec<u8>, Arc<AtomicUsize>);
 
-impl Content for Waiting {
+impl Content for Upload {
     fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
         async move { Ok(part(&self.0, offset, length)) }.boxed()
     }
 }
 
-impl ScratchFile for Waiting {
+impl ScratchFile for Upload {
     fn write(&mut self, bytes: Bytes) -> BoxFuture<'_, Result<(), AttachmentError>> {
         self.0.extend_from_slice(&bytes);
         async { Ok(()) }.boxed()
     }
 }
 
-impl Drop for Waiting {
+impl Drop for Upload {
     fn drop(&mut self) {
         self.1.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Scratch for Photos {
+impl Scratch for MemoryAttachments {
     fn begin(&self) -> BoxFuture<'_, Result<Box<dyn ScratchFile>, AttachmentError>> {
         self.waiting.fetch_add(1, Ordering::Relaxed);
-        let waiting: Box<dyn ScratchFile> = Box::new(Waiting(Vec::new(), Arc::clone(&self.waiting)));
+        let waiting: Box<dyn ScratchFile> = Box::new(Upload(Vec::new(), Arc::clone(&self.waiting)));
         async { Ok(waiting) }.boxed()
     }
 }
 
-impl Scanner for Photos {
+impl Scanner for MemoryAttachments {
     fn scan<'a>(&'a self, content: &'a dyn Content) -> BoxFuture<'a, Result<Finding, ScannerError>> {
         async move {
             if self.scanner_gone.load(Ordering::Relaxed) {
@@ -118,7 +118,7 @@ impl Scanner for Photos {
     }
 }
 
-impl Attachments for Photos {
+impl Attachments for MemoryAttachments {
     fn lost(&self, _after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>> {
         async { Ok(LostAttachments::default()) }.boxed()
     }

@@ -7,14 +7,6 @@ use serde_json::{Value, json};
 
 use super::world::{FAR, SECOND, STATION, World, call, form, misread, refused, tally};
 
-async fn counted() -> (World, String) {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
-    assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
-    assert_eq!(world.put(&token, SECOND, 0, &tally(&misread(91))).await.status, 201);
-    (world, token)
-}
-
 fn keys(value: &Value) -> Vec<&str> {
     value.as_object().expect("an object").keys().map(String::as_str).collect()
 }
@@ -59,7 +51,7 @@ async fn region_pages_list_children_down_to_stations() {
 
 #[tokio::test]
 async fn results_sum_counted_forms_at_every_level() {
-    let (world, _) = counted().await;
+    let world = World::counted().await;
     for code in ["0", "31", "3175", "317509", "3175091001"] {
         let page = world.get(&format!("/api/v1/results/ppwp/{code}")).await;
         assert_eq!(
@@ -115,7 +107,7 @@ async fn regency_contest_counts_only_its_stations() {
 
 #[tokio::test]
 async fn form_response_has_flags_and_history() {
-    let (world, _) = counted().await;
+    let world = World::counted().await;
     let page = world.get(&format!("/api/v1/stations/{SECOND}/ppwp")).await;
     assert_eq!(
         keys(&page.body),
@@ -140,7 +132,7 @@ async fn form_response_has_flags_and_history() {
 
 #[tokio::test]
 async fn change_feed_lists_all_events_in_log_order() {
-    let (world, _) = counted().await;
+    let world = World::counted().await;
     let all = world.get("/api/v1/changes?after=0&limit=1000").await;
     assert_eq!(keys(&all.body), ["epoch", "changes", "next_after"]);
     let changes = all.body["changes"].as_array().expect("a list");
@@ -179,7 +171,8 @@ async fn change_feed_waits_for_next_change() {
 
 #[tokio::test]
 async fn consistent_reads_fail_instead_of_returning_stale_data() {
-    let (world, token) = counted().await;
+    let world = World::counted().await;
+    let token = world.token("petugas").await;
     refused(&world.get("/api/v1/contests?min_index=99999").await, 503, "stale");
     let cases = [
         (ReadError::Stale, "stale", 503),

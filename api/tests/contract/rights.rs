@@ -27,15 +27,15 @@ struct RightsCase {
     headers: &'static [(&'static str, &'static str)],
     body: Option<Value>,
     /// Whether the result depends on the target's scope.
-    aimed: bool,
+    scoped: bool,
 }
 
 const fn read(path: &'static str) -> RightsCase {
-    RightsCase { method: "GET", path, headers: &[], body: None, aimed: false }
+    RightsCase { method: "GET", path, headers: &[], body: None, scoped: false }
 }
 
-fn write(method: &'static str, path: &'static str, body: Value, aimed: bool) -> RightsCase {
-    RightsCase { method, path, headers: &[], body: Some(body), aimed }
+fn write(method: &'static str, path: &'static str, body: Value, scoped: bool) -> RightsCase {
+    RightsCase { method, path, headers: &[], body: Some(body), scoped }
 }
 
 fn reads() -> Vec<RightsCase> {
@@ -68,7 +68,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/audit"),
         read("/api/v1/tallies/ppwp"),
         RightsCase {
-            aimed: true,
+            scoped: true,
             ..read("/api/v1/requests/00000000-0000-4000-8000-000000000000?account=ACCOUNT")
         },
         read("/api/v1/attachments/rescan"),
@@ -244,17 +244,17 @@ async fn rights_of_each_role_match_golden_table() {
     for asked in calls() {
         let shown = format!("{} {}", asked.method, asked.path);
         assert_eq!(ask(&world, None, &asked, (STATION, "petugas")).await, '!', "{shown} without a session");
-        let places: &[(&str, (&str, &str))] = if asked.aimed {
+        let places: &[(&str, (&str, &str))] = if asked.scoped {
             &[(" in scope", (STATION, "petugas")), (" out of scope", (FAR, "jauh"))]
         } else {
             &[("", (STATION, "petugas"))]
         };
-        for (place, aim) in places {
+        for (place, target) in places {
             let mut line = String::new();
             for (_, username) in ROLES {
                 let world = country().await;
                 let token = world.token(username).await;
-                let verdict = ask(&world, Some(&token), &asked, *aim).await;
+                let verdict = ask(&world, Some(&token), &asked, *target).await;
                 write!(line, " {verdict:>11}").unwrap();
             }
             writeln!(table, "{:62}{line}", format!("{shown}{place}")).unwrap();
@@ -276,7 +276,7 @@ async fn rights_table_covers_every_documented_officer_call() {
             (asked.method.to_lowercase(), path.to_owned())
         })
         .collect();
-    let unaimed = |path: &str| {
+    let fill_in = |path: &str| {
         path.replace("{station}", "STATION")
             .replace("{contest}", "ppwp")
             .replace("{region}", "0")
@@ -293,7 +293,7 @@ async fn rights_table_covers_every_documented_officer_call() {
             let complaint = path == "/api/v1/stations/{station}/complaints";
             let posted = path == "/api/v1/session" || complaint;
             let open = path == "/api/v1/cluster/join" || (posted && method == "post");
-            let known = asked.contains(&(method.clone(), unaimed(path)));
+            let known = asked.contains(&(method.clone(), fill_in(path)));
             assert!(!officer || open || known, "{method} {path} is not in the table of rights");
         }
     }

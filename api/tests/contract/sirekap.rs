@@ -2,15 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, SECOND, STATION, World, contest, form, misread, refused, tally, uuid};
-
-async fn counted() -> World {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
-    assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
-    assert_eq!(world.put(&token, SECOND, 0, &tally(&misread(91))).await.status, 201);
-    world
-}
+use super::world::{FAR, SECOND, STATION, World, contest, form, refused, tally, uuid};
 
 fn station_file(station: &str) -> String {
     let (province, regency, district, village) =
@@ -20,7 +12,7 @@ fn station_file(station: &str) -> String {
 
 #[tokio::test]
 async fn region_file_has_chart_table_and_progress() {
-    let world = counted().await;
+    let world = World::counted().await;
     let nation = world.get("/pemilu/hhcw/ppwp.json").await;
     assert_eq!(nation.status, 200);
     let body = &nation.body;
@@ -36,7 +28,7 @@ async fn region_file_has_chart_table_and_progress() {
 
 #[tokio::test]
 async fn station_file_has_its_form_or_nulls() {
-    let world = counted().await;
+    let world = World::counted().await;
     let file = world.get(&station_file(STATION)).await;
     assert_eq!(file.body["chart"], json!({"100025": 41, "100026": 99, "100027": 60, "null": null}));
     let block = &file.body["administrasi"];
@@ -92,8 +84,7 @@ async fn pilkada_files_sum_votes_only_within_one_contest() {
     world.define("contests", &json!({"contests": mayors})).await;
     let token = world.token("petugas").await;
     let path = format!("/api/v1/tallies/pkwkk-3175/{STATION}");
-    let headers = [("idempotency-key", uuid()), ("if-none-match", "*".to_owned())];
-    let headers = headers.each_ref().map(|(name, value)| (*name, value.as_str()));
+    let headers = [("idempotency-key", &*uuid()), ("if-none-match", "*")];
     assert_eq!(world.by(&token, "PUT", &path, &headers, Some(&tally(&form()))).await.status, 201);
     let file = async |path: &str| world.get(path).await.body;
     let progress = json!({"total": 2, "persen": 50.0, "progres": 1});

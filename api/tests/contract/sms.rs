@@ -70,7 +70,8 @@ impl Network {
     async fn packed(
         &self,
         token: &str,
-        (station, revision): (&str, u32),
+        station: &str,
+        revision: u32,
         key: &str,
         body: &Value,
     ) -> Vec<String> {
@@ -94,7 +95,7 @@ async fn form_sent_by_sms_and_online_applies_once() {
     let network = Network::new().await;
     let (world, token) = (&network.world, network.world.token("petugas").await);
     let (key, first) = (uuid(), tally(&form()));
-    let by_sms = network.send(&network.packed(&token, (STATION, 0), &key, &first).await).await.body;
+    let by_sms = network.send(&network.packed(&token, STATION, 0, &key, &first).await).await.body;
     let online = world.put_with_key(&token, STATION, 0, &key, &first).await;
     assert_eq!((online.status, online.header("idempotent-replay")), (201, "true"));
     assert_eq!((&by_sms["receipt"], &by_sms["replay"]), (&online.body["receipt"], &json!(false)));
@@ -103,7 +104,7 @@ async fn form_sent_by_sms_and_online_applies_once() {
     second["confirm"] = json!(["R07", "R31"]);
     second["reason"] = "Begitu tertulis di kertas \u{2014} \"saksi\" setuju. ".repeat(3).into();
     second["observed_at"] = "2024-02-14T08:30:00.000Z".into();
-    let mut parts = network.packed(&token, (STATION, 1), &key, &second).await;
+    let mut parts = network.packed(&token, STATION, 1, &key, &second).await;
     assert_eq!(network.send(&parts[..1]).await.body["cause"], "damaged");
     parts.reverse();
     let by_sms = network.send(&parts).await.body;
@@ -112,7 +113,7 @@ async fn form_sent_by_sms_and_online_applies_once() {
     assert_eq!(network.stored().await["history"].as_array().unwrap().len(), 2);
 
     let online = world.put_with_key(&token, SECOND, 0, &uuid(), &first).await;
-    let late = network.send(&network.packed(&token, (SECOND, 0), &uuid(), &first).await).await.body;
+    let late = network.send(&network.packed(&token, SECOND, 0, &uuid(), &first).await).await.body;
     assert_eq!((&late["receipt"], &late["replay"]), (&online.body["receipt"], &json!(true)));
 }
 
@@ -122,10 +123,10 @@ async fn sms_secret_fails_out_of_scope_or_after_reset() {
     let (world, body) = (&network.world, tally(&form()));
     let (near, far) = (world.token("petugas").await, world.token("jauh").await);
     for (token, station) in [(&near, FAR), (&far, STATION), (&far, FAR)] {
-        let parts = network.packed(token, (station, 0), &uuid(), &body).await;
+        let parts = network.packed(token, station, 0, &uuid(), &body).await;
         assert_eq!(network.send(&parts).await.body["cause"], "station");
     }
-    let parts = network.packed(&near, (STATION, 0), &uuid(), &body).await;
+    let parts = network.packed(&near, STATION, 0, &uuid(), &body).await;
     network.as_admin("/api/v1/accounts/petugas/reset", &json!({})).await;
     network.as_admin("/api/v1/accounts/kpps/reset", &json!({})).await;
     let (key, code) = (network.send(&parts).await.body, network.typed("41 99 60 5 205").await);
@@ -250,7 +251,7 @@ async fn form_written_during_rehearsal_is_refused_afterwards() {
     let mut unmarked = tally(&form());
     unmarked["observed_at"] = earlier.clone().into();
     refused(&world.put(&token, STATION, 0, &unmarked).await, 409, "invalid-state");
-    let packed = network.packed(&token, (STATION, 0), &uuid(), &unmarked).await;
+    let packed = network.packed(&token, STATION, 0, &uuid(), &unmarked).await;
     assert_eq!(network.send(&packed).await.body["cause"], "rehearsal");
     let typed = async |sent_at: Value| {
         let body = json!({"parts": [format!("{} 1 2 3 4 10", network.code)], "sent_at": sent_at});

@@ -104,7 +104,7 @@ async fn likeliest_repair_is_proposed_first() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
-    // 130 read as 170, which happens often; or no vote and a digit that is none.
+    // Either 130 was read as 170, which happens often, or 0 got an extra digit.
     form["votes"] = json!({"100025": 170, "100026": 30, "100027": 40});
     let reply = world.put(&token, STATION, 0, &tally(&form)).await;
     refused(&reply, 422, "confirmation-required");
@@ -190,8 +190,7 @@ async fn report_is_403_without_rights_and_404_for_unknown_target() {
     refused(&world.put(&auditor, STATION, 0, &body).await, 403, "forbidden");
     refused(&world.put(&officer, "3175091001999", 0, &body).await, 404, "not-found");
     refused(&world.put(&officer, "317509100108", 0, &body).await, 404, "not-found");
-    let headers = [("idempotency-key", uuid()), ("if-none-match", "*".to_owned())];
-    let headers: Vec<(&str, &str)> = headers.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let headers = [("idempotency-key", &*uuid()), ("if-none-match", "*")];
     for path in [
         "/api/v1/tallies/pdpr-3201/3175091001087",
         "/api/v1/tallies/none/3175091001087",

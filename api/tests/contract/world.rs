@@ -19,7 +19,7 @@ use tally::sample;
 use tower::ServiceExt as _;
 
 use super::node::ModelNode;
-use super::photos::Photos;
+use super::photos::MemoryAttachments;
 
 pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
@@ -31,7 +31,7 @@ pub(crate) const WITHOUT_SHORT_PATH: &str = "RAKIT_TEST_WITHOUT_SHORT_PATH";
 /// A node with its three routers.
 pub(crate) struct World {
     pub(crate) node: Arc<ModelNode>,
-    pub(crate) photos: Arc<Photos>,
+    pub(crate) attachments: Arc<MemoryAttachments>,
     pub(crate) publisher: Arc<Publisher>,
     pub(crate) api: Api,
     pub(crate) public: Router,
@@ -136,16 +136,16 @@ impl World {
     }
 
     pub(crate) fn with_settings(node: Arc<ModelNode>, settings: api::ApiSettings) -> Self {
-        let photos = Photos::new();
+        let attachments = MemoryAttachments::new();
         let ports = Ports {
             queries: node.clone(),
             commands: node.clone(),
             operations: node.clone(),
             diagnostics: node.clone(),
             backups: node.clone(),
-            attachments: photos.clone(),
-            scratch: photos.clone(),
-            scanner: photos.clone(),
+            attachments: attachments.clone(),
+            scratch: attachments.clone(),
+            scanner: attachments.clone(),
         };
         let publisher = Publisher::new(ports.queries.clone());
         let api = Api::new(ports, publisher.clone(), settings);
@@ -159,7 +159,7 @@ impl World {
             ops: api::ops_router(&api),
             api,
             publisher,
-            photos,
+            attachments,
             node,
         }
     }
@@ -188,6 +188,27 @@ impl World {
             account("pembaca-dua", "reviewer", "0"), account("pembaca-tiga", "reviewer", "0")
         ]});
         world.define("accounts", &accounts).await;
+        world
+    }
+
+    /// The country with a clean form from `STATION`.
+    pub(crate) async fn reported() -> Self {
+        Self::with_forms(&[(STATION, form())]).await
+    }
+
+    /// The country with a clean form from `STATION` and a held one from `SECOND`.
+    pub(crate) async fn counted() -> Self {
+        Self::with_forms(&[(STATION, form()), (SECOND, misread(91))]).await
+    }
+
+    /// The country after the officer has reported these forms.
+    pub(crate) async fn with_forms(forms: &[(&str, Value)]) -> Self {
+        let world = Self::new().await;
+        let token = world.token("petugas").await;
+        for (station, form) in forms {
+            let reply = world.put(&token, station, 0, &tally(form)).await;
+            assert_eq!(reply.status, 201, "{reply:?}");
+        }
         world
     }
 
@@ -250,9 +271,7 @@ impl World {
     pub(crate) async fn step(&self, token: &str, step: &str, station: &str, revision: u32) -> Reply {
         let path = format!("/api/v1/tallies/ppwp/{station}/{step}");
         let revision = format!("\"{revision}\"");
-        let headers = [("idempotency-key", uuid()), ("if-match", revision)];
-        let headers: Vec<(&str, &str)> =
-            headers.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        let headers = [("idempotency-key", &*uuid()), ("if-match", &revision)];
         self.by(token, "POST", &path, &headers, Some(&json!({"reason": "diperiksa"}))).await
     }
 
@@ -293,14 +312,15 @@ pub(crate) async fn raw(
     headers: &[(&str, &str)],
     body: Vec<u8>,
 ) -> Reply {
-    raw_from(router, None, (method, path), headers, body).await
+    raw_from(router, None, method, path, headers, body).await
 }
 
 /// Like `raw`, with the client address that the accept loop would set.
 pub(crate) async fn raw_from(
     router: &Router,
     address: Option<IpAddr>,
-    (method, path): (&str, &str),
+    method: &str,
+    path: &str,
     headers: &[(&str, &str)],
     body: Vec<u8>,
 ) -> Reply {

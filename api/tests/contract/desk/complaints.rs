@@ -2,16 +2,9 @@
 
 use super::browser::Browser;
 use super::signed_in;
-use crate::world::{STATION, World, form, tally};
+use crate::world::World;
 
 const PAGE: &str = "/lapor/3175091001087/ppwp";
-
-async fn reported() -> World {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
-    assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
-    world
-}
 
 async fn hidden(browser: &mut Browser<'_>) -> Vec<(String, String)> {
     let page = browser.get(PAGE).await;
@@ -21,7 +14,7 @@ async fn hidden(browser: &mut Browser<'_>) -> Vec<(String, String)> {
 
 #[tokio::test]
 async fn complaint_form_works_without_scripts() {
-    let world = reported().await;
+    let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
     let page = browser.get(PAGE).await;
     assert!(page.text.contains("1. Paslon 1: tertulis 41") && page.text.contains(">99<"), "{}", page.text);
@@ -44,7 +37,7 @@ async fn complaint_form_works_without_scripts() {
 
 #[tokio::test]
 async fn refused_complaint_keeps_typed_input() {
-    let world = reported().await;
+    let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
     let fields = [("jenis", "other"), ("kotak", ""), ("angka", "9<1"), ("teks", "<b>tebal</b>")];
     let refused = browser.fill(PAGE, (PAGE, "jenis"), &fields).await;
@@ -66,7 +59,7 @@ async fn refused_complaint_keeps_typed_input() {
 
 #[tokio::test]
 async fn cross_site_complaint_is_403() {
-    let world = reported().await;
+    let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
     let hidden = hidden(&mut browser).await;
     let mut fields: Vec<_> = hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
@@ -83,7 +76,7 @@ async fn cross_site_complaint_is_403() {
 
 #[tokio::test]
 async fn reviewer_answers_complaint_from_the_queue() {
-    let world = reported().await;
+    let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
     let fields = [("jenis", "other"), ("kotak", ""), ("angka", ""), ("teks", "<i>miring</i>")];
     assert_eq!(browser.fill(PAGE, (PAGE, "jenis"), &fields).await.status, 303);

@@ -9,7 +9,7 @@ mod work;
 
 use browser::Browser;
 
-use super::world::{PASSWORD, STATION, World, form, tally};
+use super::world::{PASSWORD, STATION, World};
 
 /// Pages and the roles that may open them.
 const PAGES: [(&str, &[&str]); 15] = [
@@ -79,14 +79,12 @@ async fn session_cookie_works_only_in_back_office() {
 
 #[tokio::test]
 async fn pages_check_role_and_send_security_headers() {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
-    assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
+    let world = World::reported().await;
     for username in ["admin", "pengesah", "pembaca", "petugas", "pemantau"] {
         let mut browser = signed_in(&world, username).await;
-        for (path, for_whom) in PAGES {
+        for (path, usernames) in PAGES {
             let reply = browser.get(path).await;
-            let allowed = for_whom.is_empty() || for_whom.contains(&username);
+            let allowed = usernames.is_empty() || usernames.contains(&username);
             if username == "pembaca" && path.ends_with(STATION) {
                 assert_eq!(reply.header("location"), format!("{path}/baca"), "a reviewer reads blind first");
                 continue;

@@ -48,8 +48,8 @@ async fn account_pages_create_sign_out_change_and_reset() {
     assert!(admin.get(one).await.text.contains(">JAKARTA TIMUR<"));
     let reset = admin.fill(one, (one, "atur-ulang"), &[]).await;
     assert_ne!(between(&reset.text, "<p class=\"secret\"><code>", "<"), code);
-    let nobody = admin.get("/meja/akun/tiada").await;
-    assert_eq!(nobody.status, 404);
+    let unknown = admin.get("/meja/akun/tiada").await;
+    assert_eq!(unknown.status, 404);
 }
 
 #[tokio::test]
@@ -61,18 +61,18 @@ async fn code_sign_in_retries_from_same_page_after_lost_response() {
     let code = between(&made.text, "<p class=\"secret\"><code>", "<").to_owned();
 
     let mut witness = Browser::new(&world.officer);
-    let door = ("/meja/masuk", "sandi");
+    let sign_in = ("/meja/masuk", "sandi");
     let fields = [("akun", "saksi-02"), ("kode", code.as_str())];
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
     world.node.fault_after_effect.store(true, Ordering::Relaxed);
-    let lost = witness.fill("/meja/masuk", door, &fields).await;
+    let lost = witness.fill("/meja/masuk", sign_in, &fields).await;
     assert_eq!(lost.status, 507, "{lost:?}");
     *world.node.submit_fault.lock().unwrap() = None;
-    let slip = witness.answer(&lost, door, &[("akun", "saksi-02"), ("kode", "0000-0000-0000-0000")]).await;
+    let slip = witness.answer(&lost, sign_in, &[("akun", "saksi-02"), ("kode", "0000-0000-0000-0000")]).await;
     assert_eq!(slip.status, 401, "{slip:?}");
-    let elsewhere = Browser::new(&world.officer).fill("/meja/masuk", door, &fields).await;
+    let elsewhere = Browser::new(&world.officer).fill("/meja/masuk", sign_in, &fields).await;
     assert_eq!(elsewhere.status, 401, "the code is used: {elsewhere:?}");
-    assert_eq!(witness.answer(&slip, door, &fields).await.status, 303);
+    assert_eq!(witness.answer(&slip, sign_in, &fields).await.status, 303);
 }
 
 #[tokio::test]
@@ -257,9 +257,9 @@ async fn invalid_query_or_failed_read_shows_an_error() {
         "/meja/transaksi?indeks=x",
         "/meja/formulir?aturan=7",
     ] {
-        let told = auditor.get(path).await;
-        assert_eq!(told.status, 400, "{path}: {told:?}");
-        assert!(told.text.contains("class=\"banner late\""), "{path}");
+        let reply = auditor.get(path).await;
+        assert_eq!(reply.status, 400, "{path}: {reply:?}");
+        assert!(reply.text.contains("class=\"banner late\""), "{path}");
     }
     let none = auditor.get(&format!("/meja/lampiran/{}", "0".repeat(64))).await;
     assert_eq!(none.status, 404);

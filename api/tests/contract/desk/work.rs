@@ -42,12 +42,7 @@ async fn confirmed(browser: &mut Browser<'_>, form: &Value) -> Reply {
 }
 
 async fn reported() -> World {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
-    for station in [STATION, SECOND] {
-        assert_eq!(world.put(&officer, station, 0, &tally(&form())).await.status, 201);
-    }
-    world
+    World::with_forms(&[(STATION, form()), (SECOND, form())]).await
 }
 
 async fn state(world: &World, station: &str) -> Value {
@@ -185,9 +180,7 @@ async fn certifier_holds_releases_and_certifies_in_bulk() {
     for station in [STATION, SECOND] {
         let reviewer = world.token("pembaca").await;
         let path = format!("/api/v1/tallies/ppwp/{station}/reviews");
-        let headers = [("idempotency-key", crate::world::uuid()), ("if-match", "\"1\"".to_owned())];
-        let headers: Vec<(&str, &str)> =
-            headers.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        let headers = [("idempotency-key", &*crate::world::uuid()), ("if-match", "\"1\"")];
         let reply = world.by(&reviewer, "POST", &path, &headers, Some(&json!({"form": form()}))).await;
         assert_eq!(reply.body["state"], "reviewed", "{reply:?}");
     }
