@@ -82,7 +82,7 @@ fn rows(mut each: impl FnMut(&str, &Row<'_>)) {
     for line in lines {
         let line = line.unwrap();
         let row = Row { columns: &columns, cells: line.split(',').collect() };
-        with_positions(row.cells[0], &row);
+        each(row.cells[0], &row);
     }
 }
 

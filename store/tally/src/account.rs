@@ -1,4 +1,5 @@
 //! Accounts, their rights, and their sessions.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::string::String;
 use alloc::vec::Vec;

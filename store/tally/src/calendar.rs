@@ -23,7 +23,7 @@ impl core::fmt::Display for Day {
             let lengths = [31, if leap(year) { 29 } else { 28 }, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
             for (month, length) in (1_u8..).zip(lengths) {
                 let Some(rest) = days.checked_sub(length) else {
-                    return write!(formatter, "{year}-{month:02}-{:02}", days.saturating_add(1));
+                    return write!(formatter, "{year}-{month:02}-{:02}", days + 1);
                 };
                 days = rest;
             }
@@ -79,9 +79,8 @@ pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
         return None;
     }
     let zone = u64::from(Zone::of(station.village()).hours());
-    let as_if_utc =
-        u64::from(day.0).checked_mul(DAY_MS)?.checked_add(u64::from(hour).checked_mul(HOUR_MS)?)?;
-    as_if_utc.checked_sub(zone.checked_mul(HOUR_MS)?).map(LogTime)
+    let as_if_utc = u64::from(day.0) * DAY_MS + u64::from(hour) * HOUR_MS;
+    as_if_utc.checked_sub(zone * HOUR_MS).map(LogTime)
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a command carries everything that its decision needs apart from the rows. Deciding reads no clock and
 //! draws no random number.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -21,7 +21,7 @@ pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
 /// form has none.
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
     // Enough for three digits in every box and identifiers of nine bytes.
-    let mut json = String::with_capacity(form.votes.len().saturating_mul(16).saturating_add(512));
+    let mut json = String::with_capacity(16 * form.votes.len() + 512);
     json.push_str("{\"ballots\":");
     optional(&mut json, form.ballots.as_ref(), ballots);
     json.push_str(",\"disabled\":");

@@ -59,7 +59,7 @@ impl Contest {
                 Recipient::Void => None,
             };
             if let Some(sum) = sum {
-                *sum = sum.saturating_add(votes);
+                *sum += votes;
             }
         }
         counted

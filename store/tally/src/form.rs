@@ -65,7 +65,7 @@ pub struct Form {
 impl Form {
     /// Sum of the votes of all options.
     pub fn votes_sum(&self) -> u64 {
-        self.votes.iter().fold(0, |sum, votes| sum.saturating_add(u64::from(*votes)))
+        self.votes.iter().copied().map(u64::from).sum()
     }
 
     /// Whether at least one part is not known.

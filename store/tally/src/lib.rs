@@ -8,7 +8,7 @@
 //! `Mark` and `Found` is refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
+#![warn(clippy::as_conversions)]
 
 extern crate alloc;
 #[cfg(test)]

@@ -39,7 +39,7 @@ impl NeighbourForm {
     /// Summarises a form.
     pub fn of(station: StationCode, form: &Form, digest: &FormDigest) -> Self {
         let known = form.boxes().filter(|(field, _)| field.option_position().is_none()).count();
-        let alike = known.saturating_add(form.votes.len()) >= KNOWN_FIELDS_MIN
+        let alike = known + form.votes.len() >= KNOWN_FIELDS_MIN
             && form.total.is_some_and(|total| total > COMPARED_TOTAL_MIN);
         let votes = if form.votes.len() <= COMPARED_OPTIONS_MAX { form.votes.clone() } else { Vec::new() };
         Self {

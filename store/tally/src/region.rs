@@ -2,6 +2,7 @@
 //!
 //! Invariant: a code names its parent. A code's digits are its parent's digits and some of its own, so the
 //! ancestors of anything are computed, never looked up.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::string::String;
 use core::fmt;

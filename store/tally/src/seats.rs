@@ -44,9 +44,9 @@ impl SeatPlan {
 
     /// The fewest votes that reach the threshold.
     pub fn votes_needed(&self, all_votes: u64) -> u64 {
-        all_votes
-            .saturating_mul(u64::from(self.threshold_basis_points))
-            .div_ceil(u64::from(WHOLE_BASIS_POINTS))
+        let (threshold, whole) = (u64::from(self.threshold_basis_points), u64::from(WHOLE_BASIS_POINTS));
+        // Divides first, so that no product overflows.
+        all_votes / whole * threshold + (all_votes % whole * threshold).div_ceil(whole)
     }
 }
 
@@ -63,7 +63,7 @@ pub struct Quotient {
 
 impl Quotient {
     fn compare(&self, other: &Self) -> Ordering {
-        let scaled = |votes: u64, divisor: u32| u128::from(votes).saturating_mul(u128::from(divisor));
+        let scaled = |votes: u64, divisor: u32| u128::from(votes) * u128::from(divisor);
         scaled(self.votes, other.divisor).cmp(&scaled(other.votes, self.divisor))
     }
 }
@@ -82,7 +82,7 @@ pub fn allocate(votes: &[u64], seats: u32) -> Allocation {
     let seats = usize::try_from(seats.min(SEATS_MAX)).unwrap_or_default();
     let mut quotients = Vec::new();
     for (party, votes) in votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0) {
-        let divisors = (1..).step_by(2).take(seats.saturating_add(1));
+        let divisors = (1..).step_by(2).take(seats + 1);
         quotients.extend(divisors.map(|divisor| Quotient { party, votes, divisor }));
     }
     quotients.sort_by(|left, right| right.compare(left));

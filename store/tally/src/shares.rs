@@ -51,7 +51,7 @@ impl Shares {
 
     /// The shares of a region; `None` if a form there lacks a part, because the sums do not say which.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
-        let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
+        let (forms, totals) = (sums.reported - sums.held, &sums.totals);
         (sums.partial == 0).then_some(Self {
             turnout: Ratio { forms, part: totals.turnout, whole: totals.registered },
             invalid: Ratio { forms, part: totals.invalid, whole: totals.total },
@@ -60,11 +60,11 @@ impl Shares {
 
     /// Adds other forms.
     pub fn add(&mut self, other: Self) {
-        self.turnout.shift(other.turnout, u64::saturating_add);
-        self.invalid.shift(other.invalid, u64::saturating_add);
+        self.turnout.shift(other.turnout, u64::strict_add);
+        self.invalid.shift(other.invalid, u64::strict_add);
     }
 
-    /// Takes forms out that were added before.
+    /// Takes forms out that were added before. Stops at zero, because the verifier calls it on an untrusted log.
     pub fn remove(&mut self, other: Self) {
         self.turnout.shift(other.turnout, u64::saturating_sub);
         self.invalid.shift(other.invalid, u64::saturating_sub);

@@ -13,7 +13,7 @@ use crate::ids::{AccountId, LogTime};
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::definitions::{Count, check_length, each, malformed};
+use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::{CommandResult, Contradiction, Stop};
@@ -52,9 +52,9 @@ pub(super) fn decide(
             None => created(draft, definition)?,
         };
         match &before {
-            None => count.created()?,
-            Some(before) if *before == after => count.unchanged()?,
-            Some(_) => count.changed()?,
+            None => count.created(),
+            Some(before) if *before == after => count.unchanged(),
+            Some(_) => count.changed(),
         }
         count_super_admins(draft, before.as_ref(), &after)?;
         if before.as_ref() != Some(&after) {

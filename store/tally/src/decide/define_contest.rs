@@ -9,7 +9,7 @@ use crate::contest_changes::contest_changes;
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::definitions::{Count, each};
+use super::definitions::{Count, with_positions};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 use super::{CommandResult, Stop};
@@ -46,12 +46,12 @@ pub(super) fn decide(
         None => {
             draft.put(RowKey::Contest(contest.id), Row::Contest(defined.into()));
             draft.note(AuditEvent::ContestDefined(contest.id));
-            count.created()?;
+            count.created();
         }
-        Some(before) if *before == (Contest { index: before.index, ..defined }) => count.unchanged()?,
+        Some(before) if *before == (Contest { index: before.index, ..defined }) => count.unchanged(),
         // A correction keeps the stored order of options, whatever the order in its file.
         Some(before) if before.status.index > 0 && contest_changes(before, contest).is_empty() => {
-            count.unchanged()?;
+            count.unchanged();
         }
         Some(_) => return Err(Refusal::DefinitionConflict(DefinitionProblem::ContestDiffers).into()),
     }

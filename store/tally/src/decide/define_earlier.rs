@@ -8,7 +8,7 @@ use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
 use super::CommandResult;
-use super::definitions::{Count, each, malformed};
+use super::definitions::{Count, malformed, with_positions};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 
@@ -34,10 +34,14 @@ pub(super) fn decide(
         let before = case.rows.earlier_result(contest, *region)?;
         let after = Some(result).filter(|_| !contestants.is_empty());
         if before == after {
-            count.unchanged()?;
+            count.unchanged();
             continue;
         }
-        if before.is_some() { count.changed() } else { count.created() }?;
+        if before.is_some() {
+            count.changed();
+        } else {
+            count.created();
+        }
         let key = RowKey::EarlierResult(contest, *region);
         match after {
             Some(result) => draft.put(key, Row::EarlierResult(result.clone())),

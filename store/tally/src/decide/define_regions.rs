@@ -15,7 +15,7 @@ use crate::row::{Row, RowKey};
 use crate::state::RowError;
 
 use super::amend::Edit;
-use super::definitions::{Count, check_length, each, malformed};
+use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::{Case, Draft};
 use super::{CommandResult, Stop};
 
@@ -38,11 +38,11 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDef
             regions.parent_defined(parent, position)?;
         }
         match regions.get(definition.code)? {
-            Some(region) if region.name == *name => count.unchanged()?,
+            Some(region) if region.name == *name => count.unchanged(),
             Some(region) => {
                 let renamed = Region { name: name.clone(), index: case.place.index, ..region.clone() };
                 regions.changed.insert(definition.code, renamed);
-                count.changed()?;
+                count.changed();
             }
             None => {
                 let parent =
@@ -51,7 +51,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDef
                     return Err(Obstacle::RegionMissing(parent.code).into());
                 }
                 regions.create(definition.code, name.clone());
-                count.created()?;
+                count.created();
             }
         }
     }

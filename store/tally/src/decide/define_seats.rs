@@ -8,7 +8,7 @@ use crate::row::{Row, RowKey};
 use crate::seats::{SEATS_MAX, SeatPlan, WHOLE_BASIS_POINTS};
 
 use super::CommandResult;
-use super::definitions::{Count, each, malformed};
+use super::definitions::{Count, malformed, with_positions};
 use super::draft::{Case, Draft};
 use super::rights::Caller;
 
@@ -32,13 +32,13 @@ pub(super) fn decide(
         if !(1..=SEATS_MAX).contains(&entry.seats) {
             return Err(malformed(position));
         }
-        seats = seats.saturating_add(entry.seats);
+        seats += entry.seats;
     }
     let mut count = Count::default();
     match case.rows.seat_plan(election)? {
-        None => count.created()?,
-        Some(before) if before == plan => count.unchanged()?,
-        Some(_) => count.changed()?,
+        None => count.created(),
+        Some(before) if before == plan => count.unchanged(),
+        Some(_) => count.changed(),
     }
     if count.touched().is_some() {
         draft.put(RowKey::SeatPlan(election), Row::SeatPlan(plan.clone()));

@@ -14,7 +14,7 @@ use crate::row::{Row, RowKey};
 use crate::station::Station;
 
 use super::amend::{Edit, forms, open_region};
-use super::definitions::{Count, check_length, each, malformed};
+use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::Draft;
 use super::region_counts::RegionCounts;
 use super::{CommandResult, Stop};
@@ -39,13 +39,17 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDe
             None => case.rows.station(definition.code)?,
         };
         if before.is_some_and(|station| station.withdrawal.is_some() || same(station, definition)) {
-            count.unchanged()?;
+            count.unchanged();
             continue;
         }
         if !open_region(case, village)? {
             return Err(Obstacle::RegionMissing(village).into());
         }
-        if before.is_some() { count.changed() } else { count.created() }?;
+        if before.is_some() {
+            count.changed();
+        } else {
+            count.created();
+        }
         let after = defined(definition, case.place.index);
         counts.replace(before, &after)?;
         stations.insert(definition.code, after);

@@ -3,7 +3,7 @@
 use crate::command::DEFINITIONS_MAX;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 
-use super::{Contradiction, Stop};
+use super::Stop;
 
 /// Refuses a list that is empty or too long.
 pub(super) fn check_length<T>(definitions: &[T]) -> Result<(), Refusal> {
@@ -32,16 +32,16 @@ pub(super) struct Count {
 }
 
 impl Count {
-    pub(super) fn created(&mut self) -> Result<(), Contradiction> {
-        increment(&mut self.created)
+    pub(super) fn created(&mut self) {
+        self.created += 1;
     }
 
-    pub(super) fn changed(&mut self) -> Result<(), Contradiction> {
-        increment(&mut self.changed)
+    pub(super) fn changed(&mut self) {
+        self.changed += 1;
     }
 
-    pub(super) fn unchanged(&mut self) -> Result<(), Contradiction> {
-        increment(&mut self.unchanged)
+    pub(super) fn unchanged(&mut self) {
+        self.unchanged += 1;
     }
 
     /// Rows created and changed, if there are any.
@@ -52,9 +52,4 @@ impl Count {
     pub(super) const fn outcome(&self) -> Outcome {
         Outcome::Defined { created: self.created, changed: self.changed, unchanged: self.unchanged }
     }
-}
-
-fn increment(count: &mut u32) -> Result<(), Contradiction> {
-    *count = count.checked_add(1).ok_or(Contradiction::Overflow)?;
-    Ok(())
 }

@@ -56,7 +56,8 @@ impl Draft {
 
     /// Allocates a change feed position after the item's own, for a command that changes several forms.
     pub(super) fn further_item(&mut self, place: &ItemPosition) -> Result<u16, Refusal> {
-        self.further_items = self.further_items.saturating_add(1);
+        // The first refusal ends the command, so the counter stays near `EVENT_ITEM_MAX` at most.
+        self.further_items += 1;
         let item = place.item.checked_add(self.further_items).filter(|item| *item <= EVENT_ITEM_MAX);
         item.ok_or(Refusal::DefinitionConflict(DefinitionProblem::Length))
     }

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a code opens one session. For a limited time, a retry of the same attempt (after a lost answer) replaces
 //! that session with a new one. Any other attempt is refused.
+#![warn(clippy::arithmetic_side_effects)]
 
 use crate::account::{Account, CodeUse, SecondFactor, Session};
 use crate::audit::AuditEvent;

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a region's counts are sums over the stations below it that are not withdrawn. Many stations share their
 //! regions, so the differences are gathered first and each region is written once.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::collections::BTreeMap;
 

@@ -28,7 +28,7 @@ fn expirable(ledger: &Ledger) -> Range<u64> {
     // one.
     let end = ledger.requests_next.saturating_sub(REQUESTS_KEPT_MIN);
     let first = ledger.requests_first;
-    first..end.min(first.saturating_add(REQUESTS_EXPIRED_MAX)).max(first)
+    first..end.min(first + REQUESTS_EXPIRED_MAX).max(first)
 }
 
 /// The answer to a request whose key is known: the first one again, or a mismatch.

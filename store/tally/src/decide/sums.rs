@@ -1,5 +1,6 @@
 //! Maintains the sums and the summaries of villages. Removing a form from the regions above its station is the exact
 //! inverse of adding it (P5).
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::sync::Arc;
 

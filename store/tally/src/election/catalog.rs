@@ -99,7 +99,7 @@ impl Catalog {
             };
             for area in contest.areas() {
                 if let Some(area) = region(area)? {
-                    election.shift_coverage(&area, u64::saturating_add);
+                    election.shift_coverage(&area, u64::strict_add);
                 }
             }
         }
@@ -143,7 +143,7 @@ impl Catalog {
 
     /// Follows the change of a row that the catalog depends on.
     pub fn update(&mut self, key: &RowKey, before: Option<&Row>, after: Option<&Row>) {
-        let steps: [(_, super::Step); 2] = [(before, u64::saturating_sub), (after, u64::saturating_add)];
+        let steps: [(_, super::Step); 2] = [(before, u64::strict_sub), (after, u64::strict_add)];
         for election in self.elections.values_mut() {
             for (row, step) in steps {
                 if let Some(Row::Region(area)) = row

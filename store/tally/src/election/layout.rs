@@ -30,7 +30,7 @@ impl Constituency {
         let mut sums = vec![0_u64; self.party_count];
         for (party, count) in self.parties.iter().zip(votes) {
             if let Some(sum) = sums.get_mut(*party) {
-                *sum = sum.saturating_add(count);
+                *sum += count;
             }
         }
         sums
@@ -136,7 +136,7 @@ impl Layout {
                 others => format!("{}_{others}", line.order),
             };
             parties.push(ContestOption { id, ..line.clone() });
-            parties.len().saturating_sub(1)
+            parties.len() - 1
         })
     }
 }

@@ -70,7 +70,7 @@ impl Coverage {
 
     /// Adds the stations of a region.
     pub fn add(&mut self, region: &Region) {
-        self.shift(region, u64::saturating_add);
+        self.shift(region, u64::strict_add);
     }
 
     fn shift(&mut self, region: &Region, step: Step) {
@@ -80,7 +80,8 @@ impl Coverage {
     }
 }
 
-/// Addition or subtraction. Neither saturates: a box holds five digits, and only earlier additions are subtracted.
+/// Addition or subtraction that panics on overflow. No input causes one: a box holds five digits, and only earlier
+/// additions are subtracted. So a bug stops the node instead of publishing a wrong total.
 type Step = fn(u64, u64) -> u64;
 
 /// One election at one log index. Cheap to clone.
@@ -149,7 +150,7 @@ impl Election {
         if region.level() > SUMMED_LEVEL {
             for constituency in self.constituencies_in(region) {
                 if let Some(part) = stored(&constituency.contest.id)? {
-                    shift(sums.get_or_insert_default(), constituency, &part, u64::saturating_add);
+                    shift(sums.get_or_insert_default(), constituency, &part, u64::strict_add);
                 }
             }
         }

@@ -35,7 +35,7 @@ struct Recorder {
 impl Recorder {
     fn entry(&mut self, principal: Principal, items: Vec<Item>) {
         self.world.entry(principal, items.clone());
-        self.proposals.push(sample::proposal(principal, self.world.now.saturating_sub(FOUNDED_AT), items));
+        self.proposals.push(sample::proposal(principal, self.world.now - FOUNDED_AT, items));
     }
 
     fn operator(&mut self, command: Command) {
@@ -56,7 +56,7 @@ impl Recorder {
             return Some(());
         }
         let item = Item { request: step.request, command: step.command };
-        self.world.now = self.world.now.saturating_add(step.wait_ms);
+        self.world.now += step.wait_ms;
         self.entry(step.principal, alloc::vec![item; if step.twice { 2 } else { 1 }]);
         Some(())
     }

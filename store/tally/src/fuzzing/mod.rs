@@ -42,7 +42,7 @@ pub fn commands(data: &[u8]) {
         if step.twice {
             items.extend(items.first().cloned());
         }
-        world.now = world.now.saturating_add(step.wait_ms);
+        world.now += step.wait_ms;
         let answers = world.entry(step.principal, items.clone());
         // A full recount takes longer than a step.
         if number % STEPS_UNCHECKED == 0 {

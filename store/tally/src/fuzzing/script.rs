@@ -81,9 +81,9 @@ impl<'a> Script<'a> {
         // Most forms are right; the others are wrong by little.
         let off = if off < 0xc0 { 0 } else { u32::from(off & 0x1f) };
         let absent = u32::from(self.byte()? % 30);
-        let valid = votes.iter().fold(off, |sum, vote| sum.saturating_add(*vote));
-        let total = valid.saturating_add(invalid);
-        let all = total.saturating_add(absent);
+        let valid = votes.iter().sum::<u32>() + off;
+        let total = valid + invalid;
+        let all = total + absent;
         let people = |total: u32| People { male: total / 2, female: total.div_ceil(2), total };
         let (dpt, none) = (people(total), People::default());
         Some(Form {

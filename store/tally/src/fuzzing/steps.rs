@@ -62,7 +62,7 @@ pub(super) fn next(script: &mut Script<'_>, world: &World) -> Option<Step> {
         fingerprint: Fingerprint([kind.wrapping_add(key / 48); 16]),
     });
     // Occasionally long enough for sessions to expire.
-    let wait_ms = if matches!(command, Command::Mark) { u64::from(key).saturating_mul(600_000) } else { 0 };
+    let wait_ms = if matches!(command, Command::Mark) { u64::from(key) * 600_000 } else { 0 };
     Some(Step { principal, request, command, twice: who >= 0xf0, retried: key % 4 == 1, wait_ms })
 }
 
@@ -142,7 +142,7 @@ fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command>
         let box_named = script.byte()?;
         let complaint = NewComplaint {
             kind: script.choose(&ComplaintKind::ALL)?,
-            field: (box_named < 0xc0).then(|| Field(u16::from(box_named).saturating_mul(3))),
+            field: (box_named < 0xc0).then(|| Field(u16::from(box_named) * 3)),
             read: script.byte().filter(|read| *read < 0xc0).map(u32::from),
             text,
         };
@@ -194,7 +194,7 @@ fn station(script: &mut Script<'_>) -> Option<crate::command::StationDefinition>
     let registered = script.byte()?;
     Some(crate::command::StationDefinition {
         kind: StationKind::ALL.get(usize::from(kind)).copied().unwrap_or(definition.kind),
-        registered: (registered < 0xc0).then(|| u32::from(registered).saturating_mul(2)),
+        registered: (registered < 0xc0).then(|| u32::from(registered) * 2),
         ..definition
     })
 }

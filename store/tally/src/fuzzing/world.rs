@@ -28,7 +28,7 @@ pub(super) fn stations() -> Vec<&'static str> {
 pub(super) fn station_of(script: &mut Script<'_>) -> Station {
     let code = sample::station(STATIONS[0]);
     let kind = script.choose(&StationKind::ALL).unwrap_or(StationKind::Home);
-    let registered = script.byte().filter(|byte| *byte < 0x80).map(|byte| u32::from(byte).saturating_mul(3));
+    let registered = script.byte().filter(|byte| *byte < 0x80).map(|byte| u32::from(byte) * 3);
     Station { code, kind, name: None, registered, index: 0, withdrawal: None }
 }
 

@@ -112,7 +112,7 @@ pub struct Signatures {
 impl Signatures {
     /// The signatures that make a checkpoint count: a majority of the voters.
     pub const fn quorum(&self) -> usize {
-        (self.signers.len() / 2).saturating_add(1)
+        self.signers.len() / 2 + 1
     }
 
     /// The checkpoints of a kind.
@@ -172,11 +172,10 @@ impl LogCommand {
     pub fn lengths(&self) -> Vec<usize> {
         match self {
             Self::Extend | Self::SetKey { .. } => Vec::new(),
-            Self::SetSigners(nodes) => [nodes.len().saturating_mul(9)].into(),
+            Self::SetSigners(nodes) => [nodes.len() * 9].into(),
             Self::Sign { checkpoint, .. } => {
-                let lines =
-                    checkpoint.signatures.iter().map(|signature| signature.line.len().saturating_add(12));
-                [checkpoint.text.len(), checkpoint.keys.len(), lines.fold(0, usize::saturating_add)].into()
+                let lines = checkpoint.signatures.iter().map(|signature| signature.line.len() + 12);
+                [checkpoint.text.len(), checkpoint.keys.len(), lines.sum::<usize>()].into()
             }
             Self::SetWitness { name, key } => [name.len(), key.as_ref().map_or(0, String::len)].into(),
             Self::Cosign { key, cosigned, .. } => [key.len(), cosigned.note.len()].into(),

@@ -35,7 +35,7 @@ pub(super) fn all_exist<S: Source>(
         if !(1..=revision).contains(&complaint.revision) {
             return false;
         }
-        open = open.saturating_add(u32::from(complaint.answer.is_none()));
+        open += u32::from(complaint.answer.is_none());
     }
     open == counts.open
 }

@@ -60,7 +60,7 @@ pub struct Check<'a, S: Source> {
     super_admins: u64,
     requests: u64,
     /// Number of forms minus the number listed in neighbourhood rows.
-    unlisted_forms: i64,
+    unlisted_forms: isize,
     /// The next expected sequence of the request queue, while it has no gap.
     queue_next: Option<u64>,
     found: Vec<Violation>,
@@ -260,9 +260,9 @@ impl<'a, S: Source> Check<'a, S> {
         let numbered = account.id == id && (1..=self.ledger.accounts).contains(&id.0);
         let known = numbered && named.as_deref() == Some(&Row::Username(id));
         self.require(known, Violation::Account(id));
-        self.accounts = self.accounts.saturating_add(1);
+        self.accounts += 1;
         let counts = account.active && account.role == Role::SuperAdmin;
-        self.super_admins = self.super_admins.saturating_add(u64::from(counts));
+        self.super_admins += u64::from(counts);
     }
 
     /// An event is in the change feed under its log position, and its form counts it.
@@ -289,7 +289,7 @@ impl<'a, S: Source> Check<'a, S> {
 
     /// A request is in the queue, and the event of its answer exists.
     fn request(&mut self, account: AccountId, key: RequestKey, record: &RequestRecord) {
-        self.requests = self.requests.saturating_add(1);
+        self.requests += 1;
         let queued = self.rows.row(&RowKey::RequestQueue(record.sequence));
         let placed = matches!(queued.as_deref(), Some(Row::RequestQueue(queued))
             if (queued.account, queued.key) == (account, key));
@@ -307,20 +307,19 @@ impl<'a, S: Source> Check<'a, S> {
     fn neighbourhood(&mut self, contest: ContestId, village: RegionCode, kept: &Neighbourhood) {
         let first = village.stations().map_or(0, |(first, _)| first.number());
         let same = |form: &NeighbourForm| {
-            let station = StationCode::new(first.saturating_add(form.station.into()))?;
+            let station = StationCode::new(first + u64::from(form.station))?;
             let row = self.rows.row(&RowKey::Tally(contest, station))?;
             let Row::Tally(tally) = row.as_ref() else { return None };
             (NeighbourForm::of(station, &tally.form, &tally.digest) == *form).then_some(())
         };
         let sorted = kept.forms.is_sorted_by(|left, right| left.station < right.station);
         let all = sorted && kept.forms.iter().all(|form| same(form).is_some());
-        let lines = i64::try_from(kept.forms.len()).unwrap_or(i64::MAX);
-        self.unlisted_forms = self.unlisted_forms.saturating_sub(lines);
+        self.unlisted_forms -= kept.forms.len().cast_signed();
         self.require(all, Violation::Neighbourhood(contest, village));
     }
 
     fn tally(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
-        self.unlisted_forms = self.unlisted_forms.saturating_add(1);
+        self.unlisted_forms += 1;
         self.require(tally.state == tally.state_of_facts(), Violation::History(contest, station));
         let row = self.rows.row(&RowKey::Contest(contest));
         let defined = match row.as_deref() {

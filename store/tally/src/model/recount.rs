@@ -80,7 +80,7 @@ fn regions_above(station: StationCode) -> Vec<RegionCode> {
 }
 
 fn add(sum: &mut u64, count: u32) {
-    *sum = sum.saturating_add(u64::from(count));
+    *sum += u64::from(count);
 }
 
 fn count_form(sums: &mut Aggregate, tally: &Tally) {
@@ -122,6 +122,7 @@ fn count_event(sums: &mut Aggregate, event: &Event) {
 
 /// Adds the sums of a region to those of the region above it.
 pub(super) fn add_sums(sum: &mut Aggregate, child: &Aggregate) {
+    // The sums come from disk and may be damaged. The check must report that, not panic.
     let plus = |sum: &mut u64, count: u64| *sum = sum.saturating_add(count);
     if sum.totals.votes.len() < child.totals.votes.len() {
         sum.totals.votes.resize(child.totals.votes.len(), 0);

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a page never splits a log index, so a reader that continues after `next_after` sees every event exactly
 //! once.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::vec::Vec;
 use core::ops::ControlFlow;
@@ -43,9 +44,9 @@ pub(super) fn changes<Q: StateQueries + ?Sized>(
     limit: usize,
 ) -> Result<ChangePage, Q::Error> {
     let mut found: Vec<(u64, Change)> = Vec::new();
-    let first = RowKey::Change(after.saturating_add(1), 0);
     let mut cut = None;
-    if after < u64::MAX {
+    if let Some(next) = after.checked_add(1) {
+        let first = RowKey::Change(next, 0);
         state.rows(&first, &RowKey::Change(u64::MAX, u16::MAX), &mut |key, row| {
             let (RowKey::Change(index, _), Row::Change(change)) = (key, row) else {
                 return ControlFlow::Continue(());

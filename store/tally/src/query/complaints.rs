@@ -12,6 +12,7 @@ use crate::complaint::Complaint;
 use crate::ids::ContestId;
 use crate::region::{RegionCode, StationCode};
 use crate::row::{Row, RowKey};
+use crate::units::to_u64;
 
 /// Maximum of forms scanned per page. Forms with only answered complaints stay in the index and count too.
 const FORMS_MAX: usize = 10_000;
@@ -60,7 +61,7 @@ pub(super) fn open_complaints<Q: StateQueries + ?Sized>(
     if first.station > last {
         return Ok(OpenComplaints::default());
     }
-    let (mut places, mut open, mut scanned) = (Vec::new(), 0_usize, 0_usize);
+    let (mut places, mut open, mut scanned) = (Vec::new(), 0_u64, 0_usize);
     let (mut last_seen, mut next) = (None, None);
     let end = RowKey::Complaints(last, ContestId::LAST);
     state.rows(&RowKey::Complaints(first.station, first.contest), &end, &mut |key, row| {
@@ -71,19 +72,19 @@ pub(super) fn open_complaints<Q: StateQueries + ?Sized>(
         if after == Some(place) {
             return ControlFlow::Continue(());
         }
-        if open >= limit || scanned >= FORMS_MAX {
+        if open >= to_u64(limit) || scanned >= FORMS_MAX {
             next = last_seen;
             return ControlFlow::Break(());
         }
-        scanned = scanned.saturating_add(1);
+        scanned += 1;
         last_seen = Some(place);
         if counts.open > 0 {
-            open = open.saturating_add(usize::try_from(counts.open).unwrap_or(usize::MAX));
+            open += u64::from(counts.open);
             places.push(place);
         }
         ControlFlow::Continue(())
     })?;
-    let mut complaints = Vec::with_capacity(open);
+    let mut complaints = Vec::new();
     for place in places {
         let all = state.complaints(&place.contest, place.station)?;
         let waiting = all.into_iter().filter(|(_, complaint)| complaint.answer.is_none());

@@ -71,7 +71,7 @@ fn place(form: &mut Form, field: Field) -> Option<&mut u32> {
     if let Some(position) = field.option_position() {
         return form.votes.get_mut(position);
     }
-    let first = |row: u16| field.0.saturating_sub(row);
+    let first = |row: u16| field.0 - row;
     match field.0 {
         0..=2 => column(form.registered.as_mut()?, first(0)),
         3..=5 => column(&mut form.turnout.as_mut()?.dpt, first(3)),
@@ -99,7 +99,7 @@ struct Votes {
 impl Votes {
     /// Whether the sum holds with another number in a box of votes.
     fn fit(&self, before: u32, after: u32) -> bool {
-        let sum = self.sum.saturating_sub(u64::from(before)).saturating_add(u64::from(after));
+        let sum = self.sum - u64::from(before) + u64::from(after);
         self.valid == Some(sum)
     }
 }
@@ -118,11 +118,12 @@ pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec
 }
 
 fn number(digits: &[u8]) -> u32 {
+    // Ten digits and an inserted one exceed `u32`. The caller drops such an edit, because no box holds it.
     digits.iter().fold(0_u32, |sum, digit| sum.saturating_mul(10).saturating_add(u32::from(*digit)))
 }
 
 fn one_digit(field: Field, count: u32) -> Vec<Edit> {
-    let digits: Vec<u8> = count.to_string().bytes().map(|byte| byte.saturating_sub(b'0')).collect();
+    let digits: Vec<u8> = count.to_string().bytes().map(|byte| byte - b'0').collect();
     let mut found = Vec::new();
     let mut add = |digits: &[u8], slip: Slip, weight: u32| {
         // Numbers have no leading zero.
@@ -135,7 +136,7 @@ fn one_digit(field: Field, count: u32) -> Vec<Edit> {
             let mut changed = digits.clone();
             changed.iter_mut().skip(position).take(1).for_each(|digit| *digit = written);
             // A misreading that was never observed is still possible.
-            let weight = digits::times(read, written).saturating_add(1);
+            let weight = digits::times(read, written) + 1;
             add(&changed, Slip::Misread { read, written }, weight);
         }
         if digits.len() > 1 {
@@ -163,7 +164,7 @@ fn swapped(one: (Field, u32), other: (Field, u32)) -> Edit {
 /// Two columns of a row of people of which one is named.
 fn swapped_columns(form: &Form, named: &BTreeSet<Field>) -> Vec<Edit> {
     let pairs = form.people_rows().flat_map(|(first, People { male, female, total })| {
-        let at = |place: u16| Field(first.0.saturating_add(place));
+        let at = |place: u16| Field(first.0 + place);
         let (male, female, total) = ((at(0), male), (at(1), female), (at(2), total));
         [(male, female), (male, total), (female, total)]
     });

@@ -30,7 +30,7 @@ pub(super) fn votes_sum_to_valid(input: &RuleInput<'_>) -> Option<Finding> {
 
 /// R08: valid + invalid = total.
 pub(super) fn valid_and_invalid_are_total(input: &RuleInput<'_>) -> Option<Finding> {
-    let sum = u64::from(input.form.valid?).saturating_add(u64::from(input.form.invalid?));
+    let sum = u64::from(input.form.valid?) + u64::from(input.form.invalid?);
     let broken = sum != u64::from(input.form.total?);
     if broken { finding(Severity::Confirm, [Field::VALID, Field::INVALID, Field::TOTAL]) } else { None }
 }
@@ -55,17 +55,17 @@ pub(super) fn turnout_rows_sum_to_total(input: &RuleInput<'_>) -> Option<Finding
     let parts = dpt.into_iter().zip(dptb).zip(dpk);
     let sums = parts.map(|((dpt, dptb), dpk)| [dpt, dptb, dpk].into_iter().map(u64::from).sum::<u64>());
     let broken = sums.zip(total).map(|(sum, total)| sum != u64::from(total));
-    let fields = (0_u16..).zip(broken).filter(|(_, broken)| *broken).flat_map(|(column, _)| {
-        [3, 6, 9, 12].into_iter().filter_map(move |row: u16| row.checked_add(column)).map(Field)
-    });
+    let fields = (0_u16..)
+        .zip(broken)
+        .filter(|(_, broken)| *broken)
+        .flat_map(|(column, _)| [3, 6, 9, 12].map(|row: u16| Field(row + column)));
     finding(Severity::Confirm, fields)
 }
 
 /// R12: male + female = total, in each of the six rows.
 pub(super) fn male_plus_female_is_total(input: &RuleInput<'_>) -> Option<Finding> {
-    let broken = |people: People| {
-        u64::from(people.male).saturating_add(u64::from(people.female)) != u64::from(people.total)
-    };
+    let broken =
+        |people: People| u64::from(people.male) + u64::from(people.female) != u64::from(people.total);
     let rows = input.form.people_rows().filter(|(_, people)| broken(*people));
     finding(Severity::Confirm, rows.flat_map(|(first, _)| (first.0..).take(3).map(Field)))
 }

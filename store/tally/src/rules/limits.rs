@@ -13,8 +13,8 @@ pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding
     let exceeded = (0_u16..)
         .zip(voted.into_iter().zip(voter_list))
         .filter(|(_, (voted, voter_list))| voted > voter_list);
-    let fields = exceeded.flat_map(|(column, _)| [Some(column), column.checked_add(3)]);
-    finding(Severity::Confirm, fields.flatten().map(Field))
+    let fields = exceeded.flat_map(|(column, _)| [column, column + 3]);
+    finding(Severity::Confirm, fields.map(Field))
 }
 
 /// R15: no more votes than ballot papers received. If part II is unknown, the limit is the papers that should have been
@@ -25,7 +25,7 @@ pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
         (u64::from(ballots.received), Field::BALLOTS_RECEIVED)
     } else {
         let voter_list = u64::from(input.form.registered?.total);
-        (voter_list.saturating_add(voter_list.div_ceil(50)), Field::REGISTERED_TOTAL)
+        (voter_list + voter_list.div_ceil(50), Field::REGISTERED_TOTAL)
     };
     if total > limit { finding(Severity::Hold, [field, Field::TOTAL]) } else { None }
 }

@@ -39,12 +39,13 @@ pub(super) fn shares_match_village(input: &RuleInput<'_>) -> Option<Finding> {
 
 /// The sum of the votes; `None` if there are too few.
 fn sum(votes: &[u32]) -> Option<u64> {
-    let sum = votes.iter().fold(0_u64, |sum, votes| sum.saturating_add(u64::from(*votes)));
+    let sum = votes.iter().copied().map(u64::from).sum::<u64>();
     (sum >= VOTES_MIN).then_some(sum)
 }
 
+/// At most [`WHOLE`], because `sum` includes `votes`. `sum` is at least [`VOTES_MIN`].
 fn share(votes: u32, sum: u64) -> u64 {
-    u64::from(votes).saturating_mul(WHOLE).checked_div(sum).unwrap_or(0)
+    u64::from(votes) * WHOLE / sum
 }
 
 /// Overwrites the column.
@@ -55,13 +56,13 @@ fn is_outlier(column: &mut [u64], share: u64) -> bool {
     }
     let Some(spread) = median(column) else { return false };
     let spread = spread.max(SPREAD_MIN);
-    share.abs_diff(usual).saturating_mul(6_745) > spread.saturating_mul(Z_MAX).saturating_mul(10_000)
+    share.abs_diff(usual) * 6_745 > spread * Z_MAX * 10_000
 }
 
 /// The middle one, the upper of two.
 fn median(numbers: &mut [u64]) -> Option<u64> {
     numbers.sort_unstable();
-    numbers.get(numbers.len().checked_div(2)?).copied()
+    numbers.get(numbers.len() / 2).copied()
 }
 
 /// R26: another station submitted the same photo, or a station of the same village the same numbers.
@@ -92,7 +93,7 @@ mod tests {
     use crate::tests::fixtures::{contest, published, station, whole_form};
 
     fn other(number: u64) -> StationCode {
-        StationCode::new(station().code.number().saturating_add(500).saturating_add(number)).unwrap()
+        StationCode::new(station().code.number() + 500 + number).unwrap()
     }
 
     fn village(forms: &[Form]) -> Neighbourhood {

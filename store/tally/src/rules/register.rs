@@ -14,8 +14,8 @@ pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Findi
     if form == register || (register == 0 && input.circumstances.level >= AMENDMENTS_LEVEL) {
         return None;
     }
-    let above = form.saturating_mul(2) > register.saturating_mul(3);
-    let below = form.saturating_mul(100) < register.saturating_mul(67);
+    let above = form * 2 > register * 3;
+    let below = form * 100 < register * 67;
     let severity = if above || below { Severity::Hold } else { Severity::Note };
     finding(severity, [Field::REGISTERED_TOTAL])
 }

@@ -23,7 +23,7 @@ pub(super) fn one_option_has_all(input: &RuleInput<'_>) -> Option<Finding> {
 pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = u64::from(input.form.turnout?.total.total);
     let voter_list = u64::from(input.form.registered?.total);
-    let rare = voted >= voter_list || voted.saturating_mul(10) < voter_list.saturating_mul(3);
+    let rare = voted >= voter_list || voted * 10 < voter_list * 3;
     // An empty voter list says nothing about turnout. R21 covers empty forms.
     let rare = rare && voter_list > 0 && (voted > 0 || input.circumstances.level >= AMENDMENTS_LEVEL);
     if rare { finding(Severity::Note, [Field::REGISTERED_TOTAL, Field::TURNOUT_TOTAL]) } else { None }
@@ -31,7 +31,7 @@ pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
 
 /// R24: more than 10 % of the votes are invalid, or special voters exceed 10 % of the voter list.
 pub(super) fn invalid_and_special_are_few(input: &RuleInput<'_>) -> Option<Finding> {
-    let more_than_a_tenth = |part: u32, whole: u32| u64::from(part).saturating_mul(10) > u64::from(whole);
+    let more_than_a_tenth = |part: u32, whole: u32| u64::from(part) * 10 > u64::from(whole);
     let form = input.form;
     let invalid =
         form.invalid.zip(form.total).is_some_and(|(invalid, total)| more_than_a_tenth(invalid, total));

@@ -146,6 +146,6 @@ pub const fn item(command: Command) -> Item {
 
 /// A proposal of node 1, made `after_ms` after the founding.
 pub const fn proposal(principal: Principal, after_ms: u64, items: Vec<Item>) -> Proposal {
-    let proposed_at = LogTime(FOUNDED_AT.saturating_add(after_ms));
+    let proposed_at = LogTime(FOUNDED_AT + after_ms);
     Proposal { header: Header { principal, node: NodeId(1), proposed_at }, items }
 }

@@ -48,8 +48,8 @@ impl World {
     /// # Panics
     /// If no decision can be made, which is a bug or a damaged state.
     pub fn entry(&mut self, principal: Principal, items: Vec<Item>) -> Vec<Answer> {
-        self.index = self.index.saturating_add(1);
-        self.now = self.now.saturating_add(1);
+        self.index += 1;
+        self.now += 1;
         let header = Header { principal, node: NodeId(1), proposed_at: LogTime(self.now) };
         let answers = self.model.apply(&Proposal { header, items }, self.index, 3);
         answers.unwrap_or_else(|error| panic!("entry {} cannot be applied: {error:?}", self.index))

@@ -1,9 +1,5 @@
 //! Scenarios and properties over the model. After every command the state is checked as a whole.
-#![expect(
-    clippy::arithmetic_side_effects,
-    clippy::wildcard_enum_match_arm,
-    reason = "a test that overflows or meets another variant fails, as it should"
-)]
+#![expect(clippy::wildcard_enum_match_arm, reason = "a test that meets another variant fails, as it should")]
 
 mod accounts;
 mod amendments;

@@ -44,7 +44,7 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
             Ok::<_, Stop>(edit.case.rows.aggregate(contest.id, region)?.map_or(0, |sums| sums.version))
         };
         for part in contest.areas().into_iter().filter(|part| area.contains(*part) || part.contains(area)) {
-            kept = kept.saturating_add(events(part)?);
+            kept += events(part)?;
         }
         if kept < events(area)? {
             return Err(Obstacle::RegionHasForms(area).into());

@@ -15,7 +15,7 @@ use crate::outcome::{DefinitionProblem, Refusal};
 /// Drops the checkpoints that name an outdated key list. The last one of the tree stays, so that `/log/checkpoint` has
 /// no gap; its own key list is served with it.
 fn next_generation(signatures: &mut Signatures) {
-    signatures.generation = signatures.generation.saturating_add(1);
+    signatures.generation += 1;
     signatures.tree.draft = None;
     signatures.totals = Checkpoints::default();
 }
