@@ -19,14 +19,22 @@ use crate::rules::{self, Circumstances};
 use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState};
 
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Contradiction, DecideError};
 use super::sums::SumsChange;
 use super::tallying::{Remarks, Step, Target, TargetRows, write};
-use super::{CommandResult, Contradiction, DecideError, attach};
 
 /// Maximum of problems in one refusal. Refusals are stored, so they must stay small.
 const PROBLEMS_MAX: usize = 32;
 /// From this feature level on, a form held for its photo stays held until it gets another photo or is released.
 const ATTACHMENT_HOLD_LEVEL: u32 = 2;
+
+/// From this feature level on photos may follow their form.
+pub(super) const PHOTOS_FOLLOW_LEVEL: u32 = 5;
+
+/// The flag of a form that waits for its photos.
+pub(super) const fn photos_follow_flag() -> Flag {
+    Flag { rule: PHOTOS_FOLLOW, severity: Severity::Note, fields: Vec::new() }
+}
 
 pub(super) fn accept(
     case: &Case<'_>,
@@ -52,11 +60,11 @@ pub(super) fn accept(
         level: draft.ledger.level,
     };
     let mut flags = rules::check_in(&submission.form, found.contest, found.station, circumstances);
-    let photos_follow = draft.ledger.level >= attach::PHOTOS_FOLLOW_LEVEL
+    let photos_follow = draft.ledger.level >= PHOTOS_FOLLOW_LEVEL
         && submission.attachments.is_empty()
         && (submission.confirm.contains(PHOTOS_FOLLOW) || before.is_some_and(Tally::awaits_photos));
     check_confirmations(found.contest, submission, &flags, photos_follow)?;
-    flags.extend(photos_follow.then(attach::waiting));
+    flags.extend(photos_follow.then(photos_follow_flag));
     check_reason(found.contest, before, submission)?;
     let remarks = Remarks {
         confirm: submission.confirm,
@@ -106,7 +114,7 @@ pub(super) fn accept_reading(
         ..Circumstances::default()
     };
     let mut flags = rules::check_in(&second.form, found.contest, found.station, circumstances);
-    flags.extend(before.awaits_photos().then(attach::waiting));
+    flags.extend(before.awaits_photos().then(photos_follow_flag));
     let confirm = flags.iter().filter(|flag| flag.severity == Severity::Confirm).map(|flag| flag.rule);
     let remarks = Remarks { confirm: confirm.collect(), differences, ..Remarks::default() };
     let (form, digest, author) = (second.form.clone(), second.digest, second.account);

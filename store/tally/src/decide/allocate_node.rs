@@ -5,8 +5,8 @@ use crate::ids::NodeId;
 use crate::outcome::Outcome;
 
 use super::draft::Draft;
+use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
-use super::{CommandResult, Contradiction};
 
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft) -> CommandResult {
     caller.housekeeping()?;

@@ -13,9 +13,9 @@ use crate::outcome::{ComplaintProblem, Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
 use super::tallying::{Target, find_including_closed};
-use super::{CommandResult, Contradiction};
 
 /// The command's arguments.
 pub(super) struct AnswerArguments<'a> {

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use crate::account::Role;
 use crate::command::ATTACHMENTS_MAX;
-use crate::flag::{Flag, PHOTOS_FOLLOW, SAME_ELSEWHERE, Severity};
+use crate::flag::{Flag, SAME_ELSEWHERE, Severity};
 use crate::ids::AttachmentId;
 use crate::neighbourhood::NeighbourForm;
 use crate::outcome::{FormProblem, Refusal};
@@ -16,19 +16,11 @@ use crate::station::{EventKind, Tally};
 
 use super::acceptance::attachment_elsewhere;
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, DecideError};
 use super::rights::Caller;
 use super::tallying::{
     Remarks, StateChange, TargetRevision, TargetRows, current, find, invalid_state, restate,
 };
-use super::{CommandResult, DecideError};
-
-/// From this feature level on photos may follow their form.
-pub(super) const PHOTOS_FOLLOW_LEVEL: u32 = 5;
-
-/// The flag of a form that waits for its photos.
-pub(super) const fn waiting() -> Flag {
-    Flag { rule: PHOTOS_FOLLOW, severity: Severity::Note, fields: Vec::new() }
-}
 
 pub(super) fn decide(
     case: &Case<'_>,

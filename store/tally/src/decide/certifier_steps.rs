@@ -5,11 +5,11 @@ use crate::outcome::Refusal;
 use crate::station::{EventKind, Tally, TallyState};
 
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Stop};
 use super::rights::Caller;
 use super::tallying::{
     Remarks, StateChange, TargetRevision, check_reason_text, current, find, invalid_state, restate,
 };
-use super::{CommandResult, Stop};
 
 /// Checks one command against the current form. Returns the kind of its event and the changed form.
 type Transition = fn(before: &Tally, by: &Account) -> Result<(EventKind, Tally), Stop>;

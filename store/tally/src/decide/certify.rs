@@ -9,8 +9,8 @@ use crate::outcome::Refusal;
 use crate::region::Level;
 use crate::station::{EventKind, Tally, TallyState};
 
-use super::CommandResult;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::{
     Remarks, StateChange, TargetRevision, check_reason_text, current, find, invalid_state, restate,

@@ -4,8 +4,8 @@ use crate::audit::AuditEvent;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
 
-use super::CommandResult;
 use super::draft::Draft;
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft) -> CommandResult {

@@ -11,9 +11,9 @@ use crate::outcome::{ComplaintProblem, Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
 use super::tallying::{TargetRevision, TargetRows, current, find};
-use super::{CommandResult, Contradiction};
 
 pub(super) fn decide(
     case: &Case<'_>,

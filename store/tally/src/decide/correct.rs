@@ -3,9 +3,9 @@
 use crate::account::Role;
 use crate::station::{Submission, TallyState};
 
-use super::CommandResult;
 use super::acceptance::accept;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::{TargetRevision, current, find, invalid_state};
 

@@ -15,8 +15,8 @@ use crate::row::{Row, RowKey};
 
 use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Contradiction, Stop};
 use super::rights::Caller;
-use super::{CommandResult, Contradiction, Stop};
 
 /// Longest password hash in PHC form, in bytes.
 pub(super) const PASSWORD_HASH_BYTES_MAX: usize = 512;

@@ -11,8 +11,8 @@ use crate::row::{Row, RowKey};
 
 use super::definitions::{Count, with_positions};
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, Stop};
 use super::rights::Caller;
-use super::{CommandResult, Stop};
 
 /// Longest identifier of an option, in bytes.
 const OPTION_ID_BYTES_MAX: usize = 64;

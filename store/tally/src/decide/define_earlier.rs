@@ -7,9 +7,9 @@ use crate::outcome::{DefinitionProblem, Refusal};
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
-use super::CommandResult;
 use super::definitions::{Count, malformed, with_positions};
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(

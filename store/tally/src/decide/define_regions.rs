@@ -14,10 +14,10 @@ use crate::region::{Level, Region, RegionCode};
 use crate::row::{Row, RowKey};
 use crate::state::RowError;
 
-use super::amend::Edit;
+use super::amend::edit::Edit;
 use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::{Case, Draft};
-use super::{CommandResult, Stop};
+use super::error::{CommandResult, Stop};
 
 /// Default name of the nation.
 const NATION_NAME: &str = "INDONESIA";

@@ -7,9 +7,9 @@ use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 use crate::seats::{SEATS_MAX, SeatPlan, WHOLE_BASIS_POINTS};
 
-use super::CommandResult;
 use super::definitions::{Count, malformed, with_positions};
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(

@@ -13,11 +13,12 @@ use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 use crate::station::Station;
 
-use super::amend::{Edit, forms, open_region};
+use super::amend::edit::Edit;
+use super::amend::{forms, open_region};
 use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::Draft;
+use super::error::{CommandResult, Stop};
 use super::region_counts::RegionCounts;
-use super::{CommandResult, Stop};
 
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDefinition]) -> CommandResult {
     let Edit { case, caller, .. } = edit;

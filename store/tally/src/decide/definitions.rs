@@ -3,7 +3,7 @@
 use crate::command::DEFINITIONS_MAX;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 
-use super::Stop;
+use super::error::Stop;
 
 /// Refuses a list that is empty or too long.
 pub(super) fn check_length<T>(definitions: &[T]) -> Result<(), Refusal> {

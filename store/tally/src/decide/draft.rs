@@ -13,15 +13,26 @@ use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Change, Ledger, Row, RowKey, RowMap, row_map};
 use crate::state::State;
 
+use super::error::DecideError;
 use super::read::Rows;
 use super::sums::SumsChange;
-use super::{DecideError, ItemPosition};
 
 /// Highest item number for an event of an amendment. Higher numbers are reserved for the items that follow.
 const EVENT_ITEM_MAX: u16 = 32_767;
 
 /// Capacity for the rows that a form without photos adds.
 const FORM_ROWS: usize = 7;
+
+/// The position of an item in the log.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct ItemPosition {
+    /// Raft log index of the entry.
+    pub index: u64,
+    /// Raft term of the entry.
+    pub term: u64,
+    /// Position of the item in the entry, from 0. Events of an earlier amendment in the entry count as items.
+    pub item: u16,
+}
 
 /// The input of a decision: rows, log position, header and log time.
 pub(super) struct Case<'a> {

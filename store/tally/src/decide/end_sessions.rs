@@ -6,8 +6,8 @@ use crate::ids::AccountId;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::CommandResult;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(

@@ -7,8 +7,8 @@ use crate::ids::SessionId;
 use crate::outcome::Outcome;
 use crate::row::RowKey;
 
-use super::CommandResult;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(

@@ -4,11 +4,13 @@ use crate::amendment::{AMENDMENTS_LEVEL, Obstacle};
 use crate::command::FormStep;
 use crate::station::{CountKind, UNMARKED_LEVEL};
 
+use super::acceptance::PHOTOS_FOLLOW_LEVEL;
 use super::certifier_steps::{self, approve, hold, release};
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::Target;
-use super::{CommandResult, answer_complaint, attach, certify, complain, correct, report, review};
+use super::{answer_complaint, attach, certify, complain, correct, report, review};
 
 /// The feature level from which a step is known.
 pub(super) const fn level_required(step: &FormStep) -> u32 {
@@ -19,7 +21,7 @@ pub(super) const fn level_required(step: &FormStep) -> u32 {
         {
             UNMARKED_LEVEL
         }
-        FormStep::Attach { .. } => attach::PHOTOS_FOLLOW_LEVEL,
+        FormStep::Attach { .. } => PHOTOS_FOLLOW_LEVEL,
         FormStep::Report { .. }
         | FormStep::Correct { .. }
         | FormStep::Hold { .. }

@@ -7,8 +7,8 @@ use crate::command::NAME_BYTES_MAX;
 use crate::ids::NodeId;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 
-use super::CommandResult;
 use super::draft::Draft;
+use super::error::CommandResult;
 use super::rights::Caller;
 
 /// The feature level every history begins with.

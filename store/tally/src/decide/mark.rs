@@ -2,7 +2,7 @@
 
 use crate::outcome::Outcome;
 
-use super::CommandResult;
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(caller: &Caller<'_>) -> CommandResult {

@@ -23,6 +23,7 @@ mod define_stations;
 mod definitions;
 mod draft;
 mod end_sessions;
+mod error;
 mod expire_sessions;
 mod form_step;
 mod found_cluster;
@@ -51,100 +52,16 @@ use crate::command::{Command, Header, Item, Principal, log_time};
 use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::Ledger;
-use crate::state::{RowError, State};
+use crate::state::State;
 
-use amend::Edit;
+use amend::edit::Edit;
 pub use define_contest::contest_problem;
+pub use draft::ItemPosition;
 use draft::{Case, Draft};
+use error::{CommandResult, Stop};
+pub use error::{Contradiction, DecideError};
 use read::{Reader, Rows};
 use tallying::Target;
-
-/// The position of an item in the log.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct ItemPosition {
-    /// Raft log index of the entry.
-    pub index: u64,
-    /// Raft term of the entry.
-    pub term: u64,
-    /// Position of the item in the entry, from 0. Events of an earlier amendment in the entry count as items.
-    pub item: u16,
-}
-
-/// A decision failed because of a bug or damaged rows, never because of the input. The caller must stop applying.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum DecideError {
-    /// A row cannot be read.
-    #[error(transparent)]
-    Row(#[from] RowError),
-    /// The rows contradict each other.
-    #[error("rows contradict each other: {0}")]
-    Contradiction(#[from] Contradiction),
-}
-
-/// How rows can contradict each other.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum Contradiction {
-    /// A sum would fall below zero: a form is subtracted that was never added.
-    #[error("a sum would fall below zero")]
-    Underflow,
-    /// A counter would overflow.
-    #[error("a counter would overflow")]
-    Overflow,
-    /// A form and the sums of its region have different numbers of options.
-    #[error("a form and a sum differ in their number of options")]
-    Options,
-    /// A village is defined but a region above it is not.
-    #[error("a region above a defined one is not defined")]
-    Ancestor,
-    /// A name points to an account that is not there.
-    #[error("a user name points to no account")]
-    Username,
-    /// A form has no last event.
-    #[error("the last event of a form is missing")]
-    LastEvent,
-    /// A remembered request points to an event that is not there.
-    #[error("the event of a stored request is missing")]
-    RememberedEvent,
-    /// The queue of remembered requests has a gap.
-    #[error("the queue of remembered requests has a gap")]
-    RequestQueueGap,
-    /// The transparency log has fewer subtrees than its size needs.
-    #[error("a subtree of the transparency log is missing")]
-    Subtree,
-}
-
-/// Ends a command early.
-enum Stop {
-    Refused(Refusal),
-    Failed(DecideError),
-}
-
-impl From<Refusal> for Stop {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl From<DecideError> for Stop {
-    fn from(error: DecideError) -> Self {
-        Self::Failed(error)
-    }
-}
-
-impl From<RowError> for Stop {
-    fn from(error: RowError) -> Self {
-        Self::Failed(error.into())
-    }
-}
-
-impl From<Contradiction> for Stop {
-    fn from(contradiction: Contradiction) -> Self {
-        Self::Failed(contradiction.into())
-    }
-}
-
-/// The result of a command, before it is stored under the request key.
-type CommandResult = Result<Outcome, Stop>;
 
 /// Decides one item of a proposal, changes the state, and moves `place` to the next item. After an error the state
 /// must be discarded.

@@ -10,9 +10,10 @@ use crate::ids::NodeId;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::row::{NodeRelease, Row, RowKey};
 
-use super::draft::Draft;
+use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::{Case, CommandResult};
+
+use super::error::CommandResult;
 
 pub(super) fn decide(
     case: &Case<'_>,

@@ -5,8 +5,8 @@ use crate::audit::{AuditEvent, Observation};
 use crate::command::OBSERVATIONS_MAX;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 
-use super::CommandResult;
 use super::draft::Draft;
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft, seen: &[Observation]) -> CommandResult {

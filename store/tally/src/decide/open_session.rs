@@ -11,8 +11,8 @@ use crate::ids::{AccountId, Address, LogTime, SessionId};
 use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::CommandResult;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 /// How long after its first use a code can be used again by the same attempt, in milliseconds.

@@ -4,8 +4,8 @@ use crate::audit::AuditEvent;
 use crate::outcome::{Outcome, Refusal};
 
 use super::draft::Draft;
+use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
-use super::{CommandResult, Contradiction};
 
 /// Does not check which levels this build knows, because all releases must decide an entry alike. The leader proposes a
 /// level only when every member knows it, and a store that does not know it stops before it takes effect.

@@ -11,7 +11,7 @@ use crate::row::{Row, RowKey};
 use crate::station::Station;
 
 use super::draft::{Case, Draft};
-use super::{Contradiction, Stop};
+use super::error::{Contradiction, Stop};
 
 /// Differences by village.
 #[derive(Default)]

@@ -4,9 +4,9 @@ use crate::account::Role;
 use crate::outcome::Refusal;
 use crate::station::Submission;
 
-use super::CommandResult;
 use super::acceptance::accept;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::{Target, find};
 

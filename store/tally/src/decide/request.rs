@@ -13,7 +13,7 @@ use crate::row::{Ledger, QueuedRequest, RememberedAnswer, RequestRecord, Row, Ro
 use crate::station::{Event, EventKind};
 
 use super::draft::{Case, Draft};
-use super::{Contradiction, DecideError};
+use super::error::{Contradiction, DecideError};
 
 /// A key lives at least this long, in milliseconds of log time: 48 hours.
 pub const REQUEST_AGE_MS_MIN: u64 = 48 * 60 * 60 * 1000;

@@ -17,9 +17,9 @@ use crate::station::{EventKind, Reading, Readings, Tally, TallyState};
 
 use super::acceptance::{Acceptance, accept_reading, check_reading};
 use super::draft::{Case, Draft};
+use super::error::{CommandResult, DecideError};
 use super::rights::Caller;
 use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, find, invalid_state, restate};
-use super::{CommandResult, DecideError};
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;

@@ -8,8 +8,8 @@ use crate::principal::Principal;
 use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 
-use super::Stop;
 use super::draft::{Case, Draft};
+use super::error::Stop;
 
 /// An authenticated caller.
 pub(super) enum Caller<'a> {

@@ -5,9 +5,9 @@ use crate::audit::AuditEvent;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::CommandResult;
 use super::define_accounts::PASSWORD_HASH_BYTES_MAX;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 
 /// `before` is the hash that the old password was checked against. Refused if the current hash differs.

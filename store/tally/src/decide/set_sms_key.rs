@@ -6,8 +6,8 @@ use crate::account::{Account, Role, SmsKey};
 use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
 
-use super::CommandResult;
 use super::draft::Draft;
+use super::error::CommandResult;
 use super::rights::Caller;
 
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft, bytes: [u8; 32]) -> CommandResult {

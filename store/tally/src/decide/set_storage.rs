@@ -7,9 +7,10 @@ use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::row::{Row, RowKey};
 use crate::storage::{Storage, StorageChoice};
 
-use super::draft::Draft;
+use super::draft::{Case, Draft};
 use super::rights::Caller;
-use super::{Case, CommandResult};
+
+use super::error::CommandResult;
 
 pub(super) fn decide(
     case: &Case<'_>,

@@ -12,7 +12,7 @@ use crate::row::{Row, RowKey};
 use crate::state::{RowError, State};
 use crate::station::{Tally, TallyState};
 
-use super::{Contradiction, DecideError};
+use super::error::{Contradiction, DecideError};
 
 /// The station and contest that a command is about.
 #[derive(Clone, Copy)]

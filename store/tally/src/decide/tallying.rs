@@ -18,9 +18,10 @@ use crate::row::{Change, Row, RowKey};
 use crate::station::{CountKind, Event, EventKind, Station, Tally};
 
 use super::draft::{Case, Draft};
+use super::error::{Contradiction, DecideError, Stop};
+use super::request;
 use super::sums::SumsChange;
 pub(super) use super::sums::Target;
-use super::{Contradiction, DecideError, Stop, request};
 
 /// A target with the revision that the caller saw.
 #[derive(Clone, Copy)]

@@ -6,8 +6,9 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use super::kind::Kind;
 use super::layout::Layout;
-use super::{Election, Kind, SUMMED_LEVEL, province_of, shift};
+use super::sums::{Election, SUMMED_LEVEL, Step, province_of, shift};
 use crate::contest::Contest;
 use crate::ids::ContestId;
 use crate::region::{Region, RegionCode};
@@ -143,7 +144,7 @@ impl Catalog {
 
     /// Follows the change of a row that the catalog depends on.
     pub fn update(&mut self, key: &RowKey, before: Option<&Row>, after: Option<&Row>) {
-        let steps: [(_, super::Step); 2] = [(before, u64::strict_sub), (after, u64::strict_add)];
+        let steps: [(_, Step); 2] = [(before, u64::strict_sub), (after, u64::strict_add)];
         for election in self.elections.values_mut() {
             for (row, step) in steps {
                 if let Some(Row::Region(area)) = row

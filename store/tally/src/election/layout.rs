@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use alloc::{format, vec};
 
-use super::Kind;
+use super::kind::Kind;
 use crate::contest::{Contest, ContestOption, ContestStatus, OPTIONS_MAX, same_name};
 use crate::ids::ContestId;
 use crate::options::Options;

@@ -9,7 +9,7 @@ use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 
 use super::history;
-use super::invariants::Source;
+use super::source::Source;
 
 /// Whether the stored count includes a complaint of that number.
 pub(super) fn is_counted<S: Source>(rows: &S, contest: ContestId, station: StationCode, number: u32) -> bool {

@@ -5,7 +5,7 @@ use crate::region::StationCode;
 use crate::row::{Change, Row, RowKey};
 use crate::station::{Event, EventKind, Tally};
 
-use super::invariants::Source;
+use super::source::Source;
 
 /// Revision and number of events of a form, counted or set aside.
 pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCode) -> Option<(u32, u32)> {

@@ -3,7 +3,6 @@
 //! Invariant: each promise that rows can break has one [`Violation`], and a state without violations keeps
 //! them all: sums hold at every level (P5), history is complete (P7), requests are remembered once (P2).
 
-use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
@@ -17,23 +16,12 @@ use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, RememberedAnswer, RequestRecord, Row, RowKey};
 use crate::station::{Event, Tally, TallyState};
 
-use super::Rows;
 use super::log::LogCheck;
 use super::recount::{Recount, RegionCounts, add_sums};
+use super::source::Rows;
+pub use super::source::Source;
 pub use super::violation::Violation;
 use super::{complaints, history};
-
-/// Row lookup by key, from any storage.
-pub trait Source {
-    /// The row under a key. Also `None` for an unreadable row, which the caller's full scan reports.
-    fn row(&self, key: &RowKey) -> Option<Cow<'_, Row>>;
-}
-
-impl Source for Rows {
-    fn row(&self, key: &RowKey) -> Option<Cow<'_, Row>> {
-        self.get(key).map(Cow::Borrowed)
-    }
-}
 
 /// All violations; none if all is well.
 pub fn violations(rows: &Rows) -> Vec<Violation> {

@@ -8,6 +8,7 @@ mod history;
 pub mod invariants;
 mod log;
 pub mod recount;
+mod source;
 mod violation;
 
 use alloc::collections::BTreeMap;
@@ -28,9 +29,7 @@ use crate::state::{Contests, RowError, State};
 use crate::station::Tally;
 
 use invariants::Violation;
-
-/// The rows of a state.
-pub type Rows = BTreeMap<RowKey, Row>;
+pub use source::Rows;
 
 /// A state in memory.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]

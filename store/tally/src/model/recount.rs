@@ -14,7 +14,7 @@ use crate::region::{RegionCode, StationCode};
 use crate::row::{Row, RowKey};
 use crate::station::{Event, Tally, TallyState};
 
-use super::Rows;
+use super::source::Rows;
 
 /// The counts in a region's row.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]

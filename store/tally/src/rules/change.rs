@@ -2,10 +2,11 @@
 
 use alloc::vec::Vec;
 
+use crate::flag::Severity;
 use crate::form::Field;
 
 use super::identities::vote_fields;
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// A change of an option's votes by more than this needs approval.
 const VOTES_CHANGE_MAX: u32 = 50;

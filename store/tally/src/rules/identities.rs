@@ -1,8 +1,9 @@
 //! R07 to R13: sums that must be equal. The officer must fix a broken one, or confirm that the paper says so.
 
+use crate::flag::Severity;
 use crate::form::{Field, Form, People};
 
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// From this difference on, R07 keeps the form out of the sums instead of asking for a confirmation.
 const VOTES_DIFFERENCE_HELD: u64 = 50;

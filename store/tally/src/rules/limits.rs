@@ -1,10 +1,11 @@
 //! R14, R15, R17: upper limits set by the voter list (DPT), the ballot papers and the size of a station.
 
+use crate::flag::Severity;
 use crate::form::{Field, Form};
 use crate::station::StationKind;
 
 use super::identities::{columns, vote_fields};
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// R14: in each column, turnout from the voter list does not exceed the voter list.
 pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding> {

@@ -6,6 +6,7 @@
 pub mod bounds;
 mod change;
 mod identities;
+mod input;
 mod limits;
 mod neighbours;
 mod register;
@@ -16,56 +17,15 @@ mod zeros;
 use alloc::vec::Vec;
 
 use crate::contest::Contest;
-use crate::form::{Field, Form};
-use crate::ids::LogTime;
-use crate::neighbourhood::Neighbourhood;
-use crate::station::{Station, Tally};
+use crate::form::Form;
+use crate::station::Station;
 
+pub use self::input::Circumstances;
+use self::input::{Finding, RuleInput};
 pub use crate::flag::{
     Flag, LARGE_CHANGE, PHOTOS_FOLLOW, READINGS_DIFFER, RuleId, RuleSet, SAME_ELSEWHERE, Severity,
     VOTER_LIST_DIFFERS,
 };
-
-/// The context of a form, all from earlier in the log. A rule that needs a missing value is skipped.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Circumstances<'a> {
-    /// The forms of the village.
-    pub neighbours: Option<&'a Neighbourhood>,
-    /// The form's own likeness, see [`crate::neighbourhood::NeighbourForm::likeness`].
-    pub likeness: Option<u64>,
-    /// The form that this one corrects.
-    pub before: Option<&'a Tally>,
-    /// Whether a photo named with it was named for another station before.
-    pub attachment_elsewhere: bool,
-    /// Log time of the command.
-    pub received_at: Option<LogTime>,
-    /// When the form was read, by the officer's device clock.
-    pub observed_at: Option<LogTime>,
-    /// The feature level in force.
-    pub level: u32,
-}
-
-/// The input of a rule.
-pub(crate) struct RuleInput<'a> {
-    pub(crate) form: &'a Form,
-    pub(crate) contest: &'a Contest,
-    pub(crate) station: &'a Station,
-    pub(crate) circumstances: Circumstances<'a>,
-}
-
-/// The result of a broken rule: severity and boxes.
-pub(crate) struct Finding {
-    severity: Severity,
-    fields: Vec<Field>,
-}
-
-/// A finding over some boxes; none if there are none.
-pub(crate) fn finding(severity: Severity, fields: impl IntoIterator<Item = Field>) -> Option<Finding> {
-    let mut fields: Vec<Field> = fields.into_iter().collect();
-    fields.sort_unstable();
-    fields.dedup();
-    if fields.is_empty() { None } else { Some(Finding { severity, fields }) }
-}
 
 /// A rule that leads to a flag.
 pub struct Rule {

@@ -2,8 +2,10 @@
 
 use alloc::vec::Vec;
 
+use crate::flag::Severity;
+
 use super::identities::vote_fields;
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// Minimum of other forms for a village baseline.
 const OTHERS_MIN: usize = 8;

@@ -2,9 +2,10 @@
 //! note. A large difference suggests another station's form.
 
 use crate::amendment::AMENDMENTS_LEVEL;
+use crate::flag::Severity;
 use crate::form::Field;
 
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// R16: the form is held above 150 % or below 67 % of the register.
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {

@@ -1,10 +1,11 @@
 //! R22, R23, R24: unusual shares that deserve a check. None of them means that a form is wrong.
 
 use crate::amendment::AMENDMENTS_LEVEL;
+use crate::flag::Severity;
 use crate::form::Field;
 
 use super::identities::vote_fields;
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// Minimum of votes for which a unanimous result is unusual (R22).
 const VOTES_MIN: u64 = 50;

@@ -1,9 +1,10 @@
 //! R28: nothing is counted before the polls have closed.
 
 use crate::calendar::local_hour;
+use crate::flag::Severity;
 
 use super::identities::vote_fields;
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// Polling ends at 13.00 local time, and nothing is counted before.
 const POLL_END_HOUR: u8 = 13;

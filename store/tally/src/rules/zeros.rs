@@ -1,8 +1,9 @@
 //! R21: a form of zeros was not filled in, or not read.
 
+use crate::flag::Severity;
 use crate::form::Field;
 
-use super::{Finding, RuleInput, Severity, finding};
+use super::input::{Finding, RuleInput, finding};
 
 /// R21: all known boxes are zero, or no vote was counted although voters voted.
 pub(super) fn all_zeros(input: &RuleInput<'_>) -> Option<Finding> {

@@ -9,7 +9,7 @@ use crate::command::{AccountDefinition, Command, NewCredential, StationDefinitio
 use crate::contest::Contest;
 use crate::region::{RegionCode, StationCode};
 
-use super::{
+use super::parts::{
     HOUR_MS, SESSION_MS, account_definition, contest, found, password_hash, region_definition, session_with,
     station_definition,
 };

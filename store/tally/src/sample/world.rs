@@ -8,7 +8,8 @@ use crate::model::Model;
 use crate::outcome::{Answer, Outcome};
 use crate::principal::Principal;
 
-use super::{Country, FOUNDED_AT, item};
+use super::country::Country;
+use super::parts::{FOUNDED_AT, item};
 
 /// A model with a log index and a clock.
 #[derive(Clone, Debug)]

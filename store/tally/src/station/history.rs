@@ -5,7 +5,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::{CountKind, TallyState};
+use super::count_kind::CountKind;
+use super::state::TallyState;
 use crate::account::Role;
 use crate::flag::{Flag, RuleSet};
 use crate::form::{Field, Form};

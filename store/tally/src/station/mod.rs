@@ -5,6 +5,7 @@
 
 mod count_kind;
 mod history;
+mod state;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -17,6 +18,7 @@ use crate::region::{Level, StationCode};
 
 pub use count_kind::{CountKind, UNMARKED_LEVEL};
 pub use history::{Event, EventKind, Receipt};
+pub use state::TallyState;
 
 /// Stations numbered from here on are special locations, at home.
 pub const SPECIAL_NUMBER_MIN: u16 = 900;
@@ -102,58 +104,6 @@ pub struct Station {
     pub index: u64,
     /// Why it is out of the count, if it is.
     pub withdrawal: Option<Withdrawal>,
-}
-
-/// State of the form of a station in a contest. `absent` is a row that is not there. Numbers frozen.
-#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
-pub enum TallyState {
-    /// Reported or corrected, not reviewed yet.
-    Reported,
-    /// A second reading agrees.
-    Reviewed,
-    /// A second reading differs; still counted.
-    Disputed,
-    /// Left out of the sums, by a rule or by hand.
-    Held,
-    /// Certified; no correction can change it, only a hold by hand.
-    Certified,
-}
-
-impl TallyState {
-    /// All states, in the order of their stored numbers.
-    pub const ALL: [Self; 5] = [Self::Reported, Self::Reviewed, Self::Disputed, Self::Held, Self::Certified];
-
-    /// The stored number.
-    pub const fn number(self) -> u8 {
-        match self {
-            Self::Reported => 1,
-            Self::Reviewed => 2,
-            Self::Disputed => 3,
-            Self::Held => 4,
-            Self::Certified => 5,
-        }
-    }
-
-    /// The state with that stored number.
-    pub fn from_number(number: u8) -> Option<Self> {
-        Self::ALL.into_iter().find(|state| state.number() == number)
-    }
-
-    /// The name on the wire.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Reported => "reported",
-            Self::Reviewed => "reviewed",
-            Self::Disputed => "disputed",
-            Self::Held => "held",
-            Self::Certified => "certified",
-        }
-    }
-
-    /// Whether a form in this state adds to the sums.
-    pub const fn counted(self) -> bool {
-        !matches!(self, Self::Held)
-    }
 }
 
 /// An officer's submission: a form with its confirmations, reason and photos.

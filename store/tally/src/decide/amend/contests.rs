@@ -9,8 +9,9 @@ use alloc::vec::Vec;
 use crate::amendment::{Obstacle, Subject, ValueChange};
 use crate::contest::{Contest, ContestOption, ContestStatus, same_name};
 use crate::contest_changes::{contest_changes, options_by_id};
+use crate::decide::define_contest;
 use crate::decide::draft::Draft;
-use crate::decide::{CommandResult, Stop, define_contest};
+use crate::decide::error::{CommandResult, Stop};
 use crate::disqualification::{DISQUALIFIED_MAX, Disqualification};
 use crate::ids::ContestId;
 use crate::options::Options;
@@ -18,7 +19,7 @@ use crate::outcome::{DefinitionProblem, Refusal};
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
-use super::{CHANGED, Edit, UNCHANGED, status_changes};
+use super::edit::{CHANGED, Edit, UNCHANGED, status_changes};
 
 fn stored(edit: Edit<'_>, id: ContestId) -> Result<&Contest, Stop> {
     let contest = edit.case.rows.contest(id)?.ok_or(Refusal::ContestUnknown)?;

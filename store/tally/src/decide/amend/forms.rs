@@ -9,10 +9,10 @@ use crate::account::Role;
 use crate::amendment::Obstacle;
 use crate::contest::Contest;
 use crate::decide::draft::Draft;
+use crate::decide::error::{Contradiction, Stop};
 use crate::decide::rights::Caller;
 use crate::decide::sums::SumsChange;
 use crate::decide::tallying::Target;
-use crate::decide::{Contradiction, Stop};
 use crate::flag::{Flag, RuleSet, Severity, VOTER_LIST_DIFFERS};
 use crate::ids::AccountId;
 use crate::neighbourhood::NeighbourForm;
@@ -21,7 +21,7 @@ use crate::row::{Change, Row, RowKey};
 use crate::rules::{self, Circumstances};
 use crate::station::{CountKind, Event, EventKind, Station, Tally, TallyState};
 
-use super::Edit;
+use super::edit::Edit;
 
 /// The form with R16 evaluated for the station as it is now.
 fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tally) -> Tally {

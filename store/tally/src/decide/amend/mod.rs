@@ -3,42 +3,20 @@
 //! Invariant: the change, its history, its audit line and its effect on forms are one decision.
 
 mod contests;
+pub(super) mod edit;
 pub(super) mod forms;
 mod regions;
 mod rehearsal;
 mod stations;
 
-use alloc::string::String;
-use alloc::vec::Vec;
+use crate::amendment::Amendment;
 
-use crate::amendment::{AMENDMENTS_LEVEL, Amendment, AmendmentRecord, Obstacle, Subject, ValueChange};
-use crate::audit::AuditEvent;
-use crate::outcome::{Outcome, Refusal};
-use crate::row::{Row, RowKey};
-
-use super::draft::{Case, Draft};
-use super::rights::Caller;
+use super::draft::Draft;
+use super::error::CommandResult;
 use super::tallying::check_reason_text;
-use super::{CommandResult, Stop};
 
+use edit::Edit;
 pub(super) use regions::open_region;
-
-const CHANGED: Outcome = Outcome::Defined { created: 0, changed: 1, unchanged: 0 };
-const UNCHANGED: Outcome = Outcome::Defined { created: 0, changed: 0, unchanged: 1 };
-
-/// One command that changes master data, with its caller and reason.
-#[derive(Clone, Copy)]
-pub(super) struct Edit<'a> {
-    pub(super) case: &'a Case<'a>,
-    pub(super) caller: &'a Caller<'a>,
-    pub(super) reason: Option<&'a str>,
-}
-
-impl From<Obstacle> for Stop {
-    fn from(obstacle: Obstacle) -> Self {
-        Self::Refused(Refusal::Obstructed(obstacle))
-    }
-}
 
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -> CommandResult {
     edit.caller.master_data(|_| true)?;
@@ -64,26 +42,4 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
         Amendment::BeginRehearsal => rehearsal::begin(edit, draft),
         Amendment::EndRehearsal => rehearsal::end(edit, draft),
     }
-}
-
-impl Edit<'_> {
-    /// Writes changed values to the subject's history and, where a reason is given, to the audit log.
-    pub(super) fn record(self, draft: &mut Draft, subject: Subject, changes: Vec<ValueChange>) {
-        if draft.ledger.level < AMENDMENTS_LEVEL || changes.is_empty() {
-            return;
-        }
-        let reason = self.reason.map(String::from);
-        // A loaded file may change every station. The audit log has one line with the count for that.
-        if let Some(reason) = reason.clone() {
-            draft.note(AuditEvent::Amended { subject, reason, changes: changes.clone() });
-        }
-        let key = RowKey::Amendment(subject, self.case.place.index, self.case.place.item);
-        draft.put(key, Row::Amendment(AmendmentRecord { at: self.case.now, reason, changes }));
-    }
-}
-
-/// The change of `status` and `successor`.
-fn status_changes(before: (&str, Option<String>), after: (&str, Option<String>)) -> Vec<ValueChange> {
-    let status = ValueChange::of("status", Some(before.0.into()), Some(after.0.into()));
-    status.into_iter().chain(ValueChange::of("successor", before.1, after.1)).collect()
 }

@@ -5,13 +5,13 @@
 use alloc::string::ToString as _;
 
 use crate::amendment::{Obstacle, Subject};
-use crate::decide::CommandResult;
 use crate::decide::draft::{Case, Draft};
+use crate::decide::error::CommandResult;
 use crate::region::{Region, RegionCode};
 use crate::row::{Row, RowKey};
 use crate::state::RowError;
 
-use super::{CHANGED, Edit, UNCHANGED, status_changes};
+use super::edit::{CHANGED, Edit, UNCHANGED, status_changes};
 
 /// Whether a region is defined, and neither it nor one above it is dissolved.
 pub(in crate::decide) fn open_region(case: &Case<'_>, code: RegionCode) -> Result<bool, RowError> {

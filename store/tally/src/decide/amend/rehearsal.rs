@@ -8,15 +8,15 @@ use alloc::collections::BTreeSet;
 use crate::amendment::{Obstacle, REHEARSAL_END_LEVEL, Rehearsal};
 use crate::audit::AuditEvent;
 use crate::decide::draft::Draft;
+use crate::decide::error::{CommandResult, Contradiction, Stop};
 use crate::decide::sums::SumsChange;
 use crate::decide::tallying::Target;
-use crate::decide::{CommandResult, Contradiction, Stop};
 use crate::log::FeedPosition;
 use crate::outcome::Outcome;
 use crate::region::RegionCode;
 use crate::row::{Change, RowKey};
 
-use super::{CHANGED, Edit, UNCHANGED};
+use super::edit::{CHANGED, Edit, UNCHANGED};
 
 /// Entries of the change feed that one step of the end removes.
 const CLEARED_CHANGES_MAX: usize = 500;

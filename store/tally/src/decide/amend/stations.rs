@@ -6,14 +6,16 @@ use alloc::string::ToString as _;
 
 use crate::amendment::{Obstacle, Subject, ValueChange, Withdrawal};
 use crate::decide::draft::Draft;
+use crate::decide::error::{CommandResult, Stop};
 use crate::decide::region_counts::RegionCounts;
-use crate::decide::{CommandResult, Stop};
 use crate::outcome::Refusal;
 use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 use crate::station::{Station, StationKind};
 
-use super::{CHANGED, Edit, UNCHANGED, forms, open_region, status_changes};
+use super::edit::{CHANGED, Edit, UNCHANGED, status_changes};
+use super::forms;
+use super::regions::open_region;
 
 fn stored(edit: Edit<'_>, code: StationCode) -> Result<&Station, Stop> {
     let station = edit.case.rows.station(code)?.ok_or(Refusal::StationUnknown)?;

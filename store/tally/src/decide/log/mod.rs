@@ -4,8 +4,8 @@ mod signing;
 mod tree;
 
 pub(super) use self::tree::append_new_events;
-use super::CommandResult;
 use super::draft::{Case, Draft};
+use super::error::CommandResult;
 use super::rights::Caller;
 use crate::audit::AuditEvent;
 use crate::log::{AUDITED_LEVEL, LogCommand, Signatures, TEXT_BYTES_MAX};

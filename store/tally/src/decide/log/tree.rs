@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 use tlog::tree::{leaf_hash, node_hash};
 
 use crate::decide::draft::{Case, Draft};
-use crate::decide::{Contradiction, DecideError};
+use crate::decide::error::{Contradiction, DecideError};
 use crate::log::{BACKFILL_EVENTS_MAX, Entry, FeedPosition, LogName, LogNode, LogState, PreviousLog};
 use crate::row::{Change, Row, RowKey};
 

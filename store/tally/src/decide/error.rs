@@ -1,0 +1,87 @@
+//! The two ways in which a decision ends early: a refusal, which is replicated, and an error, which stops the node.
+
+use crate::amendment::Obstacle;
+use crate::outcome::{Outcome, Refusal};
+use crate::state::RowError;
+
+/// A decision failed because of a bug or damaged rows, never because of the input. The caller must stop applying.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum DecideError {
+    /// A row cannot be read.
+    #[error(transparent)]
+    Row(#[from] RowError),
+    /// The rows contradict each other.
+    #[error("rows contradict each other: {0}")]
+    Contradiction(#[from] Contradiction),
+}
+
+/// How rows can contradict each other.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum Contradiction {
+    /// A sum would fall below zero: a form is subtracted that was never added.
+    #[error("a sum would fall below zero")]
+    Underflow,
+    /// A counter would overflow.
+    #[error("a counter would overflow")]
+    Overflow,
+    /// A form and the sums of its region have different numbers of options.
+    #[error("a form and a sum differ in their number of options")]
+    Options,
+    /// A village is defined but a region above it is not.
+    #[error("a region above a defined one is not defined")]
+    Ancestor,
+    /// A name points to an account that is not there.
+    #[error("a user name points to no account")]
+    Username,
+    /// A form has no last event.
+    #[error("the last event of a form is missing")]
+    LastEvent,
+    /// A remembered request points to an event that is not there.
+    #[error("the event of a stored request is missing")]
+    RememberedEvent,
+    /// The queue of remembered requests has a gap.
+    #[error("the queue of remembered requests has a gap")]
+    RequestQueueGap,
+    /// The transparency log has fewer subtrees than its size needs.
+    #[error("a subtree of the transparency log is missing")]
+    Subtree,
+}
+
+/// Ends a command early.
+pub(super) enum Stop {
+    Refused(Refusal),
+    Failed(DecideError),
+}
+
+impl From<Refusal> for Stop {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<Obstacle> for Stop {
+    fn from(obstacle: Obstacle) -> Self {
+        Self::Refused(Refusal::Obstructed(obstacle))
+    }
+}
+
+impl From<DecideError> for Stop {
+    fn from(error: DecideError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+impl From<RowError> for Stop {
+    fn from(error: RowError) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+impl From<Contradiction> for Stop {
+    fn from(contradiction: Contradiction) -> Self {
+        Self::Failed(contradiction.into())
+    }
+}
+
+/// The result of a command, before it is stored under the request key.
+pub(super) type CommandResult = Result<Outcome, Stop>;

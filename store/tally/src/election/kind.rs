@@ -1,0 +1,31 @@
+//! The kinds of contests that form elections.
+
+use crate::region::Level;
+
+/// A kind of contest that is held in many constituencies at once.
+#[derive(Debug, Eq, PartialEq)]
+pub struct Kind {
+    /// The `kind` of its contests, and the identifier of the election.
+    pub id: &'static str,
+    /// Its name in Indonesian.
+    pub name: &'static str,
+    /// The level that has one council, where voters choose among party lists.
+    pub council: Option<Level>,
+}
+
+/// All kinds, in the order in which stations count their ballots.
+pub const KINDS: [Kind; 6] = [
+    Kind { id: "pdpr", name: "DPR", council: Some(Level::Nation) },
+    Kind { id: "pdpd", name: "DPD", council: None },
+    Kind { id: "pdprdp", name: "DPRD Provinsi", council: Some(Level::Province) },
+    Kind { id: "pdprdk", name: "DPRD Kabupaten/Kota", council: Some(Level::Regency) },
+    Kind { id: "pkwkp", name: "Gubernur", council: None },
+    Kind { id: "pkwkk", name: "Bupati/Wali Kota", council: None },
+];
+
+impl Kind {
+    /// The kind with this identifier.
+    pub fn of(id: &str) -> Option<&'static Self> {
+        KINDS.iter().find(|kind| kind.id == id)
+    }
+}

@@ -1,0 +1,159 @@
+//! One election: its stations and its sums by party, region by region.
+
+use crate::aggregate::{Aggregate, Totals};
+use crate::contest::Contest;
+use crate::ids::ContestId;
+use crate::region::{Level, Region, RegionCode};
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use super::kind::Kind;
+use super::layout::{Constituency, Layout};
+
+/// Sums are maintained down to this level. Below it a region has a few constituencies at most.
+pub(super) const SUMMED_LEVEL: Level = Level::Regency;
+
+/// The stations of a region that take part in a contest or an election.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Coverage {
+    /// Number of stations.
+    pub stations: u64,
+    /// Their registered voters, as far as known.
+    pub registered: u64,
+    /// Stations whose number of voters is known.
+    pub stations_registered: u64,
+}
+
+impl Coverage {
+    /// All stations of a region.
+    pub const fn of(region: &Region) -> Self {
+        let Region { stations, registered, stations_registered, .. } = *region;
+        Self { stations, registered, stations_registered }
+    }
+
+    /// Adds the stations of a region.
+    pub fn add(&mut self, region: &Region) {
+        self.shift(region, u64::strict_add);
+    }
+
+    fn shift(&mut self, region: &Region, step: Step) {
+        self.stations = step(self.stations, region.stations);
+        self.registered = step(self.registered, region.registered);
+        self.stations_registered = step(self.stations_registered, region.stations_registered);
+    }
+}
+
+/// Addition or subtraction that panics on overflow. No input causes one: a box holds five digits, and only earlier
+/// additions are subtracted. So a bug stops the node instead of publishing a wrong total.
+pub(super) type Step = fn(u64, u64) -> u64;
+
+/// One election at one log index. Cheap to clone.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Election {
+    pub(super) layout: Arc<Layout>,
+    /// For each region above a constituency's regions.
+    pub(super) coverage: Arc<BTreeMap<RegionCode, Coverage>>,
+    /// By province, so that a change copies one province and not all regencies.
+    pub(super) sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,
+}
+
+pub(super) type RegionSums = BTreeMap<RegionCode, Arc<Aggregate>>;
+
+/// The province of a region. The nation maps to itself.
+pub(super) fn province_of(region: RegionCode) -> RegionCode {
+    region.ancestry().find(|above| above.level() == Level::Province).unwrap_or(region)
+}
+
+impl Election {
+    /// Its kind.
+    pub fn kind(&self) -> &'static Kind {
+        self.layout.kind
+    }
+
+    /// The election in the shape of a national contest whose options are the parties. It takes no forms.
+    pub fn summary(&self) -> &Contest {
+        &self.layout.summary
+    }
+
+    /// The constituency of a contest, if the contest is part of this election.
+    pub fn constituency(&self, contest: &ContestId) -> Option<&Arc<Constituency>> {
+        self.layout.constituencies.get(contest)
+    }
+
+    /// The constituencies that lie in a region or contain it, by identifier.
+    pub fn constituencies_in(&self, region: RegionCode) -> &[Arc<Constituency>] {
+        self.layout.constituencies_in(region)
+    }
+
+    /// The contest of a region that has exactly one constituency.
+    pub fn only_contest_in(&self, region: RegionCode) -> Option<&Arc<Contest>> {
+        match self.constituencies_in(region) {
+            [only] => Some(&only.contest),
+            _ => None,
+        }
+    }
+
+    /// The stations of a region that take part.
+    pub fn coverage(&self, region: &Region) -> Coverage {
+        match self.layout.containing(region.code) {
+            Some(_) => Coverage::of(region),
+            None => self.coverage.get(&region.code).copied().unwrap_or_default(),
+        }
+    }
+
+    /// The sums of a region, with votes by party; `None` before its first form. `stored` reads the sums of one
+    /// contest in that region, and is called only for districts and villages.
+    pub fn aggregate<E>(
+        &self,
+        region: RegionCode,
+        stored: impl Fn(&ContestId) -> Result<Option<Aggregate>, E>,
+    ) -> Result<Option<Aggregate>, E> {
+        let kept = self.sums.get(&province_of(region)).and_then(|province| province.get(&region));
+        let mut sums = kept.map(|sums| Aggregate::clone(sums));
+        if region.level() > SUMMED_LEVEL {
+            for constituency in self.constituencies_in(region) {
+                if let Some(part) = stored(&constituency.contest.id)? {
+                    shift(sums.get_or_insert_default(), constituency, &part, u64::strict_add);
+                }
+            }
+        }
+        if let Some(sums) = &mut sums {
+            sums.totals.votes.resize(self.summary().options.len(), 0);
+        }
+        Ok(sums)
+    }
+
+    pub(super) fn shift_coverage(&mut self, area: &Region, step: Step) {
+        let coverage = Arc::make_mut(&mut self.coverage);
+        for above in area.code.ancestry().skip(1) {
+            coverage.entry(above).or_default().shift(area, step);
+        }
+    }
+}
+
+/// Adds the sums of a constituency to those of its election, or subtracts them.
+pub(super) fn shift(sums: &mut Aggregate, constituency: &Constituency, part: &Aggregate, step: Step) {
+    let Aggregate { totals, reported, held, flagged, partial, certified, index, updated_at, version } = sums;
+    let Totals { votes, valid, invalid, total, registered, turnout } = totals;
+    let by_party: Vec<u64> = constituency.by_party(part.totals.votes.iter().copied());
+    votes.resize(votes.len().max(by_party.len()), 0);
+    let counts = [
+        (valid, part.totals.valid),
+        (invalid, part.totals.invalid),
+        (total, part.totals.total),
+        (registered, part.totals.registered),
+        (turnout, part.totals.turnout),
+        (reported, part.reported),
+        (held, part.held),
+        (flagged, part.flagged),
+        (partial, part.partial),
+        (certified, part.certified),
+        (version, part.version),
+    ];
+    for (sum, count) in votes.iter_mut().zip(by_party).chain(counts) {
+        *sum = step(*sum, count);
+    }
+    *index = part.index.max(*index);
+    *updated_at = part.updated_at.max(*updated_at);
+}

@@ -1,0 +1,21 @@
+//! The rows that the checks read, from memory or from a store.
+
+use alloc::borrow::Cow;
+use alloc::collections::BTreeMap;
+
+use crate::row::{Row, RowKey};
+
+/// The rows of a state.
+pub type Rows = BTreeMap<RowKey, Row>;
+
+/// Row lookup by key, from any storage.
+pub trait Source {
+    /// The row under a key. Also `None` for an unreadable row, which the caller's full scan reports.
+    fn row(&self, key: &RowKey) -> Option<Cow<'_, Row>>;
+}
+
+impl Source for Rows {
+    fn row(&self, key: &RowKey) -> Option<Cow<'_, Row>> {
+        self.get(key).map(Cow::Borrowed)
+    }
+}

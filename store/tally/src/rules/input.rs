@@ -1,0 +1,50 @@
+//! The input and the result of a single rule.
+
+use crate::contest::Contest;
+use crate::flag::Severity;
+use crate::form::{Field, Form};
+use crate::ids::LogTime;
+use crate::neighbourhood::Neighbourhood;
+use crate::station::{Station, Tally};
+use alloc::vec::Vec;
+
+/// The context of a form, all from earlier in the log. A rule that needs a missing value is skipped.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Circumstances<'a> {
+    /// The forms of the village.
+    pub neighbours: Option<&'a Neighbourhood>,
+    /// The form's own likeness, see [`crate::neighbourhood::NeighbourForm::likeness`].
+    pub likeness: Option<u64>,
+    /// The form that this one corrects.
+    pub before: Option<&'a Tally>,
+    /// Whether a photo named with it was named for another station before.
+    pub attachment_elsewhere: bool,
+    /// Log time of the command.
+    pub received_at: Option<LogTime>,
+    /// When the form was read, by the officer's device clock.
+    pub observed_at: Option<LogTime>,
+    /// The feature level in force.
+    pub level: u32,
+}
+
+/// The input of a rule.
+pub(super) struct RuleInput<'a> {
+    pub(super) form: &'a Form,
+    pub(super) contest: &'a Contest,
+    pub(super) station: &'a Station,
+    pub(super) circumstances: Circumstances<'a>,
+}
+
+/// The result of a broken rule: severity and boxes.
+pub(super) struct Finding {
+    pub(super) severity: Severity,
+    pub(super) fields: Vec<Field>,
+}
+
+/// A finding over some boxes; none if there are none.
+pub(super) fn finding(severity: Severity, fields: impl IntoIterator<Item = Field>) -> Option<Finding> {
+    let mut fields: Vec<Field> = fields.into_iter().collect();
+    fields.sort_unstable();
+    fields.dedup();
+    if fields.is_empty() { None } else { Some(Finding { severity, fields }) }
+}

@@ -1,0 +1,141 @@
+//! The codes, definitions and commands that the sample country is built from.
+
+use crate::account::{Role, Scope};
+use crate::command::{
+    AccountDefinition, Command, Header, Item, NewCredential, Proof, Proposal, RegionDefinition,
+    StationDefinition,
+};
+use crate::contest::{Contest, ContestOption, ContestStatus};
+use crate::ids::{AccountId, ContestId, LogTime, NodeId, SessionId};
+use crate::principal::Principal;
+use crate::region::{RegionCode, StationCode};
+use crate::station::{SPECIAL_NUMBER_MIN, StationKind};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// Log time of the founding: 14 February 2024, 13.00 WIB.
+pub const FOUNDED_AT: u64 = 1_707_890_400_000;
+/// Identifier of the cluster.
+pub const CLUSTER: [u8; 16] = [7; 16];
+/// The super admin of every sample country.
+pub const ADMIN: Principal = signed_in(1);
+
+pub(super) const HOUR_MS: u64 = 60 * 60 * 1000;
+/// Lifetime and idle timeout of a session, unless the country sets another.
+pub(super) const SESSION_MS: u64 = 12 * HOUR_MS;
+
+fn literal<T>(parse: fn(&str) -> Option<T>, text: &str) -> T {
+    parse(text).unwrap_or_else(|| unreachable!("{text:?} is malformed"))
+}
+
+/// Identifier of the presidential contest.
+pub fn ppwp() -> ContestId {
+    literal(ContestId::parse, "ppwp")
+}
+
+/// Parses a region code.
+pub fn region(code: &str) -> RegionCode {
+    literal(RegionCode::parse, code)
+}
+
+/// Parses a station code.
+pub fn station(code: &str) -> StationCode {
+    literal(StationCode::parse, code)
+}
+
+/// The account with that number, in its first session.
+pub const fn signed_in(number: u8) -> Principal {
+    let account = AccountId(u64::from_le_bytes([number, 0, 0, 0, 0, 0, 0, 0]));
+    Principal::Session { account, session: SessionId([number; 16]) }
+}
+
+/// The presidential contest of 2024.
+pub fn contest() -> Contest {
+    let option = |(id, order): (&str, u32)| ContestOption {
+        id: id.into(),
+        name: format!("PASANGAN CALON {order}"),
+        order,
+        color: Some("#8CB9BD".into()),
+        party: None,
+    };
+    Contest {
+        id: ppwp(),
+        name: "Presiden dan Wakil Presiden".into(),
+        kind: "ppwp".into(),
+        regions: [RegionCode::NATION].into(),
+        partial_forms: false,
+        photo_required: false,
+        reason_required: false,
+        poll_day: None,
+        options: [("100025", 1), ("100026", 2), ("100027", 3)].map(option).into(),
+        exemptions: Vec::new(),
+        index: 0,
+        status: ContestStatus::default(),
+    }
+}
+
+/// Founds [`CLUSTER`] under a name.
+pub fn found(name: &str) -> Command {
+    Command::Found { cluster: CLUSTER, name: name.into(), epoch: 1, next_node: NodeId(4) }
+}
+
+/// A region named after its code.
+pub fn region_definition(code: &str) -> RegionDefinition {
+    RegionDefinition { code: region(code), name: format!("WILAYAH {code}") }
+}
+
+/// A station of the kind that its code implies, with an unknown register.
+pub fn station_definition(code: &str) -> StationDefinition {
+    let code = station(code);
+    let kind = match (code.abroad(), code.station_number() >= SPECIAL_NUMBER_MIN) {
+        (true, _) => StationKind::Tpsln,
+        (false, true) => StationKind::Special,
+        (false, false) => StationKind::Home,
+    };
+    StationDefinition { code, kind, name: None, registered: None }
+}
+
+/// The stand-in for an account's password hash.
+pub fn password_hash(username: &str) -> String {
+    format!("$argon2id${username}")
+}
+
+/// An active account with its [`password_hash`].
+pub fn account_definition(username: &str, role: Role, scope: &str) -> AccountDefinition {
+    AccountDefinition {
+        username: username.into(),
+        role,
+        scope: literal(Scope::parse, scope),
+        credential: NewCredential::Password(password_hash(username)),
+        active: true,
+    }
+}
+
+/// Opens session `number` for 12 hours, for an account made by [`account_definition`].
+pub fn open_session(number: u8, account: u64, username: &str) -> Command {
+    session_with(number, account, password_hash(username), SESSION_MS)
+}
+
+pub(super) fn session_with(number: u8, account: u64, password_hash: String, lifetime_ms: u64) -> Command {
+    Command::OpenSession {
+        session: SessionId([number; 16]),
+        account: AccountId(account),
+        proof: Proof::Password(password_hash),
+        second_factor_step: None,
+        lifetime_ms,
+        idle_ms: lifetime_ms,
+        address: None,
+    }
+}
+
+/// A command without a request key.
+pub const fn item(command: Command) -> Item {
+    Item { request: None, command }
+}
+
+/// A proposal of node 1, made `after_ms` after the founding.
+pub const fn proposal(principal: Principal, after_ms: u64, items: Vec<Item>) -> Proposal {
+    let proposed_at = LogTime(FOUNDED_AT + after_ms);
+    Proposal { header: Header { principal, node: NodeId(1), proposed_at }, items }
+}

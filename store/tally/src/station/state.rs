@@ -1,0 +1,53 @@
+//! The state of a station's form.
+
+/// State of the form of a station in a contest. `absent` is a row that is not there. Numbers frozen.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum TallyState {
+    /// Reported or corrected, not reviewed yet.
+    Reported,
+    /// A second reading agrees.
+    Reviewed,
+    /// A second reading differs; still counted.
+    Disputed,
+    /// Left out of the sums, by a rule or by hand.
+    Held,
+    /// Certified; no correction can change it, only a hold by hand.
+    Certified,
+}
+
+impl TallyState {
+    /// All states, in the order of their stored numbers.
+    pub const ALL: [Self; 5] = [Self::Reported, Self::Reviewed, Self::Disputed, Self::Held, Self::Certified];
+
+    /// The stored number.
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Reported => 1,
+            Self::Reviewed => 2,
+            Self::Disputed => 3,
+            Self::Held => 4,
+            Self::Certified => 5,
+        }
+    }
+
+    /// The state with that stored number.
+    pub fn from_number(number: u8) -> Option<Self> {
+        Self::ALL.into_iter().find(|state| state.number() == number)
+    }
+
+    /// The name on the wire.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Reported => "reported",
+            Self::Reviewed => "reviewed",
+            Self::Disputed => "disputed",
+            Self::Held => "held",
+            Self::Certified => "certified",
+        }
+    }
+
+    /// Whether a form in this state adds to the sums.
+    pub const fn counted(self) -> bool {
+        !matches!(self, Self::Held)
+    }
+}
