@@ -9,6 +9,7 @@ use std::sync::{Arc, mpsc};
 
 use openraft::storage::ApplyResponder;
 use store::{Engine, LogEntry, Machine, StoreError, VerifiedSnapshot};
+use tally::units;
 use tokio::sync::{oneshot, watch};
 
 use crate::types::{Answers, TypeConfig};
@@ -121,7 +122,7 @@ impl<E: Engine> ApplyWorker<E> {
         if round.entries.is_empty() {
             return Ok(());
         }
-        self.applied_bytes.fetch_add(u64::try_from(round.bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.applied_bytes.fetch_add(units::to_u64(round.bytes), Ordering::Relaxed);
         let result = match &self.mode {
             ApplyMode::Inline(applier) => applier.apply(round),
             ApplyMode::Thread(queue) => {

@@ -22,7 +22,7 @@ pub(crate) fn config(settings: &Settings, may_lead: bool) -> Result<Config, Star
         // A rejoining node must not depose a leader that the others still follow.
         enable_pre_vote: Some(true),
         // Without it, a leader behind a one-way partition prevents the others from electing a new one.
-        quorum_loss_probe_interval: Some(election_max_ms.saturating_mul(3)),
+        quorum_loss_probe_interval: Some(3 * election_max_ms),
         // This crate triggers snapshots and purges itself, based on bytes and on what is durable.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,

@@ -89,7 +89,7 @@ impl<E: Engine> DiskMonitor<E> {
         let metrics = self.node.metrics();
         let voters = voters(metrics.membership_config.membership());
         let short = voters.iter().filter(|id| self.pressure_of(NodeId(**id)) >= pressure).count();
-        short > voters.len().div_euclid(2)
+        short > voters.len() / 2
     }
 
     /// Whether disk space allows a write by `principal`. Refreshes all levels before it refuses, because one disk may

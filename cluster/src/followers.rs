@@ -60,7 +60,7 @@ impl Followers {
         let majority = |voters: &BTreeSet<u64>| {
             let mut times: Vec<Instant> = voters.iter().filter_map(at).collect();
             times.sort_unstable_by(|one, other| other.cmp(one));
-            times.get(voters.len().div_euclid(2)).copied()
+            times.get(voters.len() / 2).copied()
         };
         configurations.iter().map(majority).min().flatten()
     }

@@ -18,6 +18,7 @@ use crate::runtime::{self, Instant};
 const DRIFT_PARTS: u64 = 1_000;
 /// Low bits of a stamp, which count milliseconds. The high bits identify one run of the node.
 const STAMP_BITS: u32 = 40;
+const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 
 /// Tracks the age of this node's state.
 pub(crate) struct Freshness {
@@ -59,9 +60,8 @@ impl Echo {
     /// Records the stamp of a response.
     pub(crate) fn record(&self, stamp: u64) {
         let mut newest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let older = |(known, _): &(u64, Instant)| {
-            (stamp & !stamp_mask()) == (known & !stamp_mask()) && stamp < *known
-        };
+        let older =
+            |(known, _): &(u64, Instant)| (stamp & !STAMP_MASK) == (known & !STAMP_MASK) && stamp < *known;
         if !newest.as_ref().is_some_and(older) {
             *newest = Some((stamp, runtime::now()));
         }
@@ -72,7 +72,7 @@ impl Echo {
         let newest = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Read this before the age: a pause between the two then overestimates the peer's age, which is safe.
         let (stamp, held_ms) =
-            newest.map_or((0, 0), |(stamp, at)| (stamp, units::micros(runtime::since(at)).div_euclid(1_000)));
+            newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
         // After the age, for the same reason.
@@ -100,24 +100,24 @@ impl Freshness {
 
     /// This node's monotonic time, sent with responses. Only this run of this node can interpret it. Never 0.
     pub(crate) fn stamp(&self) -> u64 {
-        self.run_bits | (self.elapsed_us().div_euclid(1_000) & stamp_mask())
+        self.run_bits | ((self.elapsed_us() / 1_000) & STAMP_MASK)
     }
 
     /// Accounts for the pulse of an accepted leader.
     pub(crate) fn count(&self, pulse: Pulse) {
-        if pulse.age_ms == u32::MAX || pulse.stamp & !stamp_mask() != self.run_bits {
+        if pulse.age_ms == u32::MAX || pulse.stamp & !STAMP_MASK != self.run_bits {
             return;
         }
         let held_ms = u64::from(pulse.held_ms);
         let age_ms = u64::from(pulse.age_ms);
-        // Allow for drift of the leader's clock, and one millisecond for rounding.
-        let drift_ms = held_ms.saturating_add(age_ms).div_ceil(DRIFT_PARTS);
-        let less_ms = age_ms.saturating_add(drift_ms).saturating_add(1);
-        let written_ms = (pulse.stamp & stamp_mask()).saturating_add(held_ms);
+        // Allow for drift of the leader's clock, and one millisecond for rounding. No operand exceeds 40 bits.
+        let drift_ms = (held_ms + age_ms).div_ceil(DRIFT_PARTS);
+        let less_ms = age_ms + drift_ms + 1;
+        let written_ms = (pulse.stamp & STAMP_MASK) + held_ms;
         // A time before this run cannot be represented, and clamping it to the start would underestimate the age.
         let Some(confirmed_ms) = written_ms.checked_sub(less_ms) else { return };
         // Only a faulty leader reports a time in the future.
-        let at_us = confirmed_ms.saturating_mul(1_000).min(self.elapsed_us());
+        let at_us = (confirmed_ms * 1_000).min(self.elapsed_us());
         let applied = self.applied();
         if pulse.applied <= applied {
             self.raise(at_us);
@@ -148,7 +148,7 @@ impl Freshness {
         let age_ms = match self.confirmed_us.load(Ordering::Relaxed) {
             0 => -1,
             at => {
-                let age_us = units::micros(running).saturating_add(1).saturating_sub(at);
+                let age_us = (units::micros(running) + 1).saturating_sub(at);
                 i64::try_from(age_us.div_ceil(1_000)).unwrap_or(i64::MAX)
             }
         };
@@ -156,16 +156,12 @@ impl Freshness {
     }
 
     fn raise(&self, at_us: u64) {
-        self.confirmed_us.fetch_max(at_us.saturating_add(1), Ordering::Relaxed);
+        self.confirmed_us.fetch_max(at_us + 1, Ordering::Relaxed);
     }
 
     fn elapsed_us(&self) -> u64 {
         units::micros(runtime::since(self.started))
     }
-}
-
-const fn stamp_mask() -> u64 {
-    (1 << STAMP_BITS) - 1
 }
 
 #[cfg(test)]

@@ -125,10 +125,7 @@ fn split_frames(stream: &[u8], piece: usize) -> (Vec<Bytes>, Option<WireError>) 
                 Err(error) => return (frames, Some(error)),
             }
         }
-        assert!(
-            buffer.capacity() <= crate::settings::FRAME_BYTES_MAX.saturating_mul(3),
-            "room for one frame"
-        );
+        assert!(buffer.capacity() <= 3 * crate::settings::FRAME_BYTES_MAX, "room for one frame");
     }
     (frames, None)
 }

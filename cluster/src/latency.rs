@@ -30,7 +30,7 @@ pub(crate) async fn fit<E: Engine>(settings: &Settings, machine: &Machine<E>, pe
     let Some(flush) = settings.slowest_flush else { return settings.timers };
     let enough = settings.timers.answer_max().saturating_sub(flush);
     let round_trip = slowest_round_trip(&others(settings, machine), peers, enough).await;
-    let slowest = flush.saturating_add(round_trip.unwrap_or_default());
+    let slowest = flush + round_trip.unwrap_or_default();
     let timers = settings.timers.fitting(slowest);
     let (flush_us, round_trip_us) = (flush.as_micros(), round_trip.map(|time| time.as_micros()));
     if timers == settings.timers && timers.leave_room_for(slowest) {

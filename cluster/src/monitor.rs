@@ -114,7 +114,7 @@ impl<E: Engine> Monitor<E> {
             let before = std::mem::replace(&mut applied, self.node.applied_index());
             let is_stalled =
                 applied == before && self.node.machine().is_buffer_full() && self.node.apply_lag() > 0;
-            stalled_checks = if is_stalled { stalled_checks.saturating_add(1) } else { 0 };
+            stalled_checks = if is_stalled { stalled_checks + 1 } else { 0 };
             if stalled_checks >= STALLED_CHECKS_MAX && self.node.is_leader() {
                 tracing::warn!("writes wait for a flush of the state; this node gives up leadership");
                 self.transfer.request();

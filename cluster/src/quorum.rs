@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 
 /// Whether `nodes` are a majority of every configuration. False if there is no configuration.
 pub(crate) fn is_majority(configurations: &[BTreeSet<u64>], nodes: &BTreeSet<u64>) -> bool {
-    let enough = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() > voters.len().div_euclid(2);
+    let enough = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() > voters.len() / 2;
     !configurations.is_empty() && configurations.iter().all(enough)
 }
 
 /// How many more voters must be alive for a majority. `None` if enough are.
 pub(crate) fn missing_for_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Option<usize> {
-    let quorum = voters.len().div_euclid(2).saturating_add(1);
+    let quorum = voters.len() / 2 + 1;
     let live = voters.intersection(alive).count();
     quorum.checked_sub(live).filter(|missing| *missing > 0)
 }

@@ -73,7 +73,7 @@ impl KnownMembers {
 }
 
 fn majority(voters: &BTreeSet<u64>, nodes: &BTreeSet<u64>) -> bool {
-    voters.intersection(nodes).count().saturating_mul(2) > voters.len()
+    voters.intersection(nodes).count() > voters.len() / 2
 }
 
 /// Encodes the first membership of a new epoch, with exactly these voters.

@@ -43,7 +43,7 @@ pub(crate) fn after(instant: Instant, duration: Duration) -> Instant {
 
 /// The time elapsed since `instant`.
 pub(crate) fn since(instant: Instant) -> Duration {
-    now().saturating_duration_since(instant)
+    instant.elapsed()
 }
 
 /// The time left until `deadline`, or zero.

@@ -17,7 +17,7 @@ use crate::runtime::{self, Instant};
 use crate::types::voters;
 
 /// Largest allowed distance from the median.
-pub(crate) const DEVIATION_MS_MAX: i64 = 1_000;
+pub(crate) const DEVIATION_MS_MAX: u64 = 1_000;
 /// Consecutive checks that must find a clock wrong. A single one may be caused by a stall.
 const ROUNDS_MIN: u32 = 2;
 
@@ -27,23 +27,14 @@ const ROUNDS_MIN: u32 = 2;
 fn deviation_ms(offsets_ms: &[i64], voters: usize) -> Option<i64> {
     let mut clocks = offsets_ms.to_vec();
     clocks.push(0);
-    if clocks.len() <= voters.div_euclid(2) {
+    if clocks.len() <= voters / 2 {
         return None;
     }
     clocks.sort_unstable();
-    let middle = clocks.len().div_euclid(2);
+    let middle = clocks.len() / 2;
     let upper = *clocks.get(middle)?;
-    if clocks.len() % 2 == 1 {
-        return Some(upper.saturating_neg());
-    }
-    let lower = *clocks.get(middle.checked_sub(1)?)?;
-    let median = if lower <= 0 && upper >= 0 {
-        0
-    } else if lower > 0 {
-        lower
-    } else {
-        upper
-    };
+    let lower = *clocks.get((clocks.len() - 1) / 2)?;
+    let median = lower.max(upper.min(0));
     Some(median.saturating_neg())
 }
 
@@ -59,7 +50,7 @@ struct MajorityTime {
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));
-    clocks.get(voters.div_euclid(2).checked_sub(1)?).copied()
+    clocks.get((voters / 2).checked_sub(1)?).copied()
 }
 
 /// Compares this node's clock with the clocks that the other voters report.
@@ -113,8 +104,8 @@ impl<E: Engine> ClockSkew<E> {
     /// Checks this node's clock. Returns whether it was wrong in enough consecutive checks, and its deviation.
     pub(crate) fn check(&self) -> (bool, Option<i64>) {
         let deviation_ms = self.clock_deviation_ms();
-        let wrong = deviation_ms.is_some_and(|deviation| deviation.saturating_abs() > DEVIATION_MS_MAX);
-        let rounds = if wrong { self.wrong_rounds.load(Ordering::Relaxed).saturating_add(1) } else { 0 };
+        let wrong = deviation_ms.is_some_and(|deviation| deviation.unsigned_abs() > DEVIATION_MS_MAX);
+        let rounds = if wrong { self.wrong_rounds.load(Ordering::Relaxed) + 1 } else { 0 };
         self.wrong_rounds.store(rounds, Ordering::Relaxed);
         (rounds >= ROUNDS_MIN, deviation_ms)
     }
@@ -131,7 +122,7 @@ impl<E: Engine> ClockSkew<E> {
             return false;
         };
         let own_ms = self.clock_deviation_ms().unwrap_or_default();
-        offset_ms.saturating_add(own_ms).saturating_abs() > DEVIATION_MS_MAX
+        offset_ms.saturating_add(own_ms).unsigned_abs() > DEVIATION_MS_MAX
     }
 }
 

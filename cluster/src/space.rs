@@ -35,9 +35,8 @@ impl DiskLevel {
     /// The threshold in free bytes, raised by `extra_percent` percent for hysteresis.
     fn bytes(self, total_bytes: u64, extra_percent: u64) -> u64 {
         let (percent, bytes) = self.limit();
-        let raised_percent = percent.saturating_add(extra_percent);
-        let part = total_bytes.div_euclid(100).saturating_mul(raised_percent);
-        part.min(bytes.div_euclid(percent.max(1)).saturating_mul(raised_percent))
+        let raised_percent = percent + extra_percent;
+        (total_bytes / 100).min(bytes / percent) * raised_percent
     }
 
     /// The level that follows `before`, given the current free space.

@@ -41,7 +41,7 @@ impl Timers {
         if self.heartbeat_ms == 0 {
             return Some("the heartbeat must be at least 1 ms");
         }
-        if self.heartbeat_ms.saturating_mul(3) > self.election_min_ms {
+        if 3 * self.heartbeat_ms > self.election_min_ms {
             return Some("the election minimum must be at least three heartbeats");
         }
         if self.election_min_ms >= self.election_max_ms {
@@ -53,8 +53,8 @@ impl Timers {
     /// The slowest response that these timers tolerate: the smaller of a tenth of the election minimum and a third of
     /// the heartbeat.
     pub fn answer_max(&self) -> Duration {
-        let tenth = Duration::from_micros(self.election_min_ms.saturating_mul(100));
-        let third = Duration::from_micros(self.heartbeat_ms.saturating_mul(1_000) / 3);
+        let tenth = Duration::from_micros(self.election_min_ms * 100);
+        let third = Duration::from_micros(self.heartbeat_ms * 1_000 / 3);
         tenth.min(third)
     }
 

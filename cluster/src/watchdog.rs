@@ -35,9 +35,9 @@ enum Step {
 fn step(oldest_unsynced_ms: u64, election_max_ms: u64) -> Step {
     if oldest_unsynced_ms > EXIT_MS {
         Step::Exit
-    } else if oldest_unsynced_ms > election_max_ms.saturating_mul(3) {
+    } else if oldest_unsynced_ms > 3 * election_max_ms {
         Step::StopHeartbeats
-    } else if oldest_unsynced_ms > election_max_ms.saturating_mul(2) {
+    } else if oldest_unsynced_ms > 2 * election_max_ms {
         Step::CloseAdmission
     } else {
         Step::Fine
@@ -128,7 +128,7 @@ impl PauseTime {
     /// The age of the oldest unsynced write, minus the pauses since it was issued.
     fn correct(&mut self, unsynced_ms: u64, late: Duration) -> u64 {
         if late >= PAUSE_MIN {
-            self.0 = self.0.saturating_add(units::millis(late));
+            self.0 += units::millis(late);
         }
         if unsynced_ms == 0 {
             self.0 = 0;

@@ -174,7 +174,7 @@ async fn heartbeat(
     frame: Bytes,
     sent: AppendInfo,
 ) -> Result<AppendResult<TypeConfig>, PeerError> {
-    let (sent_at, deadline) = (runtime::now(), session.deadline.saturating_mul(HEARTBEAT_DEADLINES));
+    let (sent_at, deadline) = (runtime::now(), session.deadline * HEARTBEAT_DEADLINES);
     let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
     let decoded = wire::append::decode_response(answer);
     let (answer, stamp) = decoded.map_err(|error| PeerError::Broken(error.to_string()))?;
@@ -297,9 +297,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
 
 /// Exponential backoff from 20 to 200 ms, with up to 50 % jitter so that peers do not retry in lockstep.
 fn backoff_series() -> impl Iterator<Item = Duration> + Send + 'static {
-    std::iter::successors(Some(20_u64), |wait| Some(wait.saturating_mul(2).min(200))).map(|wait| {
+    std::iter::successors(Some(20_u64), |&wait: &u64| Some((wait * 2).min(200))).map(|wait| {
         let random = u64::from(runtime::random_byte());
-        let extra = wait.saturating_mul(random).div_euclid(512);
-        Duration::from_millis(wait.saturating_add(extra))
+        Duration::from_millis(wait + wait * random / 512)
     })
 }

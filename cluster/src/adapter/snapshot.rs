@@ -66,7 +66,7 @@ pub(crate) async fn copy<E: Engine>(
                     // The final verification detects a truncated file.
                     break;
                 }
-                offset = offset.saturating_add(units::to_u64(bytes.len()));
+                offset += units::to_u64(bytes.len());
             }
         }
         receiving.finish()

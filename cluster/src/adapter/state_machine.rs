@@ -46,7 +46,7 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         while let Some(entry) = entries.next().await {
             let (entry, responder) = entry?;
             let entry = store_entry(entry);
-            round.bytes = round.bytes.saturating_add(entry.payload.size());
+            round.bytes += entry.payload.size();
             round.entries.push(entry);
             round.responders.push(responder);
             if round.entries.len() >= ROUND_ENTRIES_MAX || round.bytes >= ROUND_BYTES_MAX {

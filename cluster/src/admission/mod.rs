@@ -48,7 +48,7 @@ impl Admission {
     pub(crate) fn enter_idle(self: &Arc<Self>, items: usize, bytes: usize) -> Option<Reservation> {
         let (in_flight, _) = self.in_flight();
         // Two concurrent callers may both pass this check. The small excess is harmless.
-        if self.is_held() || in_flight.saturating_add(items) > IDLE_ITEMS_MAX {
+        if self.is_held() || in_flight + items > IDLE_ITEMS_MAX {
             return None;
         }
         self.enter(items, bytes)
@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn oversized_request_or_closed_admission_blocks_other_requests() {
         let admission = Arc::new(Admission::default());
-        let alone = admission.enter(ITEMS_IN_FLIGHT_MAX.saturating_mul(2), 1).unwrap();
+        let alone = admission.enter(2 * ITEMS_IN_FLIGHT_MAX, 1).unwrap();
         assert!(admission.enter(1, 1).is_none());
         drop(alone);
         admission.set_closed(true);

@@ -176,7 +176,7 @@ impl<E: Engine> Attachments<E> {
             let found = wire::blobs::decode_read_response(answer).map_err(|error| broken(&error))?;
             let PartResponse { size, about, bytes } = found.ok_or(BlobError::Unknown)?;
             let length = units::to_u64(bytes.len());
-            offset = offset.saturating_add(length);
+            offset += length;
             if length == 0 && offset < size {
                 return Err(BlobError::Unavailable("the peer's attachment ends early".into()));
             }

@@ -93,14 +93,12 @@ impl<E: Engine> Attachments<E> {
         }
         drop(sender);
         let mut holding = Holders { complete: true, ..Holders::default() };
-        let mut waiting = voters.len();
-        while waiting > 0 {
+        for _ in 0..voters.len() {
             let answer = runtime::timeout(runtime::remaining(deadline), answers.recv()).await;
             let Ok(Some((voter, held))) = answer else {
                 holding.complete = false;
                 return holding;
             };
-            waiting = waiting.saturating_sub(1);
             let Some(held) = held else {
                 holding.complete = false;
                 continue;

@@ -265,5 +265,5 @@ impl<E: Engine> Attachments<E> {
 
 /// The time that `bytes` take at the given rate.
 fn transfer_time(bytes: u64, bytes_per_s: u64) -> Duration {
-    Duration::from_micros(bytes.saturating_mul(1_000_000).div_euclid(bytes_per_s.max(1)))
+    Duration::from_micros(bytes * 1_000_000 / bytes_per_s.max(1))
 }

@@ -74,11 +74,11 @@ impl<E: Engine> Attachments<E> {
                 self.sweep.store(true, Ordering::Relaxed);
             }
             if wait > 0 {
-                wait = wait.saturating_sub(1);
+                wait -= 1;
                 continue;
             }
             let (tried, succeeded) = self.pull_batch(&mut after).await;
-            idle = if tried > 0 && succeeded == 0 { idle.saturating_add(1).min(IDLE_ROUNDS_MAX) } else { 0 };
+            idle = if tried > 0 && succeeded == 0 { (idle + 1).min(IDLE_ROUNDS_MAX) } else { 0 };
             wait = idle;
         }
     }

@@ -46,7 +46,7 @@ impl<E: Engine> Attachments<E> {
             for id in page {
                 let bytes = self.scrub(id).await?;
                 let rate = self.node.settings().attachment_pace.scrub_bytes_per_s;
-                if !self.sleep(transfer_time(bytes.saturating_add(CHECK_COST_BYTES), rate)).await {
+                if !self.sleep(transfer_time(bytes + CHECK_COST_BYTES, rate)).await {
                     return Ok(());
                 }
             }

@@ -28,11 +28,10 @@ pub(crate) fn majority(
     let mut counts: BTreeMap<u128, usize> = BTreeMap::new();
     for (node, table) in tables {
         if let Some(hash) = table.get(&index).filter(|_| voters.contains(node)) {
-            let count = counts.entry(*hash).or_default();
-            *count = count.saturating_add(1);
+            *counts.entry(*hash).or_default() += 1;
         }
     }
-    let quorum = voters.len().div_euclid(2).saturating_add(1);
+    let quorum = voters.len() / 2 + 1;
     let winner = counts.iter().find(|(_, count)| **count >= quorum).map(|(hash, _)| *hash);
     if winner.is_none() && counts.len() > 1 { Err(Split) } else { Ok(winner) }
 }

@@ -49,7 +49,7 @@ impl<E: Engine> Equality<E> {
     /// One pass over state and log.
     fn scrub_once(&self) {
         let rows_per_second = self.node.settings().scrub.rows_per_second.max(1);
-        let pause_us = ROWS_BETWEEN_RESTS.saturating_mul(1_000_000).div_euclid(rows_per_second);
+        let pause_us = ROWS_BETWEEN_RESTS * 1_000_000 / rows_per_second;
         let mut rest = || self.rest(Duration::from_micros(pause_us));
         let state = self.node.machine().scrub(&mut rest);
         let log = match state {

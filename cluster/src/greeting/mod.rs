@@ -69,10 +69,8 @@ pub(crate) struct PeerReport {
 impl PeerReport {
     /// `began_ms` is this node's clock at the request, and `took` is the round trip time.
     fn new(hello: Hello, began_ms: u64, took: Duration) -> Self {
-        let half = took.checked_div(2).unwrap_or_default().as_millis();
-        let half = i64::try_from(half).unwrap_or(i64::MAX);
-        let offset = i128::from(hello.clock_ms).saturating_sub(i128::from(began_ms));
-        let offset = offset.saturating_sub(i128::from(half));
+        let half = i64::try_from((took / 2).as_millis()).unwrap_or(i64::MAX);
+        let offset = i128::from(hello.clock_ms) - i128::from(began_ms) - i128::from(half);
         Self {
             release: hello.release,
             levels: hello.levels,
@@ -99,8 +97,8 @@ impl PeerReport {
         if runtime::since(self.at) > CLOCK_AGE_MAX {
             return None;
         }
-        let least = self.clock_offset_ms.saturating_abs().saturating_sub(self.clock_error_ms).max(0);
-        Some(least.saturating_mul(self.clock_offset_ms.signum()))
+        let least = (self.clock_offset_ms.saturating_abs() - self.clock_error_ms).max(0);
+        Some(least * self.clock_offset_ms.signum())
     }
 }
 
@@ -146,7 +144,7 @@ impl<E: Engine> Greetings<E> {
 
     /// Greets all peers once. Returns whether there were any.
     pub(crate) async fn run_round(&self) -> bool {
-        self.rounds.send_modify(|rounds| rounds.begun = rounds.begun.saturating_add(1));
+        self.rounds.send_modify(|rounds| rounds.begun += 1);
         let mut peers = self.node.members();
         peers.retain(|member| member.id != self.node.id());
         // Concurrently, so that an unreachable peer does not delay the others. Each call has its own deadline.

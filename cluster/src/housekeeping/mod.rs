@@ -218,7 +218,7 @@ impl<E: Engine> Housekeeping<E> {
         let through = by_entries.max(surplus.min(most)).min(held);
         let purged = self.node.log().state().purged.map_or(0, |id| id.index);
         // Purge in large steps: each purge leaves a range tombstone that slows later reads.
-        let step = if surplus > by_entries { 1 } else { retention.entries_kept.div_euclid(10).max(1) };
+        let step = if surplus > by_entries { 1 } else { (retention.entries_kept / 10).max(1) };
         if through >= purged.saturating_add(step)
             && let Err(error) = self.raft.trigger().purge_log(through).await
         {

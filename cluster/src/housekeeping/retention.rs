@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use store::{Engine, Log};
+use tally::units;
 
 /// Number of marks across the retained bytes.
 const MARKS: u64 = 64;
@@ -21,20 +22,15 @@ pub(super) fn estimate<E: Engine>(log: &Log<E>, applied: u64) -> Vec<(u64, u64)>
     let read = |index: u64| {
         log.read(index, index.saturating_add(1), 1).ok()?.first().map(|entry| entry.payload.size())
     };
-    sampled(purged, applied, |index| {
-        read(index).and_then(|bytes| u64::try_from(bytes).ok()).unwrap_or_default()
-    })
+    sampled(purged, applied, |index| read(index).map_or(0, units::to_u64))
 }
 
 fn sampled(purged: u64, applied: u64, bytes_of: impl Fn(u64) -> u64) -> Vec<(u64, u64)> {
     let step = applied.saturating_sub(purged).div_ceil(SAMPLES).max(1);
     let mut marks = vec![(purged, 0_u64)];
     while let Some(&(before, bytes)) = marks.last().filter(|(index, _)| *index < applied) {
-        let index = before.saturating_add(step).min(applied);
-        marks.push((
-            index,
-            bytes.saturating_add(bytes_of(index).saturating_mul(index.saturating_sub(before))),
-        ));
+        let index = before + step.min(applied - before);
+        marks.push((index, bytes.saturating_add(bytes_of(index).saturating_mul(index - before))));
     }
     marks
 }
@@ -54,7 +50,7 @@ impl Marks {
 
     /// Records the cumulative `bytes` applied up to `index`.
     pub(super) fn note(&mut self, index: u64, bytes: u64) {
-        let step = self.bytes_kept.div_euclid(MARKS).max(1);
+        let step = (self.bytes_kept / MARKS).max(1);
         if self.marks.back().is_none_or(|(_, last)| bytes.saturating_sub(*last) >= step) {
             self.marks.push_back((index, bytes));
         }

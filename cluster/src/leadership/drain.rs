@@ -86,14 +86,13 @@ impl<E: Engine> Drain<E> {
     /// whole log. Needs several consecutive checks, because one silent period may be a stall of this node.
     pub(crate) fn end_drain_without_leader(&self) {
         let timers = self.node.settings().timers;
-        let timeout = Duration::from_millis(timers.election_max_ms.saturating_mul(LEADERLESS_ELECTIONS));
+        let timeout = Duration::from_millis(LEADERLESS_ELECTIONS * timers.election_max_ms);
         let leaderless = self.fitness.has(Obstacle::Draining)
             && !self.node.settings().edge
             && !self.node.is_leader()
             && self.contact.silence() > timeout
             && self.reaches_majority();
-        let rounds =
-            if leaderless { self.leaderless_rounds.load(Ordering::Relaxed).saturating_add(1) } else { 0 };
+        let rounds = if leaderless { self.leaderless_rounds.load(Ordering::Relaxed) + 1 } else { 0 };
         self.leaderless_rounds.store(rounds, Ordering::Relaxed);
         if rounds >= LEADERLESS_ROUNDS {
             tracing::warn!("the cluster has no leader; this node ends its drain");

@@ -92,7 +92,7 @@ impl<E: Engine> LeaderTransfer<E> {
             }
             self.start_transfer(to).await?;
         }
-        let timeout = self.node.settings().timers.election_max_ms.saturating_mul(3).saturating_add(500);
+        let timeout = 3 * self.node.settings().timers.election_max_ms + 500;
         let new_leader = self.wait_other_leader(Duration::from_millis(timeout)).await;
         new_leader.ok_or_else(|| OperateError::Unavailable(texts::successor_late()))
     }
@@ -119,7 +119,7 @@ impl<E: Engine> LeaderTransfer<E> {
     /// a candidate, because one that has just started may not answer yet.
     async fn successor(&self, to: Option<NodeId>) -> Result<Option<NodeId>, OperateError> {
         let timers = self.node.settings().timers;
-        let timeout = Duration::from_millis(timers.election_max_ms.saturating_mul(3));
+        let timeout = Duration::from_millis(3 * timers.election_max_ms);
         let heartbeat = Duration::from_millis(timers.heartbeat_ms);
         let (began, mut changes) = (runtime::now(), self.node.watch_metrics());
         loop {

@@ -166,7 +166,7 @@ impl<E: Engine> LocalNode<E> {
     /// This node and the members that acknowledged a message within three election timeouts.
     pub(crate) fn alive(&self) -> BTreeSet<u64> {
         let metrics = self.metrics();
-        let timeout = Duration::from_millis(self.settings.timers.election_max_ms.saturating_mul(3));
+        let timeout = Duration::from_millis(3 * self.settings.timers.election_max_ms);
         let mut alive = BTreeSet::from([self.settings.node.0]);
         for (id, at) in metrics.heartbeat.iter().flatten() {
             if at.is_some_and(|at| runtime::since(at.into_inner()) <= timeout) {

@@ -56,8 +56,7 @@ impl<E: Engine> Membership<E> {
     /// A new leader has no answers yet, so it waits for the first ones before it counts a node as down.
     pub(super) async fn refuse_dead_quorum(&self, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let timers = self.node.settings().timers;
-        let deadline =
-            runtime::after(runtime::now(), Duration::from_millis(timers.election_max_ms.saturating_mul(3)));
+        let deadline = runtime::after(runtime::now(), Duration::from_millis(3 * timers.election_max_ms));
         loop {
             let heard = self.node.metrics().heartbeat.clone().unwrap_or_default();
             let alive = self.node.alive();

@@ -89,7 +89,7 @@ impl<E: Engine> Proposals<E> {
     ) -> Results {
         let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
         let count = items.len();
-        let bytes = items.iter().map(weight).fold(0, usize::saturating_add);
+        let bytes = items.iter().map(weight).sum();
         let Some(_reservation) = self.reserve(principal, count, bytes) else {
             return vec![Err(ProposeError::Overloaded); count];
         };
@@ -110,7 +110,7 @@ impl<E: Engine> Proposals<E> {
     pub(crate) async fn propose_forwarded(&self, principal: Principal, items: Vec<Item>) -> Results {
         let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
         let count = items.len();
-        let bytes = items.iter().map(weight).fold(0, usize::saturating_add);
+        let bytes = items.iter().map(weight).sum();
         let Some(_reservation) = self.reserve(principal, count, bytes) else {
             return vec![Err(ProposeError::Overloaded); count];
         };
@@ -147,7 +147,7 @@ impl<E: Engine> Proposals<E> {
             match self.propose_chunk(&mut proposal, deadline, may_forward).await {
                 Ok(answers) => results.extend(answers.into_iter().map(Ok)),
                 Err(ProposeError::TooLarge) if count > 1 => {
-                    let second = proposal.items.split_off(count.div_euclid(2));
+                    let second = proposal.items.split_off(count / 2);
                     chunks.push(second);
                     chunks.push(proposal.items);
                 }
@@ -155,7 +155,7 @@ impl<E: Engine> Proposals<E> {
                 Err(ProposeError::TooLarge) => results.push(Err(ProposeError::TooLarge)),
                 Err(error) => {
                     results.extend(std::iter::repeat_n(Err(error), count));
-                    let rest = chunks.iter().map(Vec::len).fold(0, usize::saturating_add);
+                    let rest = chunks.iter().map(Vec::len).sum();
                     let rest_error = if matches!(error, ProposeError::Overloaded | ProposeError::DiskFull) {
                         error
                     } else {

@@ -13,11 +13,11 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
     let mut bytes = 0_usize;
     for item in items {
         let weight = weight(&item);
-        if !chunk.is_empty() && bytes.saturating_add(weight) > SPLIT_BYTES {
+        if !chunk.is_empty() && bytes + weight > SPLIT_BYTES {
             chunks.push(std::mem::take(&mut chunk));
             bytes = 0;
         }
-        bytes = bytes.saturating_add(weight);
+        bytes += weight;
         chunk.push(item);
     }
     if !chunk.is_empty() {
@@ -29,14 +29,11 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
 /// Estimates an item's encoded size. A chunk that turns out too large is halved.
 pub(super) fn weight(item: &Item) -> usize {
     const FIXED: usize = 64;
-    let sum = |weights: &mut dyn Iterator<Item = usize>| weights.fold(0, usize::saturating_add);
     let contest_bytes = |contest: &Contest| {
-        let options = contest.options.iter().map(|option| option.name.len().saturating_add(64));
-        sum(&mut options
-            .chain(contest.regions.iter().map(|_| 8))
-            .chain(contest.exemptions.iter().map(|_| 16)))
+        let options: usize = contest.options.iter().map(|option| option.name.len() + 64).sum();
+        options + 8 * contest.regions.len() + 16 * contest.exemptions.len()
     };
-    let variable = match &item.command {
+    let variable: usize = match &item.command {
         Command::Mark
         | Command::RaiseLevel { .. }
         | Command::AllocateNode
@@ -44,57 +41,54 @@ pub(super) fn weight(item: &Item) -> usize {
         | Command::TouchSession
         | Command::EndSessions(_) => 0,
         Command::Found { name, .. } => name.len(),
-        Command::DefineEarlier { results, .. } => sum(&mut results.iter().flat_map(|result| {
-            let names = result.contestants.iter().map(|contestant| &contestant.name);
-            names.chain([&result.name]).map(|name| name.len().saturating_add(16))
-        })),
-        Command::DefineSeats(plan) => plan.constituencies.len().saturating_mul(24),
-        Command::Log(command) => sum(&mut command.lengths().into_iter()).saturating_add(64),
-        Command::NoteStart { release, .. } => release.len(),
-        Command::DefineRegions(regions) => {
-            sum(&mut regions.iter().map(|region| region.name.len().saturating_add(16)))
+        Command::DefineEarlier { results, .. } => {
+            let names = results.iter().flat_map(|result| {
+                result.contestants.iter().map(|contestant| &contestant.name).chain([&result.name])
+            });
+            names.map(|name| name.len() + 16).sum()
         }
-        Command::DefineStations(stations) => sum(&mut stations
-            .iter()
-            .map(|station| station.name.as_ref().map_or(0, String::len).saturating_add(24))),
+        Command::DefineSeats(plan) => 24 * plan.constituencies.len(),
+        Command::Log(command) => command.lengths().into_iter().sum::<usize>() + 64,
+        Command::NoteStart { release, .. } => release.len(),
+        Command::DefineRegions(regions) => regions.iter().map(|region| region.name.len() + 16).sum(),
+        Command::DefineStations(stations) => {
+            stations.iter().map(|station| station.name.as_ref().map_or(0, String::len) + 24).sum()
+        }
         Command::DefineContest(contest) => contest_bytes(contest),
         Command::Amend {
             amendment:
                 Amendment::CorrectContest(contest) | Amendment::RetireContest { successor: Some(contest), .. },
             reason,
-        } => contest_bytes(contest).saturating_add(reason.len()),
-        Command::DefineAccounts(accounts) => sum(&mut accounts.iter().map(|account| {
-            account.username.len().saturating_add(credential_bytes(&account.credential)).saturating_add(32)
-        })),
+        } => contest_bytes(contest) + reason.len(),
+        Command::DefineAccounts(accounts) => accounts
+            .iter()
+            .map(|account| account.username.len() + credential_bytes(&account.credential) + 32)
+            .sum(),
         Command::OpenSession { proof, .. } => match proof {
             Proof::Password(hash) => hash.len(),
             Proof::Code { .. } => 48,
         },
-        Command::SetPassword { before, after } => {
-            before.as_ref().map_or(0, String::len).saturating_add(after.len())
-        }
+        Command::SetPassword { before, after } => before.as_ref().map_or(0, String::len) + after.len(),
         Command::SetSecondFactor(factor) => factor.as_ref().map_or(0, |factor| factor.secret.len()),
         Command::SetSmsKey(key) => key.len(),
         Command::SetStorage { url, .. } => url.len(),
-        Command::ExpireSessions(sessions) => sessions.len().saturating_mul(16),
-        Command::Observe(seen) => {
-            sum(&mut seen.iter().map(|observation| observation.username.len().saturating_add(32)))
-        }
+        Command::ExpireSessions(sessions) => 16 * sessions.len(),
+        Command::Observe(seen) => seen.iter().map(|observation| observation.username.len() + 32).sum(),
         Command::Amend { reason, .. } => reason.len(),
         Command::OnForm { step, .. } => step_bytes(step),
     };
-    variable.saturating_add(FIXED)
+    variable + FIXED
 }
 
 fn step_bytes(step: &FormStep) -> usize {
-    let form_bytes = |options: usize| options.saturating_mul(5).saturating_add(160);
-    let attachments_bytes = |count: usize| count.saturating_mul(32).saturating_add(16);
+    let form_bytes = |options: usize| 5 * options + 160;
+    let attachments_bytes = |count: usize| 32 * count + 16;
     match step {
         FormStep::Review { form, .. } => form_bytes(form.votes.len()),
         FormStep::Report { submission } | FormStep::Correct { submission, .. } => {
             form_bytes(submission.form.votes.len())
-                .saturating_add(attachments_bytes(submission.attachments.len()))
-                .saturating_add(submission.reason.as_ref().map_or(0, String::len))
+                + attachments_bytes(submission.attachments.len())
+                + submission.reason.as_ref().map_or(0, String::len)
         }
         FormStep::Attach { attachments, .. } => attachments_bytes(attachments.len()),
         FormStep::Hold { reason, .. }

@@ -263,11 +263,11 @@ impl Pipeline {
     }
 
     fn bytes_in_flight(&self) -> usize {
-        self.in_flight.iter().map(|sent| sent.bytes).fold(0, usize::saturating_add)
+        self.in_flight.iter().map(|sent| sent.bytes).sum()
     }
 
     fn timeout(&self) -> Duration {
-        self.session.deadline.saturating_add(self.session.batch.transfer_time(self.bytes_in_flight()))
+        self.session.deadline + self.session.batch.transfer_time(self.bytes_in_flight())
     }
 
     fn failed(&self, error: &PeerError) -> RPCError<TypeConfig> {

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use openraft::EntryPayload;
 use openraft::raft::AppendEntriesRequest;
+use tally::units;
 
 use crate::settings::APPEND_BYTES_MAX;
 use crate::types::{RaftEntry, TypeConfig};
@@ -52,12 +53,12 @@ impl BatchLimit {
     /// An append of `bytes` was answered after `took`.
     pub(crate) fn answered(&self, bytes: usize, took: Duration) {
         let limit = self.bytes();
-        let next = if bytes.saturating_mul(2) < limit {
+        let next = if bytes * 2 < limit {
             limit
         } else if took > ANSWER_TIME_MAX {
-            limit.div_euclid(2)
-        } else if took.saturating_mul(2) < ANSWER_TIME_MAX {
-            limit.saturating_mul(2)
+            limit / 2
+        } else if took * 2 < ANSWER_TIME_MAX {
+            limit * 2
         } else {
             limit
         };
@@ -66,7 +67,7 @@ impl BatchLimit {
 
     /// How long the link may take for that many bytes.
     pub(crate) fn transfer_time(&self, bytes: usize) -> Duration {
-        let time = |rate| Duration::from_millis(u64::try_from(bytes.div_euclid(rate)).unwrap_or(u64::MAX));
+        let time = |rate: usize| Duration::from_millis(units::to_u64(bytes / rate));
         if self.bytes() < APPEND_BYTES_MAX {
             time(SLOW_BYTES_PER_MS).min(SLOW_TIME_MAX)
         } else {
@@ -85,14 +86,13 @@ impl BatchLimit {
         let mut parts = VecDeque::with_capacity(1);
         let (mut previous, mut taken, mut bytes) = (prev_log_id, Vec::new(), 0_usize);
         for entry in entries {
-            let next = bytes.saturating_add(bytes_of(&entry));
-            if next > limit && !taken.is_empty() {
+            if bytes + bytes_of(&entry) > limit && !taken.is_empty() {
                 let last = taken.last().map(|entry: &RaftEntry| entry.log_id);
                 parts.push_back(part(previous, std::mem::take(&mut taken)));
                 previous = last;
                 bytes = 0;
             }
-            bytes = bytes.saturating_add(bytes_of(&entry));
+            bytes += bytes_of(&entry);
             taken.push(entry);
         }
         parts.push_back(part(previous, taken));
@@ -105,7 +105,7 @@ fn bytes_of(entry: &RaftEntry) -> usize {
         EntryPayload::Normal(proposal) => proposal.0.len(),
         EntryPayload::Blank | EntryPayload::Membership(_) => 0,
     };
-    payload.saturating_add(ENTRY_BYTES)
+    payload + ENTRY_BYTES
 }
 
 #[cfg(test)]
@@ -121,7 +121,7 @@ mod tests {
 
     fn request(sizes: &[usize]) -> AppendEntriesRequest<TypeConfig> {
         let entry = |(position, size): (usize, &usize)| RaftEntry {
-            log_id: raft_log_id(id(u64::try_from(position).unwrap().saturating_add(11))),
+            log_id: raft_log_id(id(u64::try_from(position).unwrap() + 11)),
             payload: EntryPayload::Normal(ProposalBytes(Bytes::from(vec![0; *size]))),
         };
         AppendEntriesRequest {

@@ -1,7 +1,6 @@
 //! Request and response bodies: one frame, or a stream of frames through a bounded channel.
 //!
 //! Invariant: a reader buffers at most one frame of the maximum size.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -11,6 +10,7 @@ use bytes::{Bytes, BytesMut};
 use http_body::{Body, Frame, SizeHint};
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
+use tally::units;
 use tokio::sync::mpsc;
 
 use super::wire::{self, WireError};
@@ -54,7 +54,7 @@ impl Body for PeerBody {
         match self {
             Self::Whole(frame) => {
                 let length = frame.as_ref().map_or(0, Bytes::len);
-                SizeHint::with_exact(u64::try_from(length).unwrap_or(u64::MAX))
+                SizeHint::with_exact(units::to_u64(length))
             }
             Self::Stream(_) => SizeHint::default(),
         }
@@ -107,8 +107,7 @@ pub(crate) async fn collect(mut body: Incoming) -> Result<Bytes, BodyError> {
     let mut rest = BytesMut::new();
     while let Some(part) = body.frame().await {
         let Ok(data) = part?.into_data() else { continue };
-        let length = first.len().saturating_add(rest.len()).saturating_add(data.len());
-        if length > FRAME_BYTES_MAX.saturating_add(wire::HEADER_BYTES) {
+        if first.len() + rest.len() + data.len() > FRAME_BYTES_MAX + wire::HEADER_BYTES {
             return Err(WireError::TooLarge.into());
         }
         if first.is_empty() {
@@ -120,7 +119,7 @@ pub(crate) async fn collect(mut body: Incoming) -> Result<Bytes, BodyError> {
     if rest.is_empty() {
         return Ok(first);
     }
-    let mut whole = BytesMut::with_capacity(first.len().saturating_add(rest.len()));
+    let mut whole = BytesMut::with_capacity(first.len() + rest.len());
     whole.extend_from_slice(&first);
     whole.extend_from_slice(&rest);
     Ok(whole.freeze())

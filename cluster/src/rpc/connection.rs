@@ -67,6 +67,7 @@ struct State {
     address: String,
     sender: Option<Sender>,
     connecting: Option<Connecting>,
+    /// Consecutive failed attempts, counted only as far as they lengthen the backoff.
     failures: u32,
     /// Until then, calls fail with the error of the last attempt.
     retry_at: Option<(Instant, PeerError)>,
@@ -244,8 +245,8 @@ impl Link {
             }
             Err(error) => {
                 tracing::debug!(%error, peer = self.peer.id.0, purpose = ?self.purpose, "no connection to a peer");
-                let wait_ms = RETRY_MS_MIN.saturating_mul(1_u64 << state.failures.min(5)).min(RETRY_MS_MAX);
-                state.failures = state.failures.saturating_add(1);
+                let wait_ms = (RETRY_MS_MIN << state.failures).min(RETRY_MS_MAX);
+                state.failures = (state.failures + 1).min(5);
                 let at = runtime::after(runtime::now(), Duration::from_millis(wait_ms));
                 state.retry_at = Some((at, error.clone()));
             }
@@ -313,7 +314,7 @@ impl Drop for CallGuard<'_> {
             state.unanswered = 0;
             return;
         }
-        state.unanswered = state.unanswered.saturating_add(1);
+        state.unanswered += 1;
         if state.unanswered >= UNANSWERED_MAX {
             state.unanswered = 0;
             state.sender = None;

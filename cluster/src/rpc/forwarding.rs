@@ -136,7 +136,7 @@ impl Stream {
         let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);
         while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
             if !reply.is_closed() {
-                bytes = bytes.saturating_add(frame.len());
+                bytes += frame.len();
                 frames.push(frame);
                 replies.push(reply);
             }

@@ -43,7 +43,7 @@ impl Pacer {
         }
         let last = request.entries.last().map(|entry| entry.log_id);
         if last.is_some() {
-            self.streak = self.streak.saturating_add(1);
+            self.streak = (self.streak + 1).min(STREAK_MIN);
             self.entries_at = Some(now);
         }
         let owed_at = self.owed.take().map(|(_, at)| at);
@@ -53,7 +53,7 @@ impl Pacer {
         };
         let Some((sent, _)) = self.sent.filter(delays) else { return Some(self.note_sent(request, now)) };
         let owed = Request { prev_log_id: last.or(request.prev_log_id), entries: Vec::new(), ..request };
-        self.owed = Some((owed, owed_at.unwrap_or_else(|| runtime::after(now, INTERVAL.saturating_mul(2)))));
+        self.owed = Some((owed, owed_at.unwrap_or_else(|| runtime::after(now, INTERVAL * 2))));
         request.leader_commit = sent;
         last.map(|_| request)
     }
@@ -122,7 +122,7 @@ mod tests {
         let mut output =
             paced(Box::pin(futures_util::stream::poll_fn(move |context| receiver.poll_recv(context))));
         let began = runtime::now();
-        let due = |index: u64| runtime::after(began, gap.saturating_mul(u32::try_from(index).unwrap()));
+        let due = |index: u64| runtime::after(began, gap * u32::try_from(index).unwrap());
         let writing = async {
             for index in 0..100 {
                 runtime::sleep(runtime::remaining(due(index))).await;
@@ -140,11 +140,9 @@ mod tests {
                     assert_eq!(runtime::now(), due(entry.log_id.index), "an entry is never delayed");
                     last = Some(entry.log_id);
                 }
-                let oldest_uncommitted = committed.map_or(0, |id: RaftLogId| id.index.saturating_add(1));
-                assert!(
-                    runtime::now() <= runtime::after(due(oldest_uncommitted), INTERVAL.saturating_mul(2))
-                );
-                (count, committed) = (count.saturating_add(1), request.leader_commit);
+                let oldest_uncommitted = committed.map_or(0, |id: RaftLogId| id.index + 1);
+                assert!(runtime::now() <= runtime::after(due(oldest_uncommitted), INTERVAL * 2));
+                (count, committed) = (count + 1, request.leader_commit);
             }
             count
         };

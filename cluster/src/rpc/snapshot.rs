@@ -144,7 +144,7 @@ async fn send_files<E: Engine>(
             link.call(Route::SnapshotChunk, wire::snapshot::encode_chunk(&chunk), CHUNK_DEADLINE).await?;
             let took = runtime::since(sent_at).saturating_sub(round_trip);
             chunk_bytes = next_chunk_bytes(chunk_bytes, chunk.bytes.len(), took);
-            (offset, left_bytes) = (offset.saturating_add(sent), left_bytes.saturating_sub(sent));
+            (offset, left_bytes) = (offset + sent, left_bytes.saturating_sub(sent));
             transfer.sent(sent).await;
             transfer.report_if_slow(left_bytes);
         }
@@ -158,9 +158,9 @@ async fn send_files<E: Engine>(
 /// Adapts the chunk size to the link. The short last chunk of a file is no evidence of a fast link.
 fn next_chunk_bytes(limit_bytes: usize, sent_bytes: usize, took: Duration) -> usize {
     if took > CHUNK_TIME_MAX {
-        limit_bytes.div_euclid(2).max(CHUNK_BYTES_MIN)
-    } else if sent_bytes == limit_bytes && took.saturating_mul(2) < CHUNK_TIME_MAX {
-        limit_bytes.saturating_mul(2).min(SNAPSHOT_CHUNK_BYTES)
+        (limit_bytes / 2).max(CHUNK_BYTES_MIN)
+    } else if sent_bytes == limit_bytes && took * 2 < CHUNK_TIME_MAX {
+        (limit_bytes * 2).min(SNAPSHOT_CHUNK_BYTES)
     } else {
         limit_bytes
     }

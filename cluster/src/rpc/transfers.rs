@@ -183,11 +183,10 @@ impl Transfers {
 impl Transfer {
     /// Counts sent bytes and sleeps as the rate limit requires.
     pub(crate) async fn sent(&mut self, bytes: u64) {
-        self.bytes = self.bytes.saturating_add(bytes);
+        self.bytes += bytes;
         self.transfers.sent.fetch_add(bytes, Ordering::Relaxed);
         self.transfers.progressed(self.peer, self.index);
-        let due_ms = self.bytes.saturating_mul(1_000).div_euclid(BYTES_PER_SECOND_MAX);
-        let due = Duration::from_millis(due_ms);
+        let due = Duration::from_millis(self.bytes * 1_000 / BYTES_PER_SECOND_MAX);
         let passed = runtime::since(self.began);
         if let Some(early) = due.checked_sub(passed).filter(|early| !early.is_zero()) {
             runtime::sleep(early).await;

@@ -60,7 +60,7 @@ impl<E: Engine> RaftHandlers<E> {
                     Ok(append) if !reader.disk.accepts(&append.request.entries) => {
                         // Delay the close, because the leader retries at once. A longer delay would look like a dead
                         // link. The lack of space is already logged.
-                        let pause_ms = reader.node.settings().timers.election_min_ms.div_euclid(2);
+                        let pause_ms = reader.node.settings().timers.election_min_ms / 2;
                         runtime::sleep(Duration::from_millis(pause_ms)).await;
                         None
                     }

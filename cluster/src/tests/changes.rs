@@ -208,7 +208,7 @@ async fn at_every_step(victim: Victim) {
     let (mut losses, mut losses_after) = (0_u64, 0_u64);
     for step in 0..STEPS_MAX {
         let (id, before) = (newcomer(&mut world).await, losses);
-        let level = level_of(&world.node(world.leader().await)).saturating_add(1);
+        let level = level_of(&world.node(world.leader().await)) + 1;
         for operation in [Operation::Promote, Operation::Level(level), Operation::Remove] {
             match interrupt(&world, operation, id, victim, step).await {
                 PowerLossTime::Before => losses += 1,

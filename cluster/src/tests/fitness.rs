@@ -17,7 +17,7 @@ struct SkewedClock(AtomicU64);
 
 impl Clock for SkewedClock {
     fn now(&self) -> LogTime {
-        LogTime(SystemClock.now().0.saturating_add(self.0.load(Ordering::Relaxed)))
+        LogTime(SystemClock.now().0 + self.0.load(Ordering::Relaxed))
     }
 }
 
@@ -117,14 +117,14 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 async fn unsupported_level_is_refused_in_raise_and_snapshot() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
-    let refused = node.raise_level(LEVEL_NEWEST.saturating_add(1)).await.unwrap_err();
+    let refused = node.raise_level(LEVEL_NEWEST + 1).await.unwrap_err();
     assert!(
         matches!(&refused, OperateError::Precondition(text) if text.english().contains("upgrade")),
         "{refused}"
     );
     node.snapshot().await.unwrap();
     let mut manifest = node.machine().current_snapshot().unwrap().manifest().clone();
-    manifest.meta.level = LEVEL_NEWEST.saturating_add(1);
+    manifest.meta.level = LEVEL_NEWEST + 1;
     let follower = world.node(world.follower().await);
     let refused = follower
         .features()
@@ -144,7 +144,7 @@ async fn release_below_active_level_is_never_promoted() {
         (1..=3).map(NodeId).filter(|id| leader.features().greetings.reports().contains_key(id)).count() >= 2
     })
     .await;
-    leader.raise_level(before.saturating_add(1)).await.unwrap();
+    leader.raise_level(before + 1).await.unwrap();
     let id = leader.allocate_node().await.unwrap();
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;

@@ -22,14 +22,14 @@ async fn level_raise_is_refused_while_member_is_offline() {
     world.kill(away).await;
     world.wait_disk_released(away).await;
     // Its earlier report may be outdated when it returns.
-    let refused = leader.raise_level(before.saturating_add(1)).await.unwrap_err();
+    let refused = leader.raise_level(before + 1).await.unwrap_err();
     assert!(
         matches!(&refused, OperateError::Precondition(text) if text.english().contains(&format!("node {away}"))),
         "{refused}"
     );
     assert_eq!(leader.view().ledger().unwrap().level, before);
     world.start(settings(away)).await;
-    assert_eq!(leader.raise_level(before.saturating_add(1)).await, Ok(before.saturating_add(1)));
+    assert_eq!(leader.raise_level(before + 1).await, Ok(before + 1));
 }
 
 /// Whether a node's log has a `NoteStart` entry, which level 1 does not support.

@@ -28,12 +28,12 @@ fn size_of(entry: &RaftEntry) -> usize {
         openraft::EntryPayload::Normal(proposal) => proposal.0.len(),
         openraft::EntryPayload::Membership(_) => 1024,
     };
-    payload.saturating_add(ENTRY_BYTES_MIN).saturating_add(4)
+    payload + ENTRY_BYTES_MIN + 4
 }
 
 pub(crate) fn encode_request(append: &Append) -> Bytes {
     let request = &append.request;
-    let capacity = request.entries.iter().map(size_of).fold(FIXED_BYTES, usize::saturating_add);
+    let capacity = FIXED_BYTES + request.entries.iter().map(size_of).sum::<usize>();
     encode(Kind::AppendRequest, capacity, |writer| {
         writer.u32(append.pulse.age_ms);
         writer.u64(append.pulse.stamp);
@@ -77,6 +77,7 @@ fn read_entry(reader: &mut Reader) -> Result<RaftEntry, WireError> {
     Ok(RaftEntry { log_id, payload })
 }
 
+#[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let mut reader = decode(Kind::AppendRequest, frame)?;
     let pulse =

@@ -47,7 +47,7 @@ fn read_names(reader: &mut Reader) -> Result<Vec<AttachmentId>, WireError> {
 }
 
 fn names_bytes(names: &[AttachmentId]) -> usize {
-    names.len().saturating_mul(NAME_BYTES).saturating_add(16)
+    names.len() * NAME_BYTES + 16
 }
 
 /// Carries the log time, so that a lagging receiver does not expire the attachments too early.
@@ -78,7 +78,7 @@ pub(crate) fn decode_check_request(frame: Bytes) -> Result<Vec<AttachmentId>, Wi
 
 /// One flag per requested id, in the same order.
 fn encode_flags(kind: Kind, flags: &[bool]) -> Bytes {
-    encode(kind, flags.len().saturating_add(8), |writer| {
+    encode(kind, flags.len() + 8, |writer| {
         writer.length(flags.len());
         for flag in flags {
             writer.flag(*flag);
@@ -151,7 +151,7 @@ fn read_about(reader: &mut Reader) -> Result<AttachmentMetadata, WireError> {
 
 /// `None` means that the attachment is missing or unreadable.
 pub(crate) fn encode_read_response(found: Option<&PartResponse>) -> Bytes {
-    let capacity = found.map_or(0, |found| found.bytes.len()).saturating_add(160);
+    let capacity = found.map_or(0, |found| found.bytes.len()) + 160;
     encode(Kind::BlobReadResponse, capacity, |writer| {
         writer.flag(found.is_some());
         if let Some(found) = found {

@@ -1,6 +1,7 @@
 //! Fields of frames: integers big-endian, byte strings with a 32-bit length before them.
 //!
 //! Invariant: every read checks the remaining length first.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 

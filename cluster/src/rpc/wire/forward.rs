@@ -18,7 +18,7 @@ pub(crate) fn encode_request(proposal: &mut Proposal) -> Bytes {
     proposal.header.node = NodeId(0);
     proposal.header.proposed_at = LogTime(0);
     let proposal = store::codec::encode_proposal(proposal);
-    encode(Kind::ForwardRequest, proposal.len().saturating_add(8), |writer| writer.bytes(&proposal))
+    encode(Kind::ForwardRequest, proposal.len() + 8, |writer| writer.bytes(&proposal))
 }
 
 pub(crate) fn decode_request(frame: Bytes) -> Result<(Principal, Vec<Item>), WireError> {
@@ -32,7 +32,7 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<(Principal, Vec<Item>), Wir
 pub(crate) fn encode_response(results: &Results) -> Bytes {
     let answers: Vec<Answer> = results.iter().filter_map(|result| result.as_ref().ok().cloned()).collect();
     let answers = store::codec::encode_answers(&answers);
-    let capacity = answers.len().saturating_add(results.len()).saturating_add(16);
+    let capacity = answers.len() + results.len() + 16;
     encode(Kind::ForwardResponse, capacity, |writer| {
         writer.length(results.len());
         for result in results {
@@ -77,7 +77,7 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<Results, WireError> {
 
 /// Wraps the frames of several requests, or of their responses.
 pub(crate) fn encode_group(kind: Kind, frames: &[Bytes]) -> Bytes {
-    let capacity = frames.iter().map(|frame| frame.len().saturating_add(4)).fold(4, usize::saturating_add);
+    let capacity = 4 + frames.iter().map(|frame| frame.len() + 4).sum::<usize>();
     encode(kind, capacity, |writer| {
         writer.length(frames.len());
         for frame in frames {

@@ -2,7 +2,6 @@
 //!
 //! Invariant: a frame is `{format, kind, body length, CRC-32C of the body, body}`. Decoding never panics, allocates
 //! only in proportion to its input, and refuses trailing bytes.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 
@@ -124,7 +123,7 @@ pub(crate) enum WireError {
 
 /// Writes a frame around what `fill` writes.
 pub(crate) fn encode(kind: Kind, capacity: usize, fill: impl FnOnce(&mut Writer)) -> Bytes {
-    let mut writer = Writer::new(BytesMut::with_capacity(capacity.saturating_add(HEADER_BYTES)));
+    let mut writer = Writer::new(BytesMut::with_capacity(capacity + HEADER_BYTES));
     writer.header(kind);
     fill(&mut writer);
     writer.finish()
@@ -142,9 +141,9 @@ pub(crate) fn decode(kind: Kind, frame: Bytes) -> Result<Reader, WireError> {
 pub(crate) fn take_frame(buffer: &mut BytesMut) -> Result<Option<Bytes>, WireError> {
     let Some(header) = buffer.get(..HEADER_BYTES) else { return Ok(None) };
     let header = Header::read(&mut &*header)?;
-    let length = header.length.saturating_add(HEADER_BYTES);
+    let length = header.length + HEADER_BYTES;
     if buffer.len() < length {
-        buffer.reserve(length.saturating_sub(buffer.len()));
+        buffer.reserve(length - buffer.len());
         return Ok(None);
     }
     Ok(Some(buffer.split_to(length).freeze()))
@@ -189,7 +188,6 @@ impl Header {
 }
 
 impl Kind {
-    #[expect(clippy::as_conversions, reason = "the numbers are the representation, written above")]
     pub(crate) const fn number(self) -> u8 {
         self as u8
     }

@@ -30,7 +30,7 @@ pub(crate) fn decode_points_request(frame: Bytes) -> Result<(), WireError> {
 }
 
 pub(crate) fn encode_points_response(points: &Points) -> Bytes {
-    let capacity = points.points.len().saturating_mul(POINT_BYTES).saturating_add(8);
+    let capacity = points.points.len() * POINT_BYTES + 8;
     encode(Kind::PointsResponse, capacity, |writer| {
         writer.flag(points.quarantined);
         writer.length(points.points.len());

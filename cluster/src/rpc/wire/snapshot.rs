@@ -23,7 +23,7 @@ pub(crate) struct Chunk {
 }
 
 pub(crate) fn encode_offer(manifest: &Bytes) -> Bytes {
-    encode(Kind::SnapshotOffer, manifest.len().saturating_add(8), |writer| writer.bytes(manifest))
+    encode(Kind::SnapshotOffer, manifest.len() + 8, |writer| writer.bytes(manifest))
 }
 
 pub(crate) fn decode_offer(frame: Bytes) -> Result<Bytes, WireError> {
@@ -35,7 +35,7 @@ pub(crate) fn decode_offer(frame: Bytes) -> Result<Bytes, WireError> {
 
 /// For each file the bytes that the receiver has.
 pub(crate) fn encode_state(offsets: &[u64]) -> Bytes {
-    encode(Kind::SnapshotState, offsets.len().saturating_mul(8).saturating_add(8), |writer| {
+    encode(Kind::SnapshotState, offsets.len() * 8 + 8, |writer| {
         writer.length(offsets.len());
         for offset in offsets {
             writer.u64(*offset);
@@ -52,7 +52,7 @@ pub(crate) fn decode_state(frame: Bytes) -> Result<Vec<u64>, WireError> {
 }
 
 pub(crate) fn encode_chunk(chunk: &Chunk) -> Bytes {
-    let capacity = chunk.bytes.len().saturating_add(chunk.snapshot.len()).saturating_add(32);
+    let capacity = chunk.bytes.len() + chunk.snapshot.len() + 32;
     encode(Kind::SnapshotChunk, capacity, |writer| {
         writer.text(&chunk.snapshot);
         writer.u32(chunk.file);
@@ -74,7 +74,7 @@ pub(crate) fn decode_chunk(frame: Bytes) -> Result<Chunk, WireError> {
 }
 
 pub(crate) fn encode_finish(snapshot: &str, vote: &RaftVote) -> Bytes {
-    encode(Kind::SnapshotFinish, snapshot.len().saturating_add(32), |writer| {
+    encode(Kind::SnapshotFinish, snapshot.len() + 32, |writer| {
         writer.text(snapshot);
         writer.vote(store_vote(vote));
     })

@@ -1,6 +1,7 @@
 //! Frames for votes, pre-votes and leadership transfers.
 //!
 //! Invariant: decoding yields the encoded value or a [`WireError`].
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bytes::Bytes;
 use openraft::raft::{
