@@ -15,9 +15,11 @@ use http::Method;
 use tally::account::Role;
 
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
-use super::session::{FormPost, Visitor};
+use super::failure::Failure;
+use super::frame::{self, Frame};
+use super::session::FormPost;
 use super::urls::{self, escaped, parameter};
+use super::visitor::Visitor;
 use super::{card, exports, places};
 
 /// Accounts, or sessions, on one page.

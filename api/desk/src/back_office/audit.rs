@@ -12,9 +12,10 @@ use api_site::web::{event_words, when};
 use axum::response::Response;
 
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
-use super::session::Visitor;
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::urls::{self, escaped, parameter};
+use super::visitor::Visitor;
 use super::{audit_labels, exports};
 
 /// Lines on one page.

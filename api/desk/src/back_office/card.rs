@@ -6,11 +6,12 @@ use api_contract::words::role_words;
 use axum::response::Response;
 
 use super::blocks::{Block, Link, Section};
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::scope_name;
-use super::session::Visitor;
 use super::sms_codes;
 use super::urls::escaped;
+use super::visitor::Visitor;
 
 /// Makes a call that issues an activation code, and shows the card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {

@@ -9,11 +9,13 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::Place;
-use super::session::{FormPost, Visitor};
+use super::session::FormPost;
 use super::steps;
 use super::urls::{self, escaped, parameter};
+use super::visitor::Visitor;
 
 /// Forms per page, and so per bulk certification.
 const PAGE: usize = 100;

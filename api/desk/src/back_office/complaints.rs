@@ -17,10 +17,12 @@ use http::Method;
 use tally::complaint::ComplaintVerdict;
 
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::Place;
-use super::session::{FormPost, Visitor};
+use super::session::FormPost;
 use super::urls::{self, escaped, parameter};
+use super::visitor::Visitor;
 use super::{contests, paper};
 
 /// Complaints on one page.

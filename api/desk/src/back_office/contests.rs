@@ -5,10 +5,10 @@ use api_contract::dto::contests::Contest;
 use serde::de::DeserializeOwned;
 
 use super::blocks::Field;
-use super::frame::Failure;
+use super::failure::Failure;
 use super::places::region_of;
-use super::session::Visitor;
 use super::urls::escaped;
+use super::visitor::Visitor;
 
 /// Most constituencies in a menu. A region with more has only its elections there.
 const MENU_MAX: usize = 30;

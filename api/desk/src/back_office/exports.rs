@@ -7,36 +7,24 @@ use std::sync::Arc;
 use api_contract::demo;
 use api_contract::dto::accounts::{AccountEntry, Accounts, SessionEntry, Sessions};
 use api_contract::dto::forms::{FormEntry, Forms};
-use api_contract::limits::{DESK_FILES_MAX, LIST_MAX};
+use api_contract::limits::LIST_MAX;
 use api_site::export::{Shape, Sheet};
 use axum::response::Response;
 use serde::de::DeserializeOwned;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::blocks::{Block, Link, Table, columns};
-use super::frame::Failure;
-use super::session::Visitor;
+use super::failure::Failure;
 use super::urls;
+use super::visitor::Visitor;
 
 /// Maximum rows per file, and maximum calls to fetch them, since pages may be short.
 const ROWS_MAX: usize = 10_000;
 const CALLS_MAX: usize = 200;
 
-/// Slots that limit concurrent exports.
-#[derive(Clone)]
-pub(super) struct ExportSlots(Arc<Semaphore>);
-
-impl Default for ExportSlots {
-    fn default() -> Self {
-        Self(Arc::new(Semaphore::new(DESK_FILES_MAX)))
-    }
-}
-
-impl ExportSlots {
-    /// Takes a slot, or fails immediately with 503.
-    pub(super) fn take(&self) -> Result<OwnedSemaphorePermit, Failure> {
-        Arc::clone(&self.0).try_acquire_owned().map_err(|_| Failure::overloaded())
-    }
+/// Takes a slot, or fails immediately with 503.
+pub(super) fn take_slot(visitor: &Visitor) -> Result<OwnedSemaphorePermit, Failure> {
+    Arc::clone(&visitor.export_slots).try_acquire_owned().map_err(|_| Failure::overloaded())
 }
 
 /// A requested export and its slot.
@@ -63,7 +51,7 @@ pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure
     }
     let shape =
         Shape::parse(text).ok_or_else(|| Failure::bad_request("Bentuk berkas: csv, xlsx, atau pdf."))?;
-    let slot = visitor.export_slots.take()?;
+    let slot = take_slot(visitor)?;
     let is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
     Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, _slot: slot }))
 }

@@ -21,12 +21,16 @@ use http_body_util::{BodyExt as _, Limited};
 use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
-use super::blocks::{Block, Link, Row, Section, Side, Table, columns};
-use super::frame::{self, Failure, Frame};
-use super::session::{FormPost, Visitor};
+use super::blocks::{Block, Row, Section, Side, Table, columns};
+use super::failure::Failure;
+use super::form_details::{FormDetails, is_unread, load, photos};
+use super::frame;
+use super::paper;
+use super::session::FormPost;
+use super::state::BackOffice;
 use super::steps::Rights;
 use super::urls::escaped;
-use super::{BackOffice, contests, paper, reading};
+use super::visitor::Visitor;
 
 /// Events shown; older ones are in the API.
 const HISTORY_MAX: usize = 50;
@@ -39,28 +43,6 @@ pub(super) struct Target<'a> {
     pub(super) revision: u32,
 }
 
-/// A form with all data for its page.
-pub(super) struct FormDetails {
-    pub(super) contest: Contest,
-    pub(super) station: StationPage,
-    pub(super) tally: TallyPage,
-    pub(super) frame: Frame,
-}
-
-/// Loads the form that the URL names.
-pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
-    let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
-        .await?
-        .ok_or_else(Failure::not_found)?;
-    let station =
-        visitor.client.read::<StationPage>(format!("/api/v1/stations/{}", escaped(station))).await?.value;
-    let path = format!("/api/v1/stations/{}/{}", station.code, contest.id);
-    let answer = visitor.client.read::<TallyPage>(path).await?;
-    let title = format!("{} \u{2013} {}", station.name, contest.name);
-    let frame = Frame::signed_in(&title, visitor).read_at(answer.node, answer.index);
-    Ok(FormDetails { contest, station, tally: answer.value, frame })
-}
-
 /// `GET /meja/formulir/{contest}/{station}`.
 pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
@@ -70,10 +52,7 @@ pub(super) async fn page(
     let FormDetails { contest, station, tally, frame } = details;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let rights = Rights::read(&visitor, &tally).await?;
-    if visitor.is(&["reviewer"])
-        && rights.as_ref().is_some_and(|rights| rights.reads)
-        && reading::is_unread(&tally)
-    {
+    if visitor.is(&["reviewer"]) && rights.as_ref().is_some_and(|rights| rights.reads) && is_unread(&tally) {
         return Ok(Redirect::to(&format!("{address}/baca")).into_response());
     }
     let mut sections = vec![state(&contest, &station, &tally)];
@@ -143,22 +122,6 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         blocks.push(Block::Text(format!("{}: {}", flag.rule, flag.message)));
     }
     Section::new("", blocks)
-}
-
-/// Photos as pictures, documents as links.
-pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
-    let named = (1_u32..).zip(&tally.attachments).map(|(number, attachment)| {
-        let picture = attachment.media_type.as_deref().is_some_and(|kind| kind.starts_with("image/"));
-        let note =
-            if attachment.media_type.is_none() { " (hilang, atau simpulnya tidak menjawab)" } else { "" };
-        (
-            picture,
-            Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}{note}")),
-        )
-    });
-    let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
-    let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();
-    vec![Block::Pictures(pictures), Block::Links(documents.into_iter().map(|(_, link)| link).collect())]
 }
 
 fn history(contest: &Contest, tally: &TallyPage) -> Table {

@@ -10,10 +10,11 @@ use axum::response::Response;
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::contests::Menu;
 use super::exports;
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::Place;
-use super::session::Visitor;
 use super::urls::{self, escaped, parameter};
+use super::visitor::Visitor;
 
 /// Forms on one page.
 const PAGE: usize = 100;

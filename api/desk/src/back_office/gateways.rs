@@ -11,8 +11,9 @@ use api_site::web::when;
 use axum::response::Response;
 
 use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
-use super::session::Visitor;
+use super::failure::Failure;
+use super::frame::{self, Frame};
+use super::visitor::Visitor;
 
 /// A gateway whose last report is older than this is silent, in seconds.
 const SILENT_S: u64 = 120;

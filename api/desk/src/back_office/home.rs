@@ -11,9 +11,10 @@ use axum::response::Response;
 use tally::region::Level;
 
 use super::blocks::{Block, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::region_of;
-use super::session::Visitor;
+use super::visitor::Visitor;
 use super::{contests, reading};
 
 /// Contests summed up on the page; the others are in the reports.

@@ -13,10 +13,12 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 
 use super::blocks::{Block, Field, Form, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::Place;
-use super::session::{FormPost, Visitor};
+use super::session::FormPost;
 use super::urls;
+use super::visitor::Visitor;
 
 /// Contests on one page.
 const CONTESTS_MAX: usize = 50;

@@ -17,10 +17,13 @@ use table::Fault;
 use tally::ids::hex;
 
 use super::blocks::{Block, Field, Form, FormMethod, Kind, Link, Row, Section, Table, columns};
-use super::frame::{self, Failure, Frame, Notice};
-use super::session::{FormPost, Visitor, with_body_timeout};
+use super::failure::Failure;
+use super::frame::{self, Frame, Notice};
+use super::session::{FormPost, with_body_timeout};
+use super::state::BackOffice;
 use super::uploads::{self, Upload};
-use super::{BackOffice, accounts, sms_codes};
+use super::visitor::Visitor;
+use super::{accounts, exports, sms_codes};
 
 /// An uploaded account with its codes.
 struct NewCodes {
@@ -89,12 +92,12 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
 
 /// Loads a file through the API. Returns the outcome and any accounts with their codes.
 async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
-    let Visitor { client, export_slots, .. } = &posted.visitor;
+    let client = &posted.visitor.client;
     // The API would also refuse other roles, but only after the file was decompressed.
     if !posted.visitor.is(&["super_admin"]) {
         return Err(Failure::forbidden());
     }
-    let (kind, slot) = (posted.text("jenis").to_owned(), export_slots.take()?);
+    let (kind, slot) = (posted.text("jenis").to_owned(), exports::take_slot(&posted.visitor)?);
     let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
     let (upload, _place) = read.map_err(|_| Failure::unreadable())?;
     let mut issued = Vec::new();

@@ -13,7 +13,9 @@ mod certify;
 mod complaints;
 mod contests;
 mod exports;
+mod failure;
 mod form;
+mod form_details;
 mod forms;
 mod frame;
 mod gateways;
@@ -28,14 +30,15 @@ mod reading;
 mod recap;
 mod resubmit;
 mod session;
+mod sign_in;
 mod sms_codes;
+mod state;
 mod steps;
 mod sums;
 mod transport;
 mod uploads;
 mod urls;
-
-use std::sync::Arc;
+mod visitor;
 
 use api_contract::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
 use axum::Router;
@@ -44,25 +47,17 @@ use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 
+use failure::Failure;
 pub use frame::sealed;
-
-/// State shared by the back office handlers.
-#[derive(Clone)]
-struct BackOffice {
-    /// The API's routes, with their normal authentication.
-    routes: Router,
-    /// Slots for exports.
-    export_slots: exports::ExportSlots,
-    is_demo: Arc<dyn Fn() -> bool + Send + Sync>,
-}
+use state::BackOffice;
 
 /// Builds the back office routes on top of the API's `routes`.
 pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static) -> Router {
     Router::new()
         .route("/meja", get(async || Redirect::permanent("/meja/").into_response()))
         .route("/meja/", get(home::page))
-        .route("/meja/masuk", get(session::sign_in_page).post(session::sign_in))
-        .route("/meja/keluar", post(session::sign_out))
+        .route("/meja/masuk", get(sign_in::page).post(sign_in::sign_in))
+        .route("/meja/keluar", post(sign_in::sign_out))
         .route("/meja/formulir", get(forms::list))
         .route("/meja/formulir/{contest}/{station}", get(form::page))
         .route("/meja/formulir/{contest}/{station}/langkah", post(form::step))
@@ -83,12 +78,8 @@ pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static
         .route("/meja/perawatan", get(maintenance::page).post(maintenance::begin))
         .route("/meja/unggah", post(master::upload).layer(DefaultBodyLimit::max(BULK_BYTES_MAX)))
         .route("/meja/profil", get(profile::page).post(profile::change))
-        .route("/meja/{*rest}", get(async || frame::Failure::not_found()))
-        .with_state(BackOffice {
-            routes,
-            export_slots: exports::ExportSlots::default(),
-            is_demo: Arc::new(is_demo),
-        })
+        .route("/meja/{*rest}", get(async || Failure::not_found()))
+        .with_state(BackOffice::new(routes, is_demo))
         .layer(DefaultBodyLimit::max(JSON_BYTES_MAX))
         .layer(from_fn(seal))
 }

@@ -14,9 +14,11 @@ use tally::rules::PHOTOS_FOLLOW;
 use tally::station::CountKind;
 
 use super::blocks::{Block, Field, Form, Group, Kind, Section};
-use super::form::{FormDetails, load};
-use super::frame::{self, Failure, Notice};
-use super::session::{FormPost, Visitor};
+use super::failure::Failure;
+use super::form_details::{FormDetails, load};
+use super::frame::{self, Notice};
+use super::session::FormPost;
+use super::visitor::Visitor;
 use super::{paper, sums};
 
 const KINDS: [CountKind; 5] = [

@@ -10,7 +10,7 @@ use api_site::web::paper::{BALLOTS, DISABLED, PEOPLE, SUMS, USE_OF_BALLOTS, VALI
 use serde_json::{Map, Value as Json};
 
 use super::blocks::{Field, Group, Kind, Row, Table, columns};
-use super::frame::Failure;
+use super::failure::Failure;
 
 const PARTS: [(&str, &str); 3] = [("male", "L"), ("female", "P"), ("total", "Jumlah")];
 

@@ -5,10 +5,10 @@ use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::search::SearchPage;
 
 use super::blocks::{Field, Kind};
-use super::frame::Failure;
-use super::session::Visitor;
+use super::failure::Failure;
 use super::transport::InProcessTransport;
 use super::urls::escaped;
+use super::visitor::Visitor;
 
 /// Places that a search offers.
 const MATCHES_MAX: usize = 50;

@@ -9,9 +9,12 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
-use super::frame::{self, Failure, Frame, Notice};
+use super::failure::Failure;
+use super::frame::{self, Frame, Notice};
 use super::places::scope_name;
-use super::session::{self, FormPost, Visitor};
+use super::session::FormPost;
+use super::sign_in::signed_out_with;
+use super::visitor::Visitor;
 
 /// `GET /meja/profil`.
 pub(super) async fn page(visitor: Visitor) -> Response {
@@ -90,7 +93,7 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
     let (call, message) = call;
     match posted.visitor.client.call_for_nothing(&call.with_key(key)?).await {
         // A new password ends all sessions, this one too.
-        Ok(_) if message == "sandi-diganti" => Ok(session::signed_out_with(message)),
+        Ok(_) if message == "sandi-diganti" => Ok(signed_out_with(message)),
         Ok(_) => Ok(Redirect::to(&format!("/meja/profil?pesan={message}")).into_response()),
         Err(error) => {
             let failure = Failure::from(error);

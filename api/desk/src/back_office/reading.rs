@@ -4,7 +4,6 @@
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
-use api_contract::dto::stations::TallyPage;
 use api_contract::dto::steps::Reviewed;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -14,24 +13,20 @@ use tally::ids::hex;
 use tally::rules::PHOTOS_FOLLOW;
 
 use super::blocks::{Block, Field, Form, Group, Kind, Link, Section, Side};
-use super::form::{FormDetails, load, photos};
-use super::frame::{self, Failure, Notice};
+use super::failure::Failure;
+use super::form_details::{FormDetails, is_unread, load, photos};
+use super::frame::{self, Notice};
 use super::places::region_of;
-use super::session::{FormPost, Visitor};
+use super::session::FormPost;
 use super::steps::Rights;
 use super::urls::{escaped, parameter};
+use super::visitor::Visitor;
 use super::{paper, sums};
 
 /// Pages of the list that are searched for the next form.
 const LIST_PAGES_MAX: usize = 8;
 /// The field that confirms a reading that does not add up.
 const CONFIRMATION: &str = "yakin";
-
-/// Whether a form's current revision has had no second reading, and can still get one.
-pub(super) fn is_unread(tally: &TallyPage) -> bool {
-    let read = tally.history.iter().any(|event| event.kind == "review" && event.revision == tally.revision);
-    !read && matches!(tally.state.as_str(), "reported" | "held")
-}
 
 /// Whether a listed form is new to the account and does not wait for its photos.
 pub(super) fn can_be_read(form: &FormEntry) -> bool {

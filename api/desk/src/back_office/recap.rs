@@ -12,10 +12,11 @@ use axum::response::Response;
 use super::blocks::{Block, Form, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::exports;
-use super::frame::{self, Failure, Frame};
+use super::failure::Failure;
+use super::frame::{self, Frame};
 use super::places::Place;
-use super::session::Visitor;
 use super::urls::escaped;
+use super::visitor::Visitor;
 
 /// `GET /meja/rekap`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {

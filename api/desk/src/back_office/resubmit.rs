@@ -8,7 +8,7 @@ use http::StatusCode;
 
 use super::blocks::{Block, Field, Form, Link, Section};
 use super::frame::{Frame, page};
-use super::session::Visitor;
+use super::visitor::Visitor;
 
 /// Fields that the pages add themselves. A form with only these has no input worth preserving.
 const OWN: [&str; 4] = ["csrf", "kunci", "langkah", "revisi"];

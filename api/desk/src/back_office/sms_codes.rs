@@ -5,8 +5,8 @@ use api_contract::dto::accounts::AccountEntry;
 use api_contract::dto::sms::OwnSms;
 use tally::ids::AccountId;
 
-use super::frame::Failure;
-use super::session::Visitor;
+use super::failure::Failure;
+use super::visitor::Visitor;
 
 /// The gateways' phone numbers; none while SMS is off.
 pub(super) async fn numbers(visitor: &Visitor) -> Result<Vec<String>, Failure> {

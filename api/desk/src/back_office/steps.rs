@@ -9,9 +9,9 @@ use tally::region::{Level, RegionCode};
 use tally::rules::{PHOTOS_FOLLOW, Severity};
 
 use super::blocks::{Block, Field, Form, Kind, Link};
-use super::frame::Failure;
+use super::failure::Failure;
 use super::places::region_of;
-use super::session::Visitor;
+use super::visitor::Visitor;
 
 /// The levels at which the account can certify a form, with their labels, its own first.
 pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'static str, &'static str)> {

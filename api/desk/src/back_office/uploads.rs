@@ -9,7 +9,7 @@ use api_contract::loading::register::{Register, regions_shape, stations_shape};
 use bytes::Bytes;
 use table::{Fault, Input, Row, Shape, cause};
 
-use super::frame::Failure;
+use super::failure::Failure;
 
 const UNPACKED_BYTES_MAX: u64 = 32 << 20;
 /// Maximum accounts per file, since one page shows all their codes.

@@ -8,6 +8,7 @@ use api_contract::error::Problem;
 use api_contract::limits::{UPLOAD_BYTES_MAX, UPLOAD_PACE_BYTES, UPLOAD_PACE_MS};
 use api_http::limits::UPLOAD_MS_MAX;
 use api_reads::ports::ScratchFile;
+use api_reads::problems::too_large;
 use axum::body::Body;
 use bytes::{Bytes, BytesMut};
 use http_body_util::BodyExt as _;
@@ -15,7 +16,6 @@ use tally::units;
 use tokio::time::{Instant, timeout_at};
 
 use super::slots::UploadSlot;
-use super::too_large;
 
 /// Bytes that are gathered before a write. Thousands of slow phones hold that much each.
 const PART_BYTES: usize = 16 * 1024;

@@ -6,7 +6,7 @@
 use api_contract::media::MediaType;
 use bytes::Bytes;
 
-use super::{clean, measure, sniff};
+use super::content::{clean, measure, sniff};
 
 /// Fuzzes type detection, size checks and re-encoding of images.
 pub fn photos(data: &[u8]) {

@@ -5,6 +5,7 @@
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod arrival;
+mod content;
 mod decoder;
 mod document;
 #[cfg(any(test, fuzzing))]
@@ -12,6 +13,7 @@ pub mod fuzzing;
 mod photo;
 pub mod rescan;
 mod slots;
+mod virus_scan;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,22 +22,20 @@ use api_contract::error::{Code, Problem};
 use api_contract::limits::{DOWNLOAD_PART_BYTES, UPLOAD_BYTES_MAX, UPLOADS_PROCESSED_MAX};
 use api_contract::media::MediaType;
 use api_http::limits::UPLOAD_TURN_MS_MAX;
-use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentScan, Content, Finding, Ports, Scanner, ScratchFile,
-};
+use api_reads::ports::{AttachmentError, AttachmentInfo, Ports, ScratchFile};
 use api_reads::problems::too_large;
 use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use bytes::Bytes;
+use content::{SNIFFED_BYTES, clean, measure, sniff};
 use decoder::Decoders;
 use slots::UploadSlots;
-use tally::ids::{AccountId, LogTime};
+use tally::ids::AccountId;
 use tally::units;
 use tokio::sync::Semaphore;
+use virus_scan::{clean_scan, scan};
 
-/// Maximum stored length of the scanner's name and signature version, in bytes.
-const ENGINE_BYTES_MAX: usize = 100;
 /// Chunk size for reads from quarantine.
 const PART_BYTES: usize = 256 * 1024;
 /// Memory for a file of any type but JPEG. Its header does not show how far its compressed parts expand.
@@ -131,31 +131,6 @@ async fn check_whole_file<T: Send + 'static>(
     permit.run(move || work(bytes)).await
 }
 
-/// Runs the virus scanner. If it gives no result, the upload is refused.
-async fn scan(scanner: &dyn Scanner, content: &dyn Content) -> Result<Finding, Problem> {
-    scanner.scan(content).await.map_err(|error| {
-        tracing::error!(%error, "virus scan failed; uploads are refused until the scanner works");
-        Problem::new(Code::ScannerUnavailable)
-    })
-}
-
-fn clean_scan(finding: Finding, at: LogTime) -> Result<AttachmentScan, Problem> {
-    if let Some(found) = &finding.found {
-        tracing::warn!(found, engine = finding.engine, "upload refused: the virus scanner found malware");
-        return Err(Problem::new(Code::Infected));
-    }
-    Ok(scan_of(finding, at))
-}
-
-/// The stored record of a virus scan.
-fn scan_of(finding: Finding, at: LogTime) -> AttachmentScan {
-    let mut engine = finding.engine;
-    while engine.len() > ENGINE_BYTES_MAX {
-        engine.pop();
-    }
-    AttachmentScan { at, engine, clean: finding.found.is_none() }
-}
-
 async fn read_whole(content: &dyn ScratchFile, size: u64) -> Result<Bytes, Problem> {
     let capacity = usize::try_from(size).map_err(|_| too_large())?;
     let mut bytes = bytes::BytesMut::with_capacity(capacity);
@@ -170,90 +145,4 @@ async fn read_whole(content: &dyn ScratchFile, size: u64) -> Result<Bytes, Probl
     Ok(bytes.freeze())
 }
 
-/// Why a file is refused for a reason other than malware.
-#[derive(Debug)]
-enum Fault {
-    Photo(photo::PhotoFault),
-    Document(document::DocumentFault),
-}
-
-impl Fault {
-    fn problem(&self) -> Problem {
-        match self {
-            Self::Photo(photo::PhotoFault::Large) => too_large(),
-            Self::Photo(fault) => Problem::invalid_form("", fault.message()),
-            Self::Document(fault) => Problem::invalid_form("", fault.message()),
-        }
-    }
-}
-
-/// Early checks: refuses oversized images and PDFs with active content. The virus scanner flags such PDFs too, but with
-/// unhelpful messages. All other checks come later. Returns the bytes that rewriting an image needs.
-fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
-    match found {
-        Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {
-            photo::measure(kind, bytes).map_err(Fault::Photo)
-        }
-        Some(MediaType::Pdf) => match document::inspect(bytes) {
-            Ok(()) | Err(document::DocumentFault::Unreadable) => Ok(0),
-            Err(fault) => Err(Fault::Document(fault)),
-        },
-        None => Ok(0),
-    }
-}
-
-/// Returns the sanitised bytes to store and their media type.
-fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, Bytes), Fault> {
-    match media_type {
-        MediaType::Jpeg | MediaType::Png | MediaType::Webp => {
-            photo::rewrite(media_type, &bytes).map_err(Fault::Photo)
-        }
-        MediaType::Pdf => {
-            document::inspect(&bytes).map_err(Fault::Document)?;
-            Ok((media_type, bytes))
-        }
-    }
-}
-
-/// Number of leading bytes that [`sniff`] needs.
-const SNIFFED_BYTES: usize = 12;
-
-/// Detects the media type from the magic bytes.
-fn sniff(first: &[u8]) -> Option<MediaType> {
-    match first {
-        [0xff, 0xd8, 0xff, ..] => Some(MediaType::Jpeg),
-        [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => Some(MediaType::Png),
-        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => Some(MediaType::Webp),
-        [b'%', b'P', b'D', b'F', b'-', ..] => Some(MediaType::Pdf),
-        _ => None,
-    }
-}
-
 const _: () = assert!(DOWNLOAD_PART_BYTES <= PART_BYTES);
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn media_type_is_detected_from_magic_bytes() {
-        let cases: [(&[u8], Option<MediaType>); 6] = [
-            (b"\xff\xd8\xff\xe0....", Some(MediaType::Jpeg)),
-            (b"\x89PNG\r\n\x1a\n....", Some(MediaType::Png)),
-            (b"RIFF\x01\x02\x03\x04WEBPVP8 ", Some(MediaType::Webp)),
-            (b"%PDF-1.7", Some(MediaType::Pdf)),
-            (b"PK\x03\x04", None),
-            (b"", None),
-        ];
-        for (first, expected) in cases {
-            assert_eq!(sniff(first), expected, "{first:?}");
-        }
-    }
-
-    #[test]
-    fn long_engine_name_is_truncated_at_a_char_boundary() {
-        let finding = Finding { engine: "\u{e9}".repeat(80), found: None };
-        let scan = scan_of(finding, LogTime(1));
-        assert!(scan.clean && scan.engine.len() <= ENGINE_BYTES_MAX, "{}", scan.engine.len());
-    }
-}

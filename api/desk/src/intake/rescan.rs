@@ -10,7 +10,7 @@ use api_contract::dto::text::time;
 use api_reads::ports::{AttachmentError, AttachmentInfo, Finding, Ports};
 use tally::ids::{AttachmentId, hex};
 
-use super::scan_of;
+use super::virus_scan::scan_of;
 
 /// Attachments listed per batch.
 const PAGE: usize = 256;

@@ -2,7 +2,7 @@
 //!
 //! Text that a spreadsheet could take for a formula is prefixed with an apostrophe.
 
-use super::{ExportError, Sheet, Value};
+use super::sheet::{ExportError, Sheet, Value};
 
 pub(super) const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 

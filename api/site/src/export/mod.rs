@@ -6,51 +6,14 @@
 mod csv_file;
 mod pdf;
 pub mod region;
+mod sheet;
 mod workbook;
 
 use axum::body::Body;
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Response};
-use tally::units;
 
-/// A column.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Column {
-    /// Its heading.
-    pub name: String,
-    /// Whether it holds numbers.
-    pub numeric: bool,
-}
-
-/// A cell value.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Value {
-    /// Text.
-    Text(String),
-    /// A count.
-    Count(u64),
-    /// Not known.
-    Unknown,
-}
-
-/// A table with its metadata.
-#[derive(Clone, Debug, Default)]
-pub struct Sheet {
-    /// The title.
-    pub title: String,
-    /// One line that states the time, author and data source.
-    pub source: String,
-    /// Footnotes for print, such as the candidate that a column stands for.
-    pub notes: Vec<String>,
-    /// The file name without its extension.
-    pub file: String,
-    /// Columns.
-    pub columns: Vec<Column>,
-    /// Rows, each with a value for every column.
-    pub rows: Vec<Vec<Value>>,
-    /// Whether rows were left out because there are too many.
-    pub cut: bool,
-}
+pub use self::sheet::{Column, ExportError, Sheet, Value};
 
 /// A file format.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -61,45 +24,6 @@ pub enum Shape {
     Xlsx,
     /// PDF, for printing.
     Pdf,
-}
-
-/// Why an export failed.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct ExportError(pub(crate) String);
-
-impl Value {
-    /// Whether the value is right-aligned, like counts.
-    pub const fn numeric(&self) -> bool {
-        matches!(self, Self::Count(_) | Self::Unknown)
-    }
-
-    /// The value formatted for display.
-    pub fn shown(&self) -> String {
-        match self {
-            Self::Text(text) => text.clone(),
-            Self::Count(count) => api_contract::dto::text::grouped(*count),
-            Self::Unknown => "\u{2013}".to_owned(),
-        }
-    }
-}
-
-impl From<&str> for Value {
-    fn from(text: &str) -> Self {
-        Self::Text(text.to_owned())
-    }
-}
-
-impl From<String> for Value {
-    fn from(text: String) -> Self {
-        Self::Text(text)
-    }
-}
-
-impl From<u64> for Value {
-    fn from(count: u64) -> Self {
-        Self::Count(count)
-    }
 }
 
 impl Shape {
@@ -139,12 +63,6 @@ impl Sheet {
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(shape.media_type()));
         headers.extend(HeaderValue::from_str(&name).ok().map(|name| (CONTENT_DISPOSITION, name)));
         Ok(response)
-    }
-
-    /// The note below a truncated table.
-    fn cut_line(&self) -> Option<String> {
-        let rows = api_contract::dto::text::grouped(units::to_u64(self.rows.len()));
-        self.cut.then(|| format!("Dipotong setelah {rows} baris. Persempit wilayah atau saringannya."))
     }
 }
 

@@ -10,7 +10,7 @@ use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str};
 
-use super::{ExportError, Sheet};
+use super::sheet::{ExportError, Sheet, Value};
 
 /// A4 landscape, in points.
 const PAGE_WIDTH: f32 = 842.0;
@@ -47,7 +47,7 @@ const BOLD: Name<'static> = Name(b"B");
 struct Page<'a> {
     sheet: &'a Sheet,
     layout: Rc<ColumnLayout>,
-    rows: &'a [Vec<super::Value>],
+    rows: &'a [Vec<Value>],
     last: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Renders pages on a cache miss. Concurrent requests for the same page share one rendering.
+//! Coordinates rendering on a cache miss. Concurrent requests for the same page share one rendering.
 //!
 //! A page is cached only if no round started while it was rendered, because only then do the next round's dirty marks
 //! cover every later change. Waiting requests (in total and per address) and concurrent renderings are limited, so a
@@ -8,14 +8,11 @@ use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use api_contract::error::{Code, Problem};
-use api_reads::ports::ReadError;
+use api_contract::error::Problem;
 use api_reads::slots::SlotPool;
 use tokio::sync::{OnceCell, Semaphore};
 
-use super::snapshot::{CachedPage, Moment, Pages};
-use super::source::Source;
-use super::{BYTES_MAX, Publisher};
+use super::snapshot::{BYTES_MAX, CachedPage, Pages};
 
 /// Maximum concurrent renderings.
 const RENDERERS_MAX: usize = 2;
@@ -40,7 +37,7 @@ pub(super) enum RenderOutcome {
 pub(super) struct Demand {
     pending: Mutex<Pending>,
     flights: Mutex<HashMap<Box<str>, Cell>>,
-    renderers: Arc<Semaphore>,
+    pub(super) renderers: Arc<Semaphore>,
     waiting: SlotPool,
 }
 
@@ -83,22 +80,27 @@ impl Demand {
         std::mem::take(&mut pending.pages)
     }
 
-    /// Returns the page at `path`, rendering it if needed. A wait counts against the limit of `address`.
-    pub(super) async fn get(
-        publisher: &Arc<Publisher>,
-        (path, source): (&str, Source),
+    /// The number of the current round.
+    pub(super) fn round(&self) -> u64 {
+        lock(&self.pending).round
+    }
+
+    /// Returns the page at `path`, and calls `render` if needed. A wait counts against the limit of `address`.
+    pub(super) async fn get<F: Future<Output = RenderOutcome>>(
+        &self,
+        path: &str,
         address: IpAddr,
+        render: impl FnOnce() -> F,
     ) -> RenderOutcome {
-        let demand = &publisher.demand;
-        if let Some(known) = demand.known(path) {
+        if let Some(known) = self.known(path) {
             return known;
         }
-        let _waiting = match demand.waiting.take(address) {
+        let _waiting = match self.waiting.take(address) {
             Ok(place) => place,
             Err(problem) => return RenderOutcome::Refused(problem),
         };
-        let flight = Flight::join(demand, path);
-        flight.cell.get_or_init(|| render(publisher, path, source)).await.clone()
+        let flight = Flight::join(self, path);
+        flight.cell.get_or_init(render).await.clone()
     }
 
     /// The result for `path` if it was rendered since the last round.
@@ -128,7 +130,7 @@ impl Demand {
     }
 
     /// Caches a page or its absence, unless a new round has started since `round`.
-    fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
+    pub(super) fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
         let mut pending = lock(&self.pending);
         let Some(cached) = rendered else {
             if pending.round == round && pending.missing.len() < MISSING_MAX {
@@ -172,41 +174,6 @@ impl Drop for Flight<'_> {
         drop(own);
         if rendered || Arc::strong_count(current) == 1 {
             flights.remove(self.path);
-        }
-    }
-}
-
-async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderOutcome {
-    let Ok(permit) = Arc::clone(&publisher.demand.renderers).acquire_owned().await else {
-        return RenderOutcome::Refused(Problem::new(Code::Overloaded));
-    };
-    let own = Arc::clone(publisher);
-    let path: Box<str> = path.into();
-    let rendered = tokio::task::spawn_blocking(move || {
-        // Hold the permit until rendering ends, even if all requests were cancelled.
-        let _permit = permit;
-        let round = lock(&own.demand.pending).round;
-        let conditions = own.conditions();
-        let view = own.queries.local()?;
-        let rendered = source.render(&*view, conditions)?;
-        let read = own.snapshot.load().round;
-        let cached = rendered.map(|rendered| {
-            rendered.page.compress();
-            Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
-        });
-        own.demand.keep(&path, cached.as_ref(), round);
-        Ok::<_, ReadError>(cached)
-    });
-    match rendered.await {
-        Ok(Ok(Some(cached))) => RenderOutcome::Page(cached),
-        Ok(Ok(None)) => RenderOutcome::Missing,
-        Ok(Err(error)) => {
-            tracing::warn!(%error, "cannot read the state to render a page");
-            RenderOutcome::Refused(error.into())
-        }
-        Err(error) => {
-            tracing::error!(%error, "the page rendering task failed");
-            RenderOutcome::Refused(Problem::new(Code::Internal))
         }
     }
 }

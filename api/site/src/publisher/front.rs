@@ -11,16 +11,18 @@ use std::task::{Context, Poll};
 
 use api_contract::error::{Code, Problem};
 use api_http::address::client_address;
+use api_reads::ports::ReadError;
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use tower::Service;
 
-use super::demand::{Demand, RenderOutcome};
-use super::snapshot::Moment;
+use super::cache::Publisher;
+use super::demand::RenderOutcome;
+use super::live;
+use super::snapshot::{CachedPage, Moment};
 use super::source::Source;
-use super::{Publisher, live};
 use crate::page::{Kind, Page};
 use crate::web;
 
@@ -81,7 +83,8 @@ where
         let address = client_address(request.extensions());
         Either::Right(Box::pin(async move {
             let for_people = matches!(source, Source::Html(_));
-            let demanded = Demand::get(&publisher, (request.uri().path(), source), address).await;
+            let path = request.uri().path();
+            let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
             // Answer misses here too. The routes would repeat the lookup on the thread that serves cache hits.
             Ok(match demanded {
                 RenderOutcome::Page(cached) => publisher.answer(&cached.page, cached.moment, &request),
@@ -95,6 +98,42 @@ where
                 RenderOutcome::Refused(problem) => publisher.problem(&problem, request.method()),
             })
         }))
+    }
+}
+
+/// Renders a page after a cache miss, on a blocking thread.
+async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderOutcome {
+    let Ok(permit) = Arc::clone(&publisher.demand.renderers).acquire_owned().await else {
+        return RenderOutcome::Refused(Problem::new(Code::Overloaded));
+    };
+    let own = Arc::clone(publisher);
+    let path: Box<str> = path.into();
+    let rendered = tokio::task::spawn_blocking(move || {
+        // Hold the permit until rendering ends, even if all requests were cancelled.
+        let _permit = permit;
+        let round = own.demand.round();
+        let conditions = own.conditions();
+        let view = own.queries.local()?;
+        let rendered = source.render(&*view, conditions)?;
+        let read = own.snapshot.load().round;
+        let cached = rendered.map(|rendered| {
+            rendered.page.compress();
+            Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
+        });
+        own.demand.keep(&path, cached.as_ref(), round);
+        Ok::<_, ReadError>(cached)
+    });
+    match rendered.await {
+        Ok(Ok(Some(cached))) => RenderOutcome::Page(cached),
+        Ok(Ok(None)) => RenderOutcome::Missing,
+        Ok(Err(error)) => {
+            tracing::warn!(%error, "cannot read the state to render a page");
+            RenderOutcome::Refused(error.into())
+        }
+        Err(error) => {
+            tracing::error!(%error, "the page rendering task failed");
+            RenderOutcome::Refused(Problem::new(Code::Internal))
+        }
     }
 }
 

@@ -6,7 +6,6 @@
 //! index and stay due in the next round.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -14,36 +13,86 @@ use std::time::Duration;
 use api_contract::dto::catalog::ballots;
 use api_reads::ports::{DirtyPages, ReadError, StateView};
 use http::HeaderValue;
-use tally::election::Catalog;
-use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tokio::time::Instant;
 
-use super::poll_interval::PollInterval;
-use super::snapshot::{CachedPage, Moment, Pages, Snapshot, shrink};
+use super::cache::Publisher;
+use super::marks::{Marks, RoundState, Top};
+use super::snapshot::{BYTES_MAX, CachedPage, Moment, Pages, Snapshot, shrink};
 use super::source::{self, RESULTS, Source};
-use super::{BYTES_MAX, Publisher};
 use crate::web::{Conditions, Subject, Target};
 
+/// Shortest time between two rounds.
+const ROUND_INTERVAL: Duration = Duration::from_millis(250);
+/// Time budget of a round; remaining pages wait for the next one. A change that just misses a round is visible after
+/// two rounds and one pause, which is half a second.
+const ROUND_MAX: Duration = Duration::from_millis(100);
+/// The pause after a slow round, as a multiple of its duration. Keeps rendering below a quarter of one core.
+const REST_FACTOR: u32 = 3;
 /// Rounds for which a page is kept current after its last read: about a minute.
 const WARM_ROUNDS: u64 = 240;
 /// Maximum contests whose top pages are rendered even without readers.
 const EAGER_CONTESTS_MAX: usize = 8;
 
-/// State carried from one round to the next.
-#[derive(Default)]
-pub(super) struct RoundState {
-    before: Marks,
-    /// Marks not processed yet, including those of failed rounds.
-    pending: Marks,
-    poll_interval: PollInterval,
-    load_checked_at: Option<Instant>,
-    cores: Option<usize>,
-    top: Top,
-}
+impl Publisher {
+    /// Runs rounds until `stop` resolves. Call it from one task per node.
+    pub async fn run(self: Arc<Self>, stop: impl Future<Output = ()>) {
+        let mut stop = std::pin::pin!(stop);
+        loop {
+            let began = Instant::now();
+            let publisher = Arc::clone(&self);
+            // The first round has no time budget: the node is not ready until it ends.
+            let whole = !self.ready();
+            // Rendering reads the disk and compresses, so it runs on a blocking thread.
+            let round = tokio::task::spawn_blocking(move || {
+                publisher.round_while(&mut || whole || began.elapsed() < ROUND_MAX)
+            });
+            let failed = match round.await {
+                Ok(Ok(())) => None,
+                Ok(Err(error)) => Some(error.to_string()),
+                Err(error) => Some(error.to_string()),
+            };
+            // Readiness reports a withheld state.
+            if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
+                tracing::warn!(error, "cannot refresh cached pages");
+            }
+            // A long first round must not freeze the pages of a node that has just become ready.
+            let worked = if whole { Duration::ZERO } else { began.elapsed() };
+            let rest = worked.saturating_mul(REST_FACTOR).max(ROUND_INTERVAL);
+            tokio::select! {
+                biased;
+                () = stop.as_mut() => {
+                    self.feeds.close();
+                    return;
+                }
+                () = tokio::time::sleep(rest) => {}
+            }
+        }
+    }
 
-/// The pages that are rendered even without readers, by path.
-type Top = BTreeMap<Box<str>, Source>;
+    /// Runs one round: renders changed pages that have readers, evicts the other changed ones, and publishes the result
+    /// atomically.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read. The cached pages stay, and the next round retries.
+    pub fn round(&self) -> Result<(), ReadError> {
+        self.round_while(&mut || true)
+    }
+
+    /// Like [`Self::round`], but stops rendering once `more` returns false.
+    pub(super) fn round_while(&self, more: &mut dyn FnMut() -> bool) -> Result<(), ReadError> {
+        // Ignore poisoning: the dirty marks of a round that panicked still need processing.
+        let mut state = self.state.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let result = run_round(self, &mut state, more);
+        if result.is_ok() {
+            self.ready.store(true, Ordering::Release);
+        } else if result == Err(ReadError::Quarantined) {
+            // A quarantined node serves no data. Close the streams so that subscribers fail over to another node.
+            self.feeds.close();
+        }
+        result
+    }
+}
 
 impl RoundState {
     /// Adjusts the poll interval to the number of cache hits since the last round.
@@ -60,43 +109,8 @@ impl RoundState {
     }
 }
 
-/// Dirty marks: the regions whose pages may have changed.
-#[derive(Clone, Default)]
-struct Marks {
-    all: bool,
-    regions: BTreeSet<(RegionCode, ContestId)>,
-}
-
-impl Marks {
-    fn add(&mut self, dirty: DirtyPages, catalog: &Catalog) {
-        match dirty {
-            DirtyPages::All => self.all = true,
-            DirtyPages::Regions(regions) => {
-                let places = regions.into_iter().flat_map(|(contest, region)| {
-                    let election = catalog.election_of(&contest).map(|election| election.summary().id);
-                    [Some(contest), election].into_iter().flatten().map(move |subject| (region, subject))
-                });
-                // Collecting sorts once, which costs less than inserting each.
-                self.regions.append(&mut places.collect());
-            }
-        }
-    }
-
-    fn cover(&self, subject: Subject) -> bool {
-        match subject {
-            // Only `all` affects these.
-            Subject::Nothing | Subject::MasterData => false,
-            Subject::Region(contest, region) => self.regions.contains(&(region, contest)),
-            Subject::Form(_, station) => {
-                let village = station.village();
-                self.regions.range((village, ContestId::FIRST)..=(village, ContestId::LAST)).next().is_some()
-            }
-        }
-    }
-}
-
 /// Runs a round, rendering while `more` returns true. On failure its marks carry over to the next round.
-pub(super) fn run(
+fn run_round(
     publisher: &Publisher,
     state: &mut RoundState,
     more: &mut dyn FnMut() -> bool,

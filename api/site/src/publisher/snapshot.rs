@@ -15,6 +15,9 @@ use super::source::{Source, SourceOutput};
 use crate::page::Page;
 use crate::web::{Conditions, Subject};
 
+/// Size limit of the cache.
+pub(super) const BYTES_MAX: usize = 64 * 1024 * 1024;
+
 /// Identifies a view: its log index, and when it was last confirmed current.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Moment {

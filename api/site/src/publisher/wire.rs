@@ -1,4 +1,4 @@
-//! Serves cached pages and static assets on the HTTP fast path (`serve::ready`).
+//! Serves cached pages and static assets on the HTTP fast path  ([`Ready`]).
 //!
 //! Responses equal those of [`super::Front`] byte for byte, except for header order. A hit takes no lock and only
 //! writes digits into existing buffers.
@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use api_http::{Ready, ReadyBody, ReadyRequest};
 use uuid::fmt::Hyphenated;
 
-use super::Publisher;
+use super::cache::Publisher;
 use super::snapshot::{Moment, Snapshot};
 use crate::web;
 

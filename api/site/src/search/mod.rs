@@ -7,6 +7,7 @@
 
 mod aliases;
 mod candidates;
+mod gazetteer;
 mod lexicon;
 mod query;
 mod ranking;
@@ -27,7 +28,7 @@ use api_reads::search::SearchMatch;
 use api_reads::slots::SlotPool;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use candidates::Candidates;
-use lexicon::Lexicon;
+use gazetteer::Gazetteer;
 use query::Query;
 use tally::region::{Level, RegionCode, StationCode};
 use tokio::sync::watch;
@@ -46,105 +47,9 @@ pub fn words_of(text: &str) -> usize {
     Query::read(text).words.len()
 }
 
-/// A region in the index.
-#[derive(Debug)]
-struct IndexedRegion {
-    code: RegionCode,
-    /// Index of the parent region.
-    parent: Option<u32>,
-    /// Length of its name without spaces.
-    letters: u16,
-    /// Hash of the name, to detect equal names. A collision only affects the order of results.
-    name: u32,
-}
-
-/// The search index of all region names.
-#[derive(Debug, Default)]
-pub(crate) struct Gazetteer {
-    places: Vec<IndexedRegion>,
-    /// Single words of names.
-    words: Lexicon,
-    /// Whole names, joined into one word.
-    names: Lexicon,
-    /// Short names. They are too similar to each other for typo tolerance.
-    aliases: Lexicon,
-}
-
-/// The index under construction.
-#[derive(Default)]
-struct GazetteerBuilder {
-    places: Vec<IndexedRegion>,
-    words: Vec<(Box<str>, u32)>,
-    names: Vec<(Box<str>, u32)>,
-    aliases: Vec<(Box<str>, u32)>,
-}
-
-impl GazetteerBuilder {
-    fn add(&mut self, code: RegionCode, parent: Option<u32>, name: &str) -> u32 {
-        let place = u32::try_from(self.places.len()).unwrap_or(u32::MAX);
-        let words = query::words(name);
-        let joined: String = words.concat();
-        let letters = u16::try_from(joined.len()).unwrap_or(u16::MAX);
-        self.places.push(IndexedRegion { code, parent, letters, name: lexicon::hash_of(&joined) });
-        // "bekasi" must also match "KOTA BEKASI".
-        if let Some((kind, rest)) = words.split_first()
-            && Query::is_kind(kind)
-            && !rest.is_empty()
-        {
-            self.names.push((rest.concat().into(), place));
-        }
-        self.aliases.extend(aliases::of(code.level(), &words).into_iter().map(|alias| (alias.into(), place)));
-        self.names.push((joined.into(), place));
-        self.words.extend(words.into_iter().map(|word| (word.into(), place)));
-        place
-    }
-}
-
 impl Gazetteer {
-    /// Builds the index from a view.
-    pub(crate) fn read(view: &dyn StateView) -> Result<Self, ReadError> {
-        let mut builder = GazetteerBuilder::default();
-        let mut level: Vec<(RegionCode, Option<u32>)> = vec![(RegionCode::NATION, None)];
-        while !level.is_empty() {
-            let mut below = Vec::new();
-            for (above, parent) in level {
-                let regions = view.regions_below(above)?;
-                below.extend(regions.into_iter().map(|region| {
-                    let place = builder.add(region.code, parent, &region.name);
-                    (region.code, Some(place))
-                }));
-            }
-            // Stop at villages: stations are found by number.
-            below.retain(|(code, _)| code.level() != Level::Village);
-            level = below;
-        }
-        let GazetteerBuilder { places, words, names, aliases } = builder;
-        Ok(Self {
-            places,
-            words: Lexicon::of(words),
-            names: Lexicon::of(names),
-            aliases: Lexicon::of(aliases),
-        })
-    }
-
-    /// The number of indexed regions.
-    pub(crate) fn len(&self) -> usize {
-        self.places.len()
-    }
-
-    /// Approximate memory use, in bytes.
-    pub(crate) fn size(&self) -> usize {
-        let places = self.places.len().saturating_mul(size_of::<IndexedRegion>());
-        places.saturating_add(self.words.size()).saturating_add(self.names.size())
-    }
-
     /// Returns up to `limit` best matches. Stations are looked up in the view.
-    pub(crate) fn find(
-        &self,
-        view: &dyn StateView,
-        text: &str,
-        limit: usize,
-    ) -> Result<Vec<SearchMatch>, ReadError> {
+    fn find(&self, view: &dyn StateView, text: &str, limit: usize) -> Result<Vec<SearchMatch>, ReadError> {
         let query = Query::read(text);
         if let Some(code) = &query.code {
             return find_by_code(view, code);

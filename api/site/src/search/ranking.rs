@@ -12,9 +12,9 @@ use std::collections::HashMap;
 
 use tally::region::{Level, RegionCode};
 
+use super::gazetteer::{Gazetteer, IndexedRegion};
 use super::lexicon::{FuzzyMatch, Lexicon};
 use super::query::{Query, WORDS_MAX};
-use super::{Gazetteer, IndexedRegion};
 
 /// Score of a word that matches a whole name, alone or joined with its neighbours.
 const WHOLE: u32 = 100;

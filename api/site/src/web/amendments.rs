@@ -13,6 +13,8 @@ use tally::disqualification::Recipient;
 use tally::region::{Level, RegionCode};
 use tally::station::Station;
 
+use super::datetime::when;
+
 /// Maximum history entries on a page, and values per entry. The JSON has all of them.
 const SHOWN_MAX: usize = 10;
 
@@ -141,7 +143,7 @@ pub(super) fn entries(
         let mut changes: Vec<String> = line.changes.iter().take(SHOWN_MAX).map(change_words).collect();
         let more = line.changes.len().saturating_sub(SHOWN_MAX);
         changes.extend((more > 0).then(|| format!("dan {more} perubahan lain")));
-        Entry { time: super::when(&line.at, place), changes, reason: line.reason }
+        Entry { time: when(&line.at, place), changes, reason: line.reason }
     };
     Ok(lines.into_iter().rev().take(SHOWN_MAX).map(entry).collect())
 }

@@ -14,8 +14,7 @@ use tally::station::TallyState;
 
 use super::labels;
 use super::number::{Share, percent};
-use super::options::{List, leaders};
-use super::region::{COLUMNS_MAX, votes_at, votes_sum};
+use super::options::{COLUMNS_MAX, List, leaders, votes_at, votes_sum};
 use api_contract::labels::labels;
 
 /// Placeholder for a cell with nothing counted.

@@ -2,10 +2,12 @@
 //!
 //! The time zone follows from the region's code, so all nodes produce the same text.
 
+use api_contract::dto::text::parse_time;
 use jiff::tz::{Offset, TimeZone};
 use jiff::{Timestamp, Zoned};
 pub(super) use tally::calendar::Zone;
 use tally::ids::LogTime;
+use tally::region::{RegionCode, StationCode};
 
 const MONTHS: [&str; 12] = [
     "Januari",
@@ -27,7 +29,14 @@ pub(super) fn format(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M.%S")
 }
 
-/// The same without seconds.
+/// Formats an API timestamp in the time zone of a region or station.
+pub fn when(time: &str, place: &str) -> String {
+    let region = StationCode::parse(place).map(StationCode::village).or_else(|| RegionCode::parse(place));
+    let zone = Zone::of(region.unwrap_or(RegionCode::NATION));
+    parse_time(time).map_or_else(|| time.to_owned(), |time| format(time, zone))
+}
+
+/// Like [`format()`], without seconds.
 pub(super) fn format_minute(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M")
 }
@@ -81,8 +90,6 @@ fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tally::region::RegionCode;
-
     use super::*;
 
     const ELECTION_NIGHT: LogTime = LogTime(1_707_900_603_999);

@@ -19,6 +19,7 @@ use super::complaints::{self, ComplaintLine};
 use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame, Preview};
 use super::navigation::{self, Choice, Step};
+use super::options::COLUMNS_MAX;
 use super::{labels, paper};
 
 /// History entries shown; older ones are in the JSON.
@@ -181,7 +182,7 @@ pub(super) fn render(
 }
 
 fn preview(tally: Option<&Tally>, contest: &Contest, state_meaning: &str) -> Preview {
-    let short = tally.filter(|_| contest.options.len() <= super::region::COLUMNS_MAX);
+    let short = tally.filter(|_| contest.options.len() <= COLUMNS_MAX);
     let votes = short.map(|tally| format!("Suara menurut nomor urut {}. ", votes_line(&tally.form, contest)));
     Preview { description: format!("{}{state_meaning}", votes.unwrap_or_default()), picture: None }
 }

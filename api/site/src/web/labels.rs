@@ -19,7 +19,7 @@ pub(super) const fn level(level: Level) -> &'static str {
 }
 
 /// The label for the children of a region at this level.
-pub(super) const fn children(above: Level) -> &'static str {
+pub(crate) const fn children(above: Level) -> &'static str {
     match above {
         Level::Nation => level(Level::Province),
         Level::Province => level(Level::Regency),

@@ -2,7 +2,7 @@
 //!
 //! Invariant: every link leads to a page that exists in the same view.
 
-use api_contract::dto::catalog::{BALLOTS_MAX, ballots};
+use api_contract::dto::catalog::{BALLOTS_MAX, ballots, default_rank};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use tally::contest::Contest;
@@ -10,6 +10,7 @@ use tally::ids::ContestId;
 use tally::region::RegionCode;
 
 use super::labels;
+use crate::trend;
 
 /// One breadcrumb.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -43,6 +44,18 @@ pub(super) fn steps(
 /// The page of a region.
 pub(super) fn region_address(contest: &Contest, region: RegionCode) -> String {
     format!("/{}/{region}", contest.id)
+}
+
+/// The URL of a region's trend page, if it has one.
+pub(super) fn trend_address(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Option<String> {
+    let subject = trend::subject(view, contest);
+    trend::has_series(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
+}
+
+/// The contest that a region's pages show unless the URL names one.
+pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Option<&Contest> {
+    let contests = view.catalog().contests_in(region).into_iter().map(AsRef::as_ref);
+    contests.min_by_key(|contest: &&Contest| default_rank(contest.region(), &contest.kind))
 }
 
 /// One contest to choose.

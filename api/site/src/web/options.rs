@@ -6,8 +6,10 @@ use api_contract::dto::text::grouped;
 use tally::contest::{Contest, ContestOption};
 
 use super::number::{Share, percent};
-use super::region::{votes_at, votes_sum};
 use api_contract::labels::{OptionLabel, labels};
+
+/// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
+pub(super) const COLUMNS_MAX: usize = 6;
 
 /// One bar.
 pub(super) struct OptionLine {
@@ -51,6 +53,16 @@ impl List<'_> {
     pub(super) fn votes(&self, totals: &Totals) -> u64 {
         self.positions().map(|position| votes_at(totals, position)).fold(0, u64::saturating_add)
     }
+}
+
+/// The votes of an option that count; none reported yet is zero.
+pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
+    totals.counted().at(position)
+}
+
+/// The sum of all votes that count, the denominator of shares. `valid` is not used because older feeds lack it.
+pub(super) fn votes_sum(totals: &Totals) -> u64 {
+    totals.counted().sum()
 }
 
 /// The `count_max` entries with the most votes, in their given order.

@@ -24,16 +24,15 @@ use http::{HeaderValue, StatusCode, header};
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 
+use super::errors::{RETRY_AFTER_S, not_found, refused, retry_later, with_status_404};
+use super::frame::Conditions;
 use super::receipt::ReceiptPage;
-use super::{
-    AFTER, Conditions, PageOutput, Target, assets, docs, kiosk, notice, proof, search, status, trend, verify,
-};
+use super::render::{self, PageOutput, Subject};
+use super::target::{AFTER, Target};
+use super::{assets, docs, kiosk, notice, proof, search, status, trend, verify};
 use crate::page::{Kind, Page};
 use crate::search::{Outcome, Search};
 use crate::trend::Trends;
-
-/// `Retry-After` for a temporarily unavailable page, in seconds.
-const RETRY_AFTER_S: u32 = 2;
 
 /// State shared by the page handlers.
 #[derive(Clone)]
@@ -120,10 +119,10 @@ fn rendered(
 ) -> Result<Option<PageOutput>, ReadError> {
     match (target, after) {
         (Target::Anomalies(id, region), Some(after)) => match elections::find(view, &id)? {
-            Some(contest) => super::anomalies_page(view, &contest, (region, Some(after)), conditions),
+            Some(contest) => render::anomalies_page(view, &contest, (region, Some(after)), conditions),
             None => Ok(None),
         },
-        (target, _) => super::render(view, target, conditions),
+        (target, _) => render::render(view, target, conditions),
     }
 }
 
@@ -162,7 +161,7 @@ async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     let (queries, conditions) = (Arc::clone(&pages.queries), (pages.conditions)());
     let page = pages.walks.run(client_address(request.extensions()), move || {
         let page = ReceiptPage::of(&*queries.local()?, &text, conditions)?;
-        Ok::<_, ReadError>((page.is_mismatch(), super::rendered(super::Subject::Nothing, &page)?.body))
+        Ok::<_, ReadError>((page.is_mismatch(), render::rendered(Subject::Nothing, &page)?.body))
     });
     match page.await {
         Ok(Ok((false, body))) => answer(&Page::compressed(Kind::Html, body), &request),
@@ -181,7 +180,7 @@ async fn render_uncached<T: Template>(
     let (queries, conditions) = (Arc::clone(&pages.queries), (pages.conditions)());
     let page = pages.walks.run(client_address(request.extensions()), move || {
         let page = render(&*queries.local()?, conditions)?;
-        let page = page.map(|page| super::rendered(super::Subject::Nothing, &page)).transpose()?;
+        let page = page.map(|page| render::rendered(Subject::Nothing, &page)).transpose()?;
         Ok::<_, ReadError>(page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress))
     });
     match page.await {
@@ -211,7 +210,7 @@ async fn trend_page(
         let (trends, conditions) = (Arc::clone(&pages.trends), (pages.conditions)());
         let page = pages.walks.run(address, move || {
             let page = trend::render(&*view, &trends, (&contest, place.1), conditions)?;
-            let page = page.map(|page| super::rendered(super::Subject::Nothing, &page)).transpose()?;
+            let page = page.map(|page| render::rendered(Subject::Nothing, &page)).transpose()?;
             Ok::<_, ReadError>(
                 page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress),
             )
@@ -281,54 +280,4 @@ async fn status_page(State(pages): State<Pages>, request: Request) -> Response {
 
 fn answer(page: &Page, request: &Request) -> Response {
     page.respond(request.method(), request.headers()).map(Body::new)
-}
-
-/// The 404 page.
-pub fn not_found() -> Response {
-    static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::NOT_FOUND.clone()));
-    with_status_404(&PAGE)
-}
-
-fn with_status_404(page: &Page) -> Response {
-    let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
-    *response.status_mut() = StatusCode::NOT_FOUND;
-    response
-}
-
-/// Handles unknown paths: an HTML page for browsers, a JSON problem for API clients.
-pub async fn nowhere(request: Request) -> Result<Response, Problem> {
-    let program = request.uri().path().starts_with("/api/");
-    let accepted = request.headers().get_all(header::ACCEPT);
-    let reads_pages =
-        accepted.iter().any(|value| value.to_str().is_ok_and(|value| value.contains("text/html")));
-    if program || !reads_pages {
-        return Err(Problem::new(Code::NotFound));
-    }
-    let mut response = not_found();
-    // The response differs between clients, so it must not be cached.
-    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(response)
-}
-
-/// The status for a page that failed to render. Always one that tells the client to retry.
-pub(crate) fn refusal_status(problem: &Problem) -> StatusCode {
-    if problem.code == Code::TooManyRequests {
-        StatusCode::TOO_MANY_REQUESTS
-    } else {
-        StatusCode::SERVICE_UNAVAILABLE
-    }
-}
-
-fn refused(problem: &Problem) -> Response {
-    static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::UNAVAILABLE.clone()));
-    retry_later(&PAGE, refusal_status(problem), problem.retry_after_s.unwrap_or(RETRY_AFTER_S))
-}
-
-/// A temporary error page, which must not be cached.
-fn retry_later(page: &Page, status: StatusCode, retry_after_s: u32) -> Response {
-    let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
-    *response.status_mut() = status;
-    response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(retry_after_s));
-    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
 }

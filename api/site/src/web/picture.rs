@@ -6,8 +6,8 @@ use image::Rgb;
 
 use super::canvas::{Canvas, DEMO, INK, PAPER, Pen, QUIET, TRACK, rgb};
 use super::options::OptionLine;
+use super::preview::previewed;
 use super::region::RegionPage;
-use super::sharing::previewed;
 
 /// The 1.91 to 1 of link previews, which are shown small.
 const WIDTH: u32 = 720;

@@ -20,7 +20,7 @@ use super::datetime::{self, Zone};
 use super::form::{self, Paper};
 use super::frame::{Conditions, Frame};
 use super::navigation::{self, Step};
-use super::region::COLUMNS_MAX;
+use super::options::COLUMNS_MAX;
 use super::seal::{self, Seal};
 use super::{amendments, labels};
 

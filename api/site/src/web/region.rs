@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use api_contract::ballot;
-use api_contract::dto::results::{self, ResultsPage, Totals};
+use api_contract::dto::results::{self, ResultsPage};
 use api_contract::dto::text::{grouped, parse_time};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
@@ -25,14 +25,12 @@ use super::frame::{Conditions, Frame};
 use super::headline::{self, Axis, Goal, Headline};
 use super::navigation::{self, Choice, Step};
 use super::number::Share;
-use super::options::{self, List, OptionLine};
+use super::options::{self, COLUMNS_MAX, List, OptionLine, votes_sum};
 use super::tiles::{self, TileMap};
-use super::{labels, seats, sharing, trend};
+use super::{labels, preview, seats};
 use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
-/// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
-pub(super) const COLUMNS_MAX: usize = 6;
 /// Most constituencies listed: the DPR has 84. Where there are more, readers choose a smaller region first.
 const CONSTITUENCIES_MAX: usize = 100;
 
@@ -148,7 +146,8 @@ pub(super) fn render(
         contest: contest.id,
         code,
         stations: page.progress.stations,
-        trend: trend::address(view, contest, code).filter(|_| !partial || whole.options.is_empty()),
+        trend: navigation::trend_address(view, contest, code)
+            .filter(|_| !partial || whole.options.is_empty()),
         comparison: if partial { None } else { comparison::read(view, (contest, code), &options)? },
         frame: frame(view, contest, &page, code, conditions)?,
         contest_name,
@@ -178,7 +177,8 @@ pub(super) fn render(
         amendments: history(view, contest, code)?,
         name,
     };
-    rendered.frame.preview = Some(sharing::preview(&rendered, &view.site_url(), code));
+    let picture = format!("{}/gambar/{}/{code}.png?v={}", view.site_url(), contest.id, rendered.frame.index);
+    rendered.frame.preview = Some(preview::of(&rendered.options, &rendered.progress.percent, &picture));
     Ok(Some(rendered))
 }
 
@@ -267,16 +267,6 @@ fn progress(progress: &results::Progress) -> Progress {
         partial: some(progress.partial),
         certified: some(progress.certified),
     }
-}
-
-/// The votes of an option that count; none reported yet is zero.
-pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
-    totals.counted().at(position)
-}
-
-/// The sum of all votes that count, the denominator of shares. `valid` is not used because older feeds lack it.
-pub(super) fn votes_sum(totals: &Totals) -> u64 {
-    totals.counted().sum()
 }
 
 fn sum_lines(ResultsPage { totals, progress, .. }: &ResultsPage, shares: Shares) -> Vec<SumLine> {

@@ -9,7 +9,8 @@ use askama::Template;
 use tally::region::RegionCode;
 
 use super::frame::{Conditions, Frame};
-use super::{default_contest, labels};
+use super::labels;
+use super::navigation::default_contest;
 
 #[derive(Template)]
 #[template(path = "search.html")]

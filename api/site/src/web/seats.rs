@@ -11,6 +11,7 @@ use tally::region::RegionCode;
 use tally::seats::WHOLE_BASIS_POINTS;
 use tally::units;
 
+use super::datetime::when;
 use super::frame::{Conditions, Frame};
 use super::hemicycle::{Hemicycle, hemicycle};
 use super::number::percent;
@@ -122,7 +123,7 @@ pub(super) fn render(
     Ok(Some(EstimatePage {
         frame,
         council,
-        time: page.as_of.at.as_deref().map(|at| super::when(at, &page.region.code)),
+        time: page.as_of.at.as_deref().map(|at| when(at, &page.region.code)),
         reported: format!("{} dari {}", grouped(page.progress.reported), grouped(page.progress.stations)),
         all_votes: page.parties.iter().map(|party| party.votes).fold(0, u64::saturating_add),
         threshold: percent(page.threshold_basis_points.into(), WHOLE_BASIS_POINTS.into()),

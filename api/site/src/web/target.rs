@@ -7,6 +7,9 @@ use tally::region::{RegionCode, StationCode};
 
 use crate::page::Kind;
 
+/// The pagination parameter. Its value is the station to continue after.
+pub(crate) const AFTER: &str = "sesudah";
+
 /// A page rendered from the election state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Target {

@@ -12,7 +12,7 @@ use super::frame::{Conditions, Frame};
 use super::number::{Share, percent, points_between};
 use super::options;
 use super::region::{self, RegionPage};
-use crate::trend::{self, Point, Trends};
+use crate::trend::{Point, Trends};
 
 /// Most lines of one chart: those with the most votes now.
 const LINES_MAX: usize = 6;
@@ -88,12 +88,6 @@ impl Contender {
 
 fn all_votes(point: &Point) -> u64 {
     point.votes.iter().copied().fold(0, u64::saturating_add)
-}
-
-/// The URL of a region's trend page, if it has one.
-pub(super) fn address(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Option<String> {
-    let subject = trend::subject(view, contest);
-    trend::has_series(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
 }
 
 /// Renders the page; `None` where there is no such region.

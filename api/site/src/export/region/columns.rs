@@ -10,7 +10,7 @@ use tally::form::{Ballots, Form, People};
 use tally::region::Level;
 use tally::station::{CountKind, Station, Tally};
 
-use super::super::Value;
+use crate::export::sheet::Value;
 use crate::web::state_words;
 
 /// Headings before the boxes in a file for people, with their widths in characters.

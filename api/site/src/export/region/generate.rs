@@ -16,7 +16,8 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::units;
 
-use super::{Chunks, Format, Order, Source};
+use super::chunks::{Chunks, Source};
+use super::order::{Format, Order};
 
 /// A finished export file.
 pub struct ExportFile {

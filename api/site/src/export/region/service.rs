@@ -12,8 +12,8 @@ use futures_util::future::BoxFuture;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 
-use super::Order;
 use super::generate::{ExportDiskUsage, ExportFile, Failure, Outcome};
+use super::order::Order;
 
 /// Maximum exports running or queued.
 const JOBS_MAX: usize = 16;

@@ -8,7 +8,7 @@ use api_contract::dto::text::grouped;
 use tally::contest::{Contest, ContestOption};
 use tally::region::Level;
 
-use super::super::{Column, Sheet, Value};
+use crate::export::sheet::{Column, Sheet, Value};
 use crate::web;
 
 /// Maximum options per sheet; more would be unreadable on A4.

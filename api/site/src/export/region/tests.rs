@@ -12,7 +12,9 @@ use serde_json::Value;
 use tally::contest::{Contest, ContestOption};
 use tally::region::RegionCode;
 
-use super::{Chunks, Format, Order, Source, pdf, sheet};
+use super::chunks::{Chunks, Source};
+use super::{Format, Order, sheet};
+use crate::export::pdf;
 
 fn country() -> Arc<Country> {
     let country = Country::new();

@@ -16,11 +16,12 @@ use tally::contest::Contest;
 use tally::region::Level;
 use tally::station::{CountKind, Station, Tally};
 
-use super::super::workbook::{Style, Workbook};
-use super::super::{ExportError, Value, csv_file};
 use super::columns::{self, Columns};
 use super::sheet;
 use super::stations::{Village, Villages};
+use crate::export::csv_file;
+use crate::export::sheet::{ExportError, Value};
+use crate::export::workbook::{Style, Workbook};
 
 /// Target chunk size before compression. A chunk may exceed it by one village.
 const CHUNK_BYTES: usize = 512 * 1024;

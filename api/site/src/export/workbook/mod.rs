@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::{Column, ExportError, Sheet, Value};
+use super::sheet::{Column, ExportError, Sheet, Value};
 
 /// Rows above the headings of a report.
 const HEAD_ROWS: u32 = 3;

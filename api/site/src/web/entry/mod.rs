@@ -15,7 +15,7 @@ use bytes::Bytes;
 use http::{HeaderValue, header};
 
 use super::embedded::{self, SCRIPT, Source, sources};
-use super::pages::not_found;
+use super::errors::not_found;
 use crate::page::{Kind, Page};
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::assets;
 use super::embedded::{self, SCRIPT, Source, sources};
-use super::pages::not_found;
+use super::errors::not_found;
 use crate::page::{Kind, Page};
 
 /// The content security policy: only the kiosk's own files and host.

@@ -1,0 +1,55 @@
+//! Loads one form with its contest and station, for the pages that show, read or replace it.
+
+use api_contract::dto::contests::Contest;
+use api_contract::dto::stations::{StationPage, TallyPage};
+
+use super::blocks::{Block, Link};
+use super::contests;
+use super::failure::Failure;
+use super::frame::Frame;
+use super::urls::escaped;
+use super::visitor::Visitor;
+
+/// A form with all data for its page.
+pub(super) struct FormDetails {
+    pub(super) contest: Contest,
+    pub(super) station: StationPage,
+    pub(super) tally: TallyPage,
+    pub(super) frame: Frame,
+}
+
+/// Loads the form that the URL names.
+pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
+    let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
+        .await?
+        .ok_or_else(Failure::not_found)?;
+    let station =
+        visitor.client.read::<StationPage>(format!("/api/v1/stations/{}", escaped(station))).await?.value;
+    let path = format!("/api/v1/stations/{}/{}", station.code, contest.id);
+    let answer = visitor.client.read::<TallyPage>(path).await?;
+    let title = format!("{} \u{2013} {}", station.name, contest.name);
+    let frame = Frame::signed_in(&title, visitor).read_at(answer.node, answer.index);
+    Ok(FormDetails { contest, station, tally: answer.value, frame })
+}
+
+/// Whether a form's current revision has had no second reading, and can still get one.
+pub(super) fn is_unread(tally: &TallyPage) -> bool {
+    let read = tally.history.iter().any(|event| event.kind == "review" && event.revision == tally.revision);
+    !read && matches!(tally.state.as_str(), "reported" | "held")
+}
+
+/// Photos as pictures, documents as links.
+pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
+    let named = (1_u32..).zip(&tally.attachments).map(|(number, attachment)| {
+        let picture = attachment.media_type.as_deref().is_some_and(|kind| kind.starts_with("image/"));
+        let note =
+            if attachment.media_type.is_none() { " (hilang, atau simpulnya tidak menjawab)" } else { "" };
+        (
+            picture,
+            Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}{note}")),
+        )
+    });
+    let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
+    let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();
+    vec![Block::Pictures(pictures), Block::Links(documents.into_iter().map(|(_, link)| link).collect())]
+}

@@ -1,0 +1,22 @@
+//! The state that the back office handlers share.
+
+use std::sync::Arc;
+
+use api_contract::limits::DESK_FILES_MAX;
+use axum::Router;
+use tokio::sync::Semaphore;
+
+#[derive(Clone)]
+pub(super) struct BackOffice {
+    /// The API's routes, with their normal authentication.
+    pub(super) routes: Router,
+    /// Limits concurrent exports and uploads of master data.
+    pub(super) export_slots: Arc<Semaphore>,
+    pub(super) is_demo: Arc<dyn Fn() -> bool + Send + Sync>,
+}
+
+impl BackOffice {
+    pub(super) fn new(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        Self { routes, export_slots: Arc::new(Semaphore::new(DESK_FILES_MAX)), is_demo: Arc::new(is_demo) }
+    }
+}

@@ -1,0 +1,87 @@
+//! Detects an upload's media type, and passes the file to the checks of that type.
+
+use api_contract::error::Problem;
+use api_contract::media::MediaType;
+use api_reads::problems::too_large;
+use bytes::Bytes;
+
+use super::{document, photo};
+
+/// Why a file is refused for a reason other than malware.
+#[derive(Debug)]
+pub(super) enum Fault {
+    Photo(photo::PhotoFault),
+    Document(document::DocumentFault),
+}
+
+impl Fault {
+    pub(super) fn problem(&self) -> Problem {
+        match self {
+            Self::Photo(photo::PhotoFault::Large) => too_large(),
+            Self::Photo(fault) => Problem::invalid_form("", fault.message()),
+            Self::Document(fault) => Problem::invalid_form("", fault.message()),
+        }
+    }
+}
+
+/// Early checks: refuses oversized images and PDFs with active content. The virus scanner flags such PDFs too, but with
+/// unhelpful messages. All other checks come later. Returns the bytes that rewriting an image needs.
+pub(super) fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
+    match found {
+        Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {
+            photo::measure(kind, bytes).map_err(Fault::Photo)
+        }
+        Some(MediaType::Pdf) => match document::inspect(bytes) {
+            Ok(()) | Err(document::DocumentFault::Unreadable) => Ok(0),
+            Err(fault) => Err(Fault::Document(fault)),
+        },
+        None => Ok(0),
+    }
+}
+
+/// Returns the sanitised bytes to store and their media type.
+pub(super) fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, Bytes), Fault> {
+    match media_type {
+        MediaType::Jpeg | MediaType::Png | MediaType::Webp => {
+            photo::rewrite(media_type, &bytes).map_err(Fault::Photo)
+        }
+        MediaType::Pdf => {
+            document::inspect(&bytes).map_err(Fault::Document)?;
+            Ok((media_type, bytes))
+        }
+    }
+}
+
+/// Number of leading bytes that [`sniff`] needs.
+pub(super) const SNIFFED_BYTES: usize = 12;
+
+/// Detects the media type from the magic bytes.
+pub(super) fn sniff(first: &[u8]) -> Option<MediaType> {
+    match first {
+        [0xff, 0xd8, 0xff, ..] => Some(MediaType::Jpeg),
+        [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => Some(MediaType::Png),
+        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => Some(MediaType::Webp),
+        [b'%', b'P', b'D', b'F', b'-', ..] => Some(MediaType::Pdf),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn media_type_is_detected_from_magic_bytes() {
+        let cases: [(&[u8], Option<MediaType>); 6] = [
+            (b"\xff\xd8\xff\xe0....", Some(MediaType::Jpeg)),
+            (b"\x89PNG\r\n\x1a\n....", Some(MediaType::Png)),
+            (b"RIFF\x01\x02\x03\x04WEBPVP8 ", Some(MediaType::Webp)),
+            (b"%PDF-1.7", Some(MediaType::Pdf)),
+            (b"PK\x03\x04", None),
+            (b"", None),
+        ];
+        for (first, expected) in cases {
+            assert_eq!(sniff(first), expected, "{first:?}");
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! What an export request names: contest, region and file format.
+
+use tally::ids::ContestId;
+use tally::region::RegionCode;
+
+const CSV: &str = "text/csv; charset=utf-8; header=present";
+const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+
+/// An export format.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Format {
+    /// Stations, RFC 4180.
+    Csv,
+    /// Stations, Office Open XML.
+    Xlsx,
+    /// Stations, for a spreadsheet with Indonesian settings.
+    PeopleCsv,
+    /// Stations, with a title and Indonesian headings.
+    PeopleXlsx,
+    /// Kinds, names and registered voters of stations.
+    Register,
+    /// The region's direct children, for printing.
+    Pdf,
+    /// Stations, JSON.
+    Json,
+    /// The region and its direct children, NIST SP 1500-100 version 2.
+    Cdf,
+}
+
+impl Format {
+    const ALL: [(Self, &'static str, &'static str); 8] = [
+        // Longest extension first, so that `.cdf.json` does not match as `.json`.
+        (Self::Cdf, "cdf.json", "application/json"),
+        (Self::Json, "json", "application/json"),
+        (Self::PeopleCsv, "people.csv", CSV),
+        (Self::Register, "stations.csv", CSV),
+        (Self::Csv, "csv", CSV),
+        (Self::PeopleXlsx, "people.xlsx", XLSX),
+        (Self::Xlsx, "xlsx", XLSX),
+        (Self::Pdf, "pdf", "application/pdf"),
+    ];
+
+    /// Reads `3175.csv`.
+    pub fn parse(file: &str) -> Option<(RegionCode, Self)> {
+        let (region, ending) = file.split_once('.')?;
+        let format = Self::ALL.into_iter().find(|(_, name, _)| *name == ending).map(|(format, ..)| format)?;
+        Some((RegionCode::parse(region)?, format))
+    }
+
+    /// The file extension.
+    pub fn ending(self) -> &'static str {
+        Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(_, ending, _)| ending)
+    }
+
+    /// Media type.
+    pub fn media_type(self) -> &'static str {
+        Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(.., media_type)| media_type)
+    }
+
+    /// Whether the format benefits from gzip.
+    pub const fn packs(self) -> bool {
+        match self {
+            Self::Csv | Self::PeopleCsv | Self::Register | Self::Json | Self::Cdf => true,
+            Self::Xlsx | Self::PeopleXlsx | Self::Pdf => false,
+        }
+    }
+}
+
+/// An export request, which is also the cache key.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Order {
+    /// The contest or election.
+    pub contest: ContestId,
+    /// The region to export.
+    pub region: RegionCode,
+    /// The file format.
+    pub format: Format,
+    /// Whether the file is gzipped.
+    pub packed: bool,
+}

@@ -1,0 +1,63 @@
+//! The dirty marks and other state that one publisher round leaves for the next.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api_reads::ports::DirtyPages;
+use tally::election::Catalog;
+use tally::ids::ContestId;
+use tally::region::RegionCode;
+use tokio::time::Instant;
+
+use super::poll_interval::PollInterval;
+use super::source::Source;
+use crate::web::Subject;
+
+/// State carried from one round to the next.
+#[derive(Default)]
+pub(super) struct RoundState {
+    pub(super) before: Marks,
+    /// Marks not processed yet, including those of failed rounds.
+    pub(super) pending: Marks,
+    pub(super) poll_interval: PollInterval,
+    pub(super) load_checked_at: Option<Instant>,
+    pub(super) cores: Option<usize>,
+    pub(super) top: Top,
+}
+
+/// The pages that are rendered even without readers, by path.
+pub(super) type Top = BTreeMap<Box<str>, Source>;
+
+/// Dirty marks: the regions whose pages may have changed.
+#[derive(Clone, Default)]
+pub(super) struct Marks {
+    pub(super) all: bool,
+    regions: BTreeSet<(RegionCode, ContestId)>,
+}
+
+impl Marks {
+    pub(super) fn add(&mut self, dirty: DirtyPages, catalog: &Catalog) {
+        match dirty {
+            DirtyPages::All => self.all = true,
+            DirtyPages::Regions(regions) => {
+                let places = regions.into_iter().flat_map(|(contest, region)| {
+                    let election = catalog.election_of(&contest).map(|election| election.summary().id);
+                    [Some(contest), election].into_iter().flatten().map(move |subject| (region, subject))
+                });
+                // Collecting sorts once, which costs less than inserting each.
+                self.regions.append(&mut places.collect());
+            }
+        }
+    }
+
+    pub(super) fn cover(&self, subject: Subject) -> bool {
+        match subject {
+            // Only `all` affects these.
+            Subject::Nothing | Subject::MasterData => false,
+            Subject::Region(contest, region) => self.regions.contains(&(region, contest)),
+            Subject::Form(_, station) => {
+                let village = station.village();
+                self.regions.range((village, ContestId::FIRST)..=(village, ContestId::LAST)).next().is_some()
+            }
+        }
+    }
+}

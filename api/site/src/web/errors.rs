@@ -1,0 +1,65 @@
+//! Error responses of the public pages: not found, and retry later.
+
+use std::sync::LazyLock;
+
+use api_contract::error::{Code, Problem};
+use axum::body::Body;
+use axum::extract::Request;
+use axum::response::Response;
+use http::{HeaderValue, StatusCode, header};
+
+use super::notice;
+use crate::page::{Kind, Page};
+
+/// `Retry-After` for a temporarily unavailable page, in seconds.
+pub(super) const RETRY_AFTER_S: u32 = 2;
+
+/// The 404 page.
+pub fn not_found() -> Response {
+    static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::NOT_FOUND.clone()));
+    with_status_404(&PAGE)
+}
+
+pub(super) fn with_status_404(page: &Page) -> Response {
+    let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
+    *response.status_mut() = StatusCode::NOT_FOUND;
+    response
+}
+
+/// Handles unknown paths: an HTML page for browsers, a JSON problem for API clients.
+pub async fn nowhere(request: Request) -> Result<Response, Problem> {
+    let program = request.uri().path().starts_with("/api/");
+    let accepted = request.headers().get_all(header::ACCEPT);
+    let reads_pages =
+        accepted.iter().any(|value| value.to_str().is_ok_and(|value| value.contains("text/html")));
+    if program || !reads_pages {
+        return Err(Problem::new(Code::NotFound));
+    }
+    let mut response = not_found();
+    // The response differs between clients, so it must not be cached.
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    Ok(response)
+}
+
+/// The status for a page that failed to render. Always one that tells the client to retry.
+pub(crate) fn refusal_status(problem: &Problem) -> StatusCode {
+    if problem.code == Code::TooManyRequests {
+        StatusCode::TOO_MANY_REQUESTS
+    } else {
+        StatusCode::SERVICE_UNAVAILABLE
+    }
+}
+
+pub(super) fn refused(problem: &Problem) -> Response {
+    static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::UNAVAILABLE.clone()));
+    retry_later(&PAGE, refusal_status(problem), problem.retry_after_s.unwrap_or(RETRY_AFTER_S))
+}
+
+/// A temporary error page, which must not be cached.
+pub(super) fn retry_later(page: &Page, status: StatusCode, retry_after_s: u32) -> Response {
+    let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
+    *response.status_mut() = status;
+    response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(retry_after_s));
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}

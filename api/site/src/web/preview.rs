@@ -1,0 +1,39 @@
+//! The link preview of a region's page, which messaging apps show.
+
+use super::frame::Preview;
+use super::options::{self, OptionLine};
+
+/// Most options in a preview and in its picture.
+const PREVIEW_OPTIONS_MAX: usize = 4;
+const PREVIEW_NAME_CHARS_MAX: usize = 36;
+
+/// The options that a preview names, in the order of the ballot.
+pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
+    options::most_voted(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
+}
+
+/// A text of at most `chars_max` characters; dots mark a cut.
+fn shortened(text: &str, chars_max: usize) -> String {
+    if text.chars().count() <= chars_max {
+        return text.to_owned();
+    }
+    let kept: String = text.chars().take(chars_max.saturating_sub(3)).collect();
+    format!("{}...", kept.trim_end())
+}
+
+/// `progress` is the share of stations that reported. `picture` is the picture's URL, which ends with its version.
+pub(super) fn of(options: &[OptionLine], progress: &str, picture: &str) -> Preview {
+    let shares = previewed(options).into_iter().filter(|option| option.count > 0).map(|option| {
+        format!(
+            " {}. {}: {}.",
+            option.number,
+            shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX),
+            option.percent
+        )
+    });
+    let description = format!("{progress} TPS masuk.{}", shares.collect::<String>());
+    // Messaging apps cache pictures by URL, so each version gets its own.
+    let marked = options.iter().filter(|option| option.disqualified.is_some());
+    let marks: Vec<String> = marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
+    Preview { description, picture: Some(format!("{picture}{}", marks.concat())) }
+}

@@ -1,0 +1,133 @@
+//! Renders the page that a [`Target`] names, and reports which data it depends on.
+
+use api_reads::elections;
+use api_reads::ports::{ReadError, StateView};
+use askama::Template;
+use bytes::Bytes;
+use tally::contest::Contest;
+use tally::ids::ContestId;
+use tally::region::{RegionCode, StationCode};
+
+use super::frame::Conditions;
+use super::navigation::default_contest;
+use super::target::Target;
+use super::{about, anomalies, form, notice, picture, region, seats, sharing};
+
+/// The data that a page depends on, used for cache invalidation.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Subject {
+    /// No particular data, for example while no contest is defined.
+    Nothing,
+    /// Regions, stations and contests; no form.
+    MasterData,
+    /// Sums of a region.
+    Region(ContestId, RegionCode),
+    /// The form of a station.
+    Form(ContestId, StationCode),
+}
+
+/// A rendered page.
+#[derive(Clone, Debug)]
+pub struct PageOutput {
+    /// The data that it depends on.
+    pub subject: Subject,
+    /// The HTML, or the picture.
+    pub body: Bytes,
+}
+
+/// Renders a page. `None` if it does not exist.
+pub fn render(
+    view: &dyn StateView,
+    target: Target,
+    conditions: Conditions,
+) -> Result<Option<PageOutput>, ReadError> {
+    match target {
+        Target::Home => {
+            let Some(contest) = default_contest(view, RegionCode::NATION) else {
+                let body = notice::NOTHING_YET.clone();
+                return Ok(Some(PageOutput { subject: Subject::Nothing, body }));
+            };
+            let contest = elections::covering(view, contest, RegionCode::NATION);
+            region_page(view, contest, contest.region(), conditions)
+        }
+        Target::Region(id, region) => match elections::find(view, &id)? {
+            // An election without parties has votes only within a constituency.
+            Some(contest) if contest.options.is_empty() => {
+                region_page(view, elections::narrowed(view, &contest, region), region, conditions)
+            }
+            Some(contest) => region_page(view, &contest, region, conditions),
+            None => Ok(None),
+        },
+        Target::Station(station) => match default_contest(view, station.village()) {
+            Some(contest) => form_page(view, contest, station, conditions),
+            None => Ok(None),
+        },
+        Target::Anomalies(id, region) => match elections::find(view, &id)? {
+            Some(contest) => anomalies_page(view, &contest, (region, None), conditions),
+            None => Ok(None),
+        },
+        Target::Seats(id, region) => {
+            let page = seats::render(view, id, region, conditions)?;
+            page.map(|page| rendered(Subject::Region(id, region), &page)).transpose()
+        }
+        Target::Embed(id, code) | Target::Screen(id, code) | Target::Picture(id, code) => {
+            let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
+            let contest =
+                if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
+            let subject = Subject::Region(contest.id, code);
+            match region::render(view, contest, code, conditions)? {
+                Some(page) if matches!(target, Target::Picture(..)) => {
+                    Ok(Some(PageOutput { subject, body: picture::png(&page)? }))
+                }
+                Some(page) if matches!(target, Target::Screen(..)) => {
+                    rendered(subject, &sharing::ScreenPage::of(page)).map(Some)
+                }
+                Some(page) => rendered(subject, &sharing::EmbedPage::of(page, code)).map(Some),
+                None => Ok(None),
+            }
+        }
+        Target::About => rendered(Subject::MasterData, &about::page(conditions)).map(Some),
+        Target::Form(station, id) => match elections::find(view, &id)? {
+            Some(contest) => {
+                form_page(view, elections::narrowed(view, &contest, station.village()), station, conditions)
+            }
+            None => Ok(None),
+        },
+    }
+}
+
+fn region_page(
+    view: &dyn StateView,
+    contest: &Contest,
+    region: RegionCode,
+    conditions: Conditions,
+) -> Result<Option<PageOutput>, ReadError> {
+    let page = region::render(view, contest, region, conditions)?;
+    page.map(|page| rendered(Subject::Region(contest.id, region), &page)).transpose()
+}
+
+/// Renders a region's flagged and held forms, starting after a station.
+pub(super) fn anomalies_page(
+    view: &dyn StateView,
+    contest: &Contest,
+    (region, after): (RegionCode, Option<StationCode>),
+    conditions: Conditions,
+) -> Result<Option<PageOutput>, ReadError> {
+    let page = anomalies::render(view, contest, (region, after), conditions)?;
+    page.map(|page| rendered(Subject::Region(contest.id, region), &page)).transpose()
+}
+
+fn form_page(
+    view: &dyn StateView,
+    contest: &Contest,
+    station: StationCode,
+    conditions: Conditions,
+) -> Result<Option<PageOutput>, ReadError> {
+    let page = form::render(view, contest, station, conditions)?;
+    page.map(|page| rendered(Subject::Form(contest.id, station), &page)).transpose()
+}
+
+pub(super) fn rendered(subject: Subject, page: &impl Template) -> Result<PageOutput, ReadError> {
+    let body = page.render().map_err(|error| ReadError::Store(format!("page not rendered: {error}")))?;
+    Ok(PageOutput { subject, body: Bytes::from(body) })
+}
