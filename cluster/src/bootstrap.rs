@@ -54,7 +54,6 @@ pub(crate) async fn initialize<E: Engine>(
     results.into_iter().try_for_each(|result| system_outcome(result).map(drop))
 }
 
-/// Allocates the next node id.
 pub(crate) async fn allocate_node<E: Engine>(proposals: &Proposals<E>) -> Result<NodeId, OperateError> {
     let outcome = proposals.system(Command::AllocateNode).await?;
     let Outcome::NodeAllocated(id) = outcome else {

@@ -13,7 +13,6 @@ pub trait Clock: Send + Sync + 'static {
     fn now(&self) -> LogTime;
 }
 
-/// The machine's clock.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemClock;
 
@@ -26,5 +25,4 @@ impl Clock for SystemClock {
     }
 }
 
-/// A shared clock.
 pub type SharedClock = Arc<dyn Clock>;

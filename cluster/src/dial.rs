@@ -27,7 +27,6 @@ pub trait PeerIo: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> PeerIo for T {}
 
-/// A type-erased connection.
 pub type BoxedIo = Box<dyn PeerIo>;
 
 /// Connects to peers.
@@ -39,10 +38,7 @@ pub trait Dial: Send + Sync + 'static {
 /// The identity of an accepted connection, from the peer's verified certificate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct PeerIdentity {
-    /// The cluster id.
     pub cluster: [u8; 16],
-    /// The node id.
     pub node: NodeId,
-    /// Whether it is a read-only edge.
     pub edge: bool,
 }

@@ -1,6 +1,5 @@
 //! Errors, grouped by what the caller does next.
 
-/// Why a node could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The settings contradict themselves or the data directory; the text says how.
@@ -49,27 +48,17 @@ impl ProposeError {
     }
 }
 
-/// Why a read failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum ReadError {
-    /// This node has not applied that index within the deadline.
     #[error("index {wanted} was not reached in time; applied is {applied}")]
-    BehindIndex {
-        /// The index asked for.
-        wanted: u64,
-        /// The index applied now.
-        applied: u64,
-    },
-    /// The last contact with a leader is older than the caller allows.
+    BehindIndex { wanted: u64, applied: u64 },
     #[error("the last contact with the leader is older than the read allows")]
     TooOld {
         /// Its age in milliseconds, or -1 if there was none.
         age_ms: i64,
     },
-    /// No leader confirmed the read within the deadline.
     #[error("no leader confirmed the read in time")]
     NoLeader,
-    /// The store failed.
     #[error("storage: {0}")]
     Storage(String),
     /// This node's state is quarantined. The text says why.
@@ -86,7 +75,6 @@ pub enum OperateError {
     /// No leader or no answer in time; the text says which.
     #[error("{}", .0.english())]
     Unavailable(texts::Message),
-    /// An internal error occurred.
     #[error("{0}")]
     Failed(String),
 }

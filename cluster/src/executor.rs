@@ -21,7 +21,6 @@ type Ordinary = <TokioRuntime as AsyncRuntime>::ThreadLocalRng;
 #[derive(Debug)]
 pub(crate) struct Runtime(TokioRuntime);
 
-/// The source of randomness.
 pub(crate) enum RandomSource {
     /// The thread's own generator.
     Ordinary(Ordinary),

@@ -37,13 +37,12 @@ impl Obstacle {
     }
 }
 
-/// A set of obstacles.
 #[derive(Debug, Default)]
 struct Obstacles(AtomicU8);
 
 impl Obstacles {
     fn has(&self, obstacle: Obstacle) -> bool {
-        self.0.load(Ordering::Relaxed) & obstacle.bit() != 0
+        obstacle.is_in(self.bits())
     }
 
     fn bits(&self) -> u8 {
@@ -57,7 +56,7 @@ impl Obstacles {
         } else {
             self.0.fetch_and(!obstacle.bit(), Ordering::Relaxed)
         };
-        let changed = (before & obstacle.bit() != 0) != present;
+        let changed = obstacle.is_in(before) != present;
         (changed, self.0.load(Ordering::Relaxed) == 0)
     }
 }
@@ -74,7 +73,6 @@ impl<E: Engine> Fitness<E> {
         Self { raft, node, obstacles: Obstacles::default() }
     }
 
-    /// Whether the obstacle is set.
     pub(crate) fn has(&self, obstacle: Obstacle) -> bool {
         self.obstacles.has(obstacle)
     }

@@ -5,9 +5,9 @@
 //! `confirmation`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::runtime::{self, Instant};
@@ -23,7 +23,7 @@ pub(crate) struct Followers {
 impl Followers {
     /// Records that `peer` acknowledged a heartbeat of `term` that was sent at `sent`.
     pub(crate) fn record(&self, peer: u64, term: u64, sent: Instant) {
-        let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut acknowledged = self.acknowledged.lock();
         let known = acknowledged.entry(peer).or_insert((term, sent));
         *known = (*known).max((term, sent));
         drop(acknowledged);
@@ -37,7 +37,7 @@ impl Followers {
 
     /// The peers that acknowledged a heartbeat of `term` within the last `timeout`.
     pub(crate) fn within(&self, term: u64, timeout: Duration) -> BTreeSet<u64> {
-        let acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let acknowledged = self.acknowledged.lock();
         let recent =
             acknowledged.iter().filter(|(_, (then, at))| *then == term && runtime::since(*at) <= timeout);
         recent.map(|(voter, _)| *voter).collect()
@@ -50,8 +50,7 @@ impl Followers {
         term: u64,
         configurations: &[BTreeSet<u64>],
     ) -> Option<Instant> {
-        let (acknowledged, now) =
-            (self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner), runtime::now());
+        let (acknowledged, now) = (self.acknowledged.lock(), runtime::now());
         let at = |voter: &u64| match acknowledged.get(voter) {
             _ if *voter == myself => Some(now),
             Some((then, at)) if *then == term => Some(*at),
@@ -73,7 +72,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn quorum_time_needs_same_term_majority_of_each_configuration() {
         let (followers, began) = (Followers::default(), runtime::now());
-        let at = |ms| runtime::after(began, Duration::from_millis(ms));
+        let at = |ms| began + Duration::from_millis(ms);
         let three = [BTreeSet::from([1, 2, 3])];
         let joint = [BTreeSet::from([1, 2, 3]), BTreeSet::from([3, 4, 5])];
         runtime::sleep(Duration::from_millis(100)).await;
@@ -99,8 +98,8 @@ mod tests {
         let (followers, began) = (Followers::default(), runtime::now());
         let millis = Duration::from_millis;
         followers.record(2, 5, began);
-        followers.record(3, 5, runtime::after(began, millis(60)));
-        followers.record(4, 4, runtime::after(began, millis(90)));
+        followers.record(3, 5, began + millis(60));
+        followers.record(4, 4, began + millis(90));
         runtime::sleep(millis(100)).await;
         assert_eq!(followers.within(5, millis(100)), BTreeSet::from([2, 3]));
         assert_eq!(followers.within(5, millis(50)), BTreeSet::from([3]));

@@ -5,10 +5,10 @@
 //! and only after it has applied what the leader had applied when it sent the message.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::Instant as _;
+use parking_lot::Mutex;
 use tally::units;
 use tokio::sync::watch;
 
@@ -59,7 +59,7 @@ pub(crate) struct Echo(Mutex<Option<(u64, Instant)>>);
 impl Echo {
     /// Records the stamp of a response.
     pub(crate) fn record(&self, stamp: u64) {
-        let mut newest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.0.lock();
         let older =
             |(known, _): &(u64, Instant)| (stamp & !STAMP_MASK) == (known & !STAMP_MASK) && stamp < *known;
         if !newest.as_ref().is_some_and(older) {
@@ -69,7 +69,7 @@ impl Echo {
 
     /// Builds the pulse for the next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
-        let newest = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = *self.0.lock();
         // Read this before the age: a pause between the two then overestimates the peer's age, which is safe.
         let (stamp, held_ms) =
             newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
@@ -123,7 +123,7 @@ impl Freshness {
             self.raise(at_us);
             return;
         }
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = self.pending.lock();
         if let Some((_, then_us)) = pending.take_if(|(index, _)| *index <= applied) {
             self.raise(then_us);
         }

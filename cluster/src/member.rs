@@ -17,19 +17,13 @@ pub enum MemberRole {
 /// A member as recorded in the Raft membership.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Member {
-    /// Its node id.
     pub id: NodeId,
-    /// What it may do.
     pub role: MemberRole,
     /// The incarnation of its log. Peers refuse any other.
     pub incarnation: [u8; 16],
-    /// Where its peers reach it.
     pub peer_address: String,
-    /// Where officers reach it.
     pub officer_url: String,
-    /// Where the public reaches it.
     pub public_url: String,
-    /// Where operators reach it.
     pub ops_url: String,
 }
 
@@ -40,20 +34,13 @@ pub(crate) enum Change {
     Add(Member),
     /// Make a learner a voter.
     Promote(NodeId),
-    /// Remove a member.
     Remove {
-        /// The member.
         id: NodeId,
         /// Remove it even if the remaining voters cannot tolerate a failure.
         forced: bool,
     },
     /// Replace a voter with a learner in one joint change.
-    Replace {
-        /// The voter to remove.
-        old: NodeId,
-        /// The learner to promote.
-        new: NodeId,
-    },
+    Replace { old: NodeId, new: NodeId },
     /// Change a member's addresses. Id, role and incarnation stay.
     Move(Member),
     /// Transfer leadership to the given voter, or to the best one.

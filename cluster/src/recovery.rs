@@ -11,13 +11,13 @@ use store::LogId;
 use store::restore::SurvivorReport;
 
 use crate::member::{Member, MemberRole};
+use crate::quorum::is_majority;
 use crate::rpc::wire;
 use crate::types::{RaftMembership, members};
 
 /// The membership as one survivor knows it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct KnownMembers {
-    /// All members by id.
     pub members: BTreeMap<u64, Member>,
     /// The voters. Two sets during a joint change.
     pub configurations: Vec<BTreeSet<u64>>,
@@ -55,25 +55,15 @@ impl KnownMembers {
         Ok(Self { members, configurations })
     }
 
-    /// All voters.
     pub fn voters(&self) -> BTreeSet<u64> {
         self.configurations.iter().flatten().copied().collect()
-    }
-
-    /// Whether these nodes can elect a leader. During a joint change they need a majority of both configurations.
-    fn can_elect(&self, nodes: &BTreeSet<u64>) -> bool {
-        !self.configurations.is_empty() && self.configurations.iter().all(|voters| majority(voters, nodes))
     }
 
     /// Whether these nodes alone may have committed an entry. A majority of one configuration suffices, because an
     /// unfinished change may have been rolled back.
     fn may_have_acknowledged(&self, nodes: &BTreeSet<u64>) -> bool {
-        self.configurations.is_empty() || self.configurations.iter().any(|voters| majority(voters, nodes))
+        self.configurations.is_empty() || self.configurations.chunks(1).any(|one| is_majority(one, nodes))
     }
-}
-
-fn majority(voters: &BTreeSet<u64>, nodes: &BTreeSet<u64>) -> bool {
-    voters.intersection(nodes).count() > voters.len() / 2
 }
 
 /// Encodes the first membership of a new epoch, with exactly these voters.
@@ -105,7 +95,7 @@ pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     Ok(RecoveryPlan {
         best,
         missing: voters.difference(&present).copied().collect(),
-        majority_lives: known.can_elect(&alive),
+        majority_lives: is_majority(&known.configurations, &alive),
         acknowledged_may_be_lost: known.may_have_acknowledged(&voters.difference(&alive).copied().collect()),
         kept: kept.map(|survivor| survivor.last).unwrap_or_default(),
         committed: survivors.iter().map(|survivor| survivor.committed).max().unwrap_or_default(),

@@ -3,8 +3,9 @@
 //! Invariant: memory is bounded. While [`KEYS_MAX`] conditions last, further ones are not logged.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::runtime::{self, Instant};
 
@@ -25,7 +26,7 @@ impl<K> Default for Reminders<K> {
 impl<K: Ord> Reminders<K> {
     /// Whether the caller should log the condition now.
     pub fn due(&self, key: K) -> bool {
-        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.0.lock();
         logged.retain(|_, at| runtime::since(*at) < INTERVAL);
         let due = logged.len() < KEYS_MAX && !logged.contains_key(&key);
         if due {

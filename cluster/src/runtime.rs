@@ -12,7 +12,6 @@ use crate::types::{Runtime, TypeConfig};
 
 pub(crate) type Instant = openraft::type_config::alias::InstantOf<TypeConfig>;
 
-/// The deadline passed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("the deadline passed")]
 pub(crate) struct Elapsed;
@@ -36,12 +35,6 @@ pub(crate) fn spawn(future: impl Future<Output = ()> + Send + 'static) {
     drop(TypeConfig::spawn(future));
 }
 
-/// Adds a duration to an instant.
-pub(crate) fn after(instant: Instant, duration: Duration) -> Instant {
-    instant + duration
-}
-
-/// The time elapsed since `instant`.
 pub(crate) fn since(instant: Instant) -> Duration {
     instant.elapsed()
 }

@@ -34,7 +34,6 @@ impl Default for LogRetention {
 pub struct Scrub {
     /// Time between the starts of two passes.
     pub interval: std::time::Duration,
-    /// Most rows read per second.
     pub rows_per_second: u64,
 }
 
@@ -45,7 +44,6 @@ impl Default for Scrub {
     }
 }
 
-/// Rate limits for background work on attachments.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AttachmentRates {
     /// Bytes per second for fetching missing attachments in the background.
@@ -67,19 +65,14 @@ impl Default for AttachmentRates {
 /// The startup settings of a node.
 #[derive(Clone)]
 pub struct Settings {
-    /// The id of this node.
     pub node: NodeId,
     /// Its name, for the logs of its peers.
     pub name: String,
     /// A random number of this process. Without it, peers cannot tell the node from a clone.
     pub run: Option<u64>,
-    /// Identifier of the cluster.
     pub cluster: [u8; 16],
-    /// Epoch of its history.
     pub epoch: u64,
-    /// Incarnation of this node's log.
     pub incarnation: [u8; 16],
-    /// Whether this node is a read-only edge.
     pub edge: bool,
     /// Raft timers. The node switches to slower ones if its disk or peers are too slow for these.
     pub timers: Timers,
@@ -89,11 +82,8 @@ pub struct Settings {
     pub release: String,
     /// When to snapshot and purge the log.
     pub log_retention: LogRetention,
-    /// Schedule and rate of the state scrubber.
     pub scrub: Scrub,
-    /// Rate limits for background work on attachments.
     pub attachment_pace: AttachmentRates,
-    /// Wall time.
     pub clock: SharedClock,
     /// Run everything on the caller's thread, without dedicated threads. Only for the simulator.
     pub apply_inline: bool,
@@ -164,7 +154,6 @@ pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Most concurrent inbound peer connections.
 pub const PEER_CONNECTIONS_MAX: usize = 128;
-/// Most edge members.
 pub const EDGES_MAX: usize = 16;
 
 /// Largest attachment, in bytes: the upload limit plus a margin for re-encoding.

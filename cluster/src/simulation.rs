@@ -6,9 +6,11 @@
 use std::cell::RefCell;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, Waker};
+
+use parking_lot::Mutex;
 
 thread_local! {
     static CURRENT: RefCell<Option<Process>> = const { RefCell::new(None) };
@@ -56,7 +58,7 @@ impl Process {
     /// Kills the process. None of its tasks runs again.
     pub fn kill(&self) {
         self.0.state.store(KILLED, Ordering::Relaxed);
-        self.wake_parked();
+        self.take_parked().into_iter().for_each(Waker::wake);
     }
 
     /// Pauses the process until [`Process::resume`]. Its timers fire late, as after `SIGSTOP`.
@@ -81,7 +83,6 @@ impl Process {
         self.0.state.load(Ordering::Relaxed) != KILLED
     }
 
-    /// Whether the process is paused.
     pub fn is_paused(&self) -> bool {
         self.0.state.load(Ordering::Relaxed) == PAUSED
     }
@@ -97,14 +98,9 @@ impl Process {
     }
 
     fn take_parked(&self) -> Vec<Waker> {
-        std::mem::take(&mut *self.0.parked.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.parked.lock())
     }
 
-    fn wake_parked(&self) {
-        self.take_parked().into_iter().for_each(Waker::wake);
-    }
-
-    /// The next random number.
     pub(crate) fn draw(&self) -> u64 {
         let before = self.0.random.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
         mix(before)
@@ -167,7 +163,7 @@ impl<F: Future> Future for Within<F> {
         match process.0.state.load(Ordering::Relaxed) {
             RUNNING => {}
             PAUSED => {
-                let mut parked = process.0.parked.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut parked = process.0.parked.lock();
                 parked.push(context.waker().clone());
                 return Poll::Pending;
             }

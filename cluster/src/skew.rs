@@ -4,9 +4,10 @@
 //! election. If it leads, it transfers leadership to a node with a correct clock. No clock counts as wrong unless a
 //! majority of the clocks is known.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use store::Engine;
 use tally::ids::{LogTime, NodeId};
 use tally::units;
@@ -71,7 +72,7 @@ impl<E: Engine> ClockSkew<E> {
     /// The timestamp for a new entry: this node's clock, capped at the time that a majority has reached. Log time never
     /// goes back, so a clock that jumps ahead must not advance it before the jump is detected.
     pub(crate) fn stamp(&self) -> LogTime {
-        let reached = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
+        let reached = *self.reached.lock();
         let now = self.node.now();
         reached.map_or(now, |reached| {
             let passed_ms = units::millis(runtime::since(reached.at));
@@ -83,7 +84,7 @@ impl<E: Engine> ClockSkew<E> {
     pub(crate) fn note_reached(&self) {
         let (others, voters) = self.voter_reports(PeerReport::clock_now_ms);
         let reached = reached_ms(&others, voters).map(|ms| MajorityTime { ms, at: runtime::now() });
-        *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = reached;
+        *self.reached.lock() = reached;
     }
 
     /// This node's clock minus the median of the voters' clocks, in milliseconds, reduced by the measurement error.
@@ -112,7 +113,7 @@ impl<E: Engine> ClockSkew<E> {
 
     #[cfg(test)]
     pub(crate) fn knows_majority_time(&self) -> bool {
-        self.reached.lock().unwrap().is_some()
+        self.reached.lock().is_some()
     }
 
     /// Whether a peer's clock is known to be wrong, as far as this node can tell.

@@ -11,7 +11,6 @@ use crate::space::DiskLevel;
 /// A member's current role in Raft.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Role {
-    /// Votes.
     Voter,
     /// Follows, may be promoted.
     Learner,
@@ -22,9 +21,7 @@ pub enum Role {
 /// A member as this node sees it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct MemberStatus {
-    /// Its membership record.
     pub member: Member,
-    /// Its role.
     pub role: Role,
     /// Whether this node has a connection to it or a recent acknowledgement from it. Always true for this node.
     pub reachable: bool,
@@ -48,25 +45,17 @@ pub struct MemberStatus {
 /// The cluster as this node sees it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Status {
-    /// This node.
     pub node: NodeId,
-    /// Its term.
     pub term: u64,
-    /// The leader, if known.
     pub leader: Option<NodeId>,
     /// `leader`, `candidate`, `follower`, `learner` or `stopped`.
     pub state: &'static str,
     /// All members, ordered by id.
     pub members: Vec<MemberStatus>,
-    /// Last index in the log.
     pub last_index: u64,
-    /// Last index known to be committed.
     pub committed: u64,
-    /// Last index applied.
     pub applied: u64,
-    /// Last index purged from the log.
     pub purged: u64,
-    /// Index of the current snapshot.
     pub snapshot: Option<u64>,
     /// See [`Cluster::leader_age_ms`](crate::Cluster::leader_age_ms).
     pub leader_age_ms: i64,
@@ -76,6 +65,5 @@ pub struct Status {
     pub clock_deviation_ms: Option<i64>,
     /// Items waiting for an answer at this node.
     pub items_in_flight: usize,
-    /// Their bytes.
     pub bytes_in_flight: usize,
 }

@@ -8,9 +8,7 @@ use std::time::Duration;
 /// Raft timers in milliseconds. They decide how fast a lost leader is detected.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Timers {
-    /// Heartbeat interval.
     pub heartbeat_ms: u64,
-    /// Minimum election timeout.
     pub election_min_ms: u64,
     /// Maximum election timeout. Also the length of a leader's lease.
     pub election_max_ms: u64,

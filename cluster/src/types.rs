@@ -52,22 +52,18 @@ pub(crate) type RaftSnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<
 pub(crate) type RaftState = openraft::RaftState<TypeConfig>;
 pub(crate) type RaftMetrics = openraft::RaftMetrics<TypeConfig>;
 
-/// openraft's log id.
 pub(crate) fn raft_log_id(id: store::LogId) -> RaftLogId {
     RaftLogId { leader_id: leader_id_std::CommittedLeaderId::new(id.term), index: id.index }
 }
 
-/// The store's log id.
 pub(crate) fn store_log_id(id: RaftLogId) -> store::LogId {
     store::LogId { term: id.leader_id.term, index: id.index }
 }
 
-/// openraft's vote.
 pub(crate) fn raft_vote(vote: store::Vote) -> RaftVote {
     RaftVote { leader_id: leader_id_std::LeaderId::new(vote.term, vote.node), committed: vote.committed }
 }
 
-/// The store's vote.
 pub(crate) fn store_vote(vote: &RaftVote) -> store::Vote {
     store::Vote { term: vote.leader_id.term, node: vote.leader_id.voted_for, committed: vote.committed }
 }
@@ -82,7 +78,6 @@ pub(crate) fn next_voters(membership: &RaftMembership) -> BTreeSet<u64> {
     membership.get_joint_config().last().cloned().unwrap_or_default()
 }
 
-/// The members by id.
 pub(crate) fn members(membership: &RaftMembership) -> BTreeMap<u64, Member> {
     membership.nodes().map(|(id, member)| (*id, member.clone())).collect()
 }

@@ -21,7 +21,8 @@ pub(super) async fn send<E: Engine>(
     session: &Session,
     log: &Log<E>,
     vote: RaftVote,
-    (applied, last): (u64, LogId),
+    applied: u64,
+    last: LogId,
     progressed: impl Fn(u64) + Send,
 ) -> Result<Option<SnapshotResponse<TypeConfig>>, RPCError<TypeConfig>> {
     let Some(start) = (if applied >= last.index { Some(last) } else { id_at(log, applied) }) else {

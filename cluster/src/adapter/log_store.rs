@@ -12,7 +12,6 @@ use store::{Engine, FlushCallback, Log};
 use tokio::sync::oneshot;
 
 use super::entry::{raft_entry, store_entry};
-use super::io_error;
 use crate::settings::APPEND_BYTES_MAX;
 use crate::types::{
     RaftEntry, RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote,
@@ -26,7 +25,7 @@ impl<E: Engine> LogStore<E> {
         if first >= end {
             return Ok(Vec::new());
         }
-        let entries = self.0.read(first, end, bytes_max).map_err(io_error)?;
+        let entries = self.0.read(first, end, bytes_max).map_err(io::Error::other)?;
         entries.into_iter().map(|entry| raft_entry(entry).map_err(io::Error::other)).collect()
     }
 }
@@ -61,7 +60,7 @@ impl<E: Engine> RaftLogReader<TypeConfig> for LogStore<E> {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<RaftVote>> {
-        Ok(self.0.vote().map_err(io_error)?.map(raft_vote))
+        Ok(self.0.vote().map_err(io::Error::other)?.map(raft_vote))
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<RaftEntry>> {
@@ -86,16 +85,16 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
 
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         let (flushed, wait) = flush_waiter();
-        self.0.save_vote(store_vote(vote), flushed).map_err(io_error)?;
+        self.0.save_vote(store_vote(vote), flushed).map_err(io::Error::other)?;
         wait.await
     }
 
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> io::Result<()> {
-        self.0.save_committed(committed.map(store_log_id)).map_err(io_error)
+        self.0.save_committed(committed.map(store_log_id)).map_err(io::Error::other)
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<RaftLogId>> {
-        Ok(self.0.committed().map_err(io_error)?.map(raft_log_id))
+        Ok(self.0.committed().map_err(io::Error::other)?.map(raft_log_id))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>
@@ -104,16 +103,16 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
         I::IntoIter: OptionalSend,
     {
         let entries = entries.into_iter().map(store_entry).collect();
-        self.0.append(entries, Box::new(|result| callback.io_completed(result))).map_err(io_error)
+        self.0.append(entries, Box::new(|result| callback.io_completed(result))).map_err(io::Error::other)
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> io::Result<()> {
         let (flushed, wait) = flush_waiter();
-        self.0.truncate_after(last_log_id.map(store_log_id), flushed).map_err(io_error)?;
+        self.0.truncate_after(last_log_id.map(store_log_id), flushed).map_err(io::Error::other)?;
         wait.await
     }
 
     async fn purge(&mut self, log_id: RaftLogId) -> io::Result<()> {
-        self.0.purge(store_log_id(log_id)).map_err(io_error)
+        self.0.purge(store_log_id(log_id)).map_err(io::Error::other)
     }
 }

@@ -10,16 +10,7 @@ pub(crate) mod network;
 pub(crate) mod snapshot;
 pub(crate) mod state_machine;
 
-use std::io;
-
-use store::StoreError;
-
 use crate::types::TypeConfig;
-
-/// Converts a store error for openraft.
-pub(crate) fn io_error(error: StoreError) -> io::Error {
-    io::Error::other(error)
-}
 
 /// The running Raft instance. Only features that send commands to Raft receive it.
 pub(crate) type RaftHandle<E> = openraft::Raft<TypeConfig, state_machine::StateMachine<E>>;

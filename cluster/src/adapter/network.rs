@@ -46,7 +46,6 @@ const HEARTBEAT_DEADLINES: u32 = 3;
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
 
-/// Creates openraft's clients.
 pub(crate) struct Network<E: Engine> {
     pub(crate) peers: Arc<Peers>,
     pub(crate) freshness: Arc<Freshness>,
@@ -147,7 +146,7 @@ impl<E: Engine> Client<E> {
             )));
         }
         let progressed = |index| self.transfers.progressed(peer, index);
-        let caught_up = catch_up::send(&self.append, &self.log, vote, (hello.applied, last), progressed);
+        let caught_up = catch_up::send(&self.append, &self.log, vote, hello.applied, last, progressed);
         if let Some(response) = caught_up.await? {
             transfer.finish();
             return Ok(response);

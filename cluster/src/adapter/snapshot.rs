@@ -9,7 +9,6 @@ use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, LogId, Machine, SnapshotHandle, VerifiedSnapshot};
 use tally::units;
 
-use super::io_error;
 use crate::rpc::wire::{self, WireError};
 use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
@@ -71,7 +70,7 @@ pub(crate) async fn copy<E: Engine>(
         }
         receiving.finish()
     });
-    copied.await?.map_err(io_error)
+    copied.await?.map_err(io::Error::other)
 }
 
 /// Builds snapshots on the blocking pool.
@@ -82,7 +81,8 @@ impl<E: Engine> RaftSnapshotBuilder<TypeConfig> for Builder<E> {
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<E>> {
         let machine = self.0.clone();
-        let handle = TypeConfig::spawn_blocking(move || machine.build_snapshot()).await?.map_err(io_error)?;
+        let handle =
+            TypeConfig::spawn_blocking(move || machine.build_snapshot()).await?.map_err(io::Error::other)?;
         built(handle)
     }
 }

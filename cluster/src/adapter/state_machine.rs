@@ -12,7 +12,6 @@ use openraft::type_config::TypeConfigExt as _;
 use store::{Engine, Log};
 
 use super::entry::store_entry;
-use super::io_error;
 use super::snapshot::{Builder, Snapshot, SnapshotData, built, copy, stored_membership};
 use crate::apply::{ApplyWorker, Round};
 use crate::types::{RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
@@ -79,6 +78,6 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         // an older one. openraft also calls this at startup, and would then purge the log at an entry that is already
         // gone.
         let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
-        built(whole.map_err(io_error)?).map(Some)
+        built(whole.map_err(io::Error::other)?).map(Some)
     }
 }

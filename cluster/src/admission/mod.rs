@@ -59,7 +59,6 @@ impl Admission {
         &self.queue
     }
 
-    /// Items and bytes in flight.
     pub(crate) fn in_flight(&self) -> (usize, usize) {
         (self.items.load(Ordering::Relaxed), self.bytes.load(Ordering::Relaxed))
     }

@@ -6,9 +6,9 @@
 //! as adapted for servers (Maurer, "Fail at Scale", ACM Queue 2015).
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::runtime::{self, Instant};
@@ -60,7 +60,7 @@ impl Queue {
             },
         };
         let (now, waited) = (runtime::now(), runtime::since(began));
-        let overlong = self.delay.lock().unwrap_or_else(PoisonError::into_inner).note(now, waited);
+        let overlong = self.delay.lock().note(now, waited);
         if overlong || slot.is_err() {
             self.refused.fetch_add(1, Ordering::Relaxed);
             return Err(QueueOverload);
@@ -79,9 +79,9 @@ impl Delay {
     fn note(&mut self, now: Instant, waited: Duration) -> bool {
         if self.ends.is_none_or(|ends| now >= ends) {
             // An interval that ended long ago says nothing about the current queue.
-            let just_ended = self.ends.is_some_and(|ends| now < runtime::after(ends, INTERVAL));
+            let just_ended = self.ends.is_some_and(|ends| now < ends + INTERVAL);
             self.is_standing = just_ended && self.shortest > TARGET;
-            self.ends = Some(runtime::after(now, INTERVAL));
+            self.ends = Some(now + INTERVAL);
             self.shortest = waited;
         } else {
             self.shortest = self.shortest.min(waited);
@@ -97,7 +97,7 @@ mod tests {
     const LONG: Duration = Duration::from_millis(150);
 
     fn later(begin: Instant, ms: u64) -> Instant {
-        runtime::after(begin, Duration::from_millis(ms))
+        begin + Duration::from_millis(ms)
     }
 
     #[tokio::test]

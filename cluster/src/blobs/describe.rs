@@ -25,7 +25,7 @@ impl<E: Engine> Attachments<E> {
         if missing.is_empty() {
             return Ok(found);
         }
-        let deadline = runtime::after(runtime::now(), deadline);
+        let deadline = runtime::now() + deadline;
         let fetches = missing.into_iter().map(|id| self.fetch(id, None, deadline));
         // An attachment that could not be fetched yields `None`.
         drop(futures_util::future::join_all(fetches).await);

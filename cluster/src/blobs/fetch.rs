@@ -32,7 +32,6 @@ const FETCH_DEADLINE: Duration = Duration::from_mins(2);
 /// Most running and queued fetches. Covers the concurrent requests of a few peers.
 const PENDING_FETCHES_MAX: usize = 8_192;
 
-/// The priority of a fetch.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Priority {
     /// A caller waits for it.
@@ -54,7 +53,7 @@ impl<E: Engine> Attachments<E> {
 
     /// Fetches an attachment at the background rate.
     pub(super) async fn fetch_in_background(self: &Arc<Self>, id: AttachmentId) -> Result<(), BlobError> {
-        let deadline = runtime::after(runtime::now(), FETCH_DEADLINE);
+        let deadline = runtime::now() + FETCH_DEADLINE;
         self.await_fetch(id, None, Priority::Background, deadline).await
     }
 
@@ -82,7 +81,7 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         priority: Priority,
     ) -> Result<super::PendingFetch, BlobError> {
-        let mut pending = self.pending();
+        let mut pending = self.pending.lock();
         if let Some(pending_fetch) = pending.get(&id) {
             return Ok(pending_fetch.clone());
         }
@@ -107,9 +106,9 @@ impl<E: Engine> Attachments<E> {
                 fetched.unwrap_or_else(|_| Err(BlobError::Unavailable("no peer sent it in time".into())));
             if fetched.is_ok() {
                 increment(&attachments.fetched);
-                attachments.missing().remove(&id);
+                attachments.missing.lock().remove(&id);
             }
-            attachments.pending().remove(&id);
+            attachments.pending.lock().remove(&id);
             sender.send_replace(Some(fetched));
         });
         Ok(pending_fetch)

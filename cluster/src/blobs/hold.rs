@@ -64,7 +64,7 @@ impl<E: Engine> Attachments<E> {
     /// Asks the voters to store `ids` and returns the holders. Returns when a majority holds all of them, when all
     /// voters report that one is missing, or on timeout. Running fetches continue afterwards.
     pub(crate) async fn hold(self: &Arc<Self>, ids: &[AttachmentId], deadline: Instant) -> Holders {
-        let retry_until = runtime::after(runtime::now(), RETRY_MAX.min(runtime::remaining(deadline)));
+        let retry_until = runtime::now() + RETRY_MAX.min(runtime::remaining(deadline));
         loop {
             let holding = self.hold_once(ids, deadline).await;
             let enough = |common: BTreeSet<u64>| is_majority(&self.node.configurations(), &common);
@@ -76,7 +76,6 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Asks every voter once.
     async fn hold_once(self: &Arc<Self>, ids: &[AttachmentId], deadline: Instant) -> Holders {
         let configurations = self.node.configurations();
         let voters: BTreeSet<u64> = configurations.iter().flatten().copied().collect();
@@ -147,7 +146,7 @@ impl<E: Engine> Attachments<E> {
         from: Option<NodeId>,
     ) -> Vec<bool> {
         let at = at.max(self.storing_time());
-        let deadline = runtime::after(runtime::now(), LOCAL_FETCH_DEADLINE);
+        let deadline = runtime::now() + LOCAL_FETCH_DEADLINE;
         let names = ids.clone();
         let here = self.on_disk(move |blobs| {
             names.into_iter().map(|id| renew_if_stored(blobs, id, at)).collect::<Result<Vec<bool>, _>>()
@@ -163,7 +162,6 @@ impl<E: Engine> Attachments<E> {
         futures_util::future::join_all(fetched).await
     }
 
-    /// Handles a peer's hold request.
     pub(crate) async fn hold_for_peer(
         self: &Arc<Self>,
         at: LogTime,

@@ -82,7 +82,7 @@ impl<E: Engine> Attachments<E> {
         Ok(LostBlobs { lost, silent, next })
     }
 
-    /// Those of `names` that are not stored here.
+    /// The `names` that are not stored here.
     pub(super) async fn absent(&self, names: Vec<AttachmentId>) -> Result<Vec<AttachmentId>, BlobError> {
         let present = self.present(names.clone()).await?;
         Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())

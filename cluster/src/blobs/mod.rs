@@ -16,11 +16,12 @@ mod serve;
 mod upload;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt as _;
+use parking_lot::Mutex;
 use store::blobs::Blobs;
 use store::{BlobReader, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime, NodeId};
@@ -47,7 +48,6 @@ const SLEEP_STEP_MAX: Duration = Duration::from_millis(250);
 /// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum BlobError {
-    /// No reachable node stores it.
     #[error("no reachable node has the attachment")]
     Unknown,
     /// The attachment or the request is invalid. The text says why.
@@ -73,12 +73,9 @@ impl From<StoreError> for BlobError {
     }
 }
 
-/// Attachment statistics of this node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct BlobStatus {
-    /// Number of stored attachments.
     pub count: u64,
-    /// Their total size.
     pub bytes: u64,
     /// Whether count and size are exact. After a crash they are recounted in the background.
     pub exact: bool,
@@ -153,7 +150,6 @@ impl<E: Engine> Attachments<E> {
         runtime::spawn(async move { counter.count_attachments().await });
     }
 
-    /// Returns the attachment statistics of this node.
     pub(crate) fn status(&self) -> BlobStatus {
         let blobs = self.node.machine().blobs();
         let totals = blobs.totals();
@@ -161,7 +157,7 @@ impl<E: Engine> Attachments<E> {
             count: totals.count,
             bytes: totals.bytes,
             exact: totals.exact,
-            missing: units::to_u64(self.missing().len()) + self.unavailable.load(Ordering::Relaxed),
+            missing: units::to_u64(self.missing.lock().len()) + self.unavailable.load(Ordering::Relaxed),
             lost: self.lost.load(Ordering::Relaxed),
             damaged: blobs.set_aside_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),
@@ -179,7 +175,7 @@ impl<E: Engine> Attachments<E> {
         if let Some(reader) = self.open_here(id).await? {
             return Ok(reader);
         }
-        self.fetch(id, None, runtime::after(runtime::now(), deadline)).await?;
+        self.fetch(id, None, runtime::now() + deadline).await?;
         self.open_here(id).await?.ok_or(BlobError::Unknown)
     }
 
@@ -231,17 +227,9 @@ impl<E: Engine> Attachments<E> {
         ledger.log_time.max(self.node.now())
     }
 
-    fn pending(&self) -> MutexGuard<'_, BTreeMap<AttachmentId, PendingFetch>> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn missing(&self) -> MutexGuard<'_, BTreeSet<AttachmentId>> {
-        self.missing.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records a missing attachment. If the set is full, the next sweep finds it again.
     fn note_missing(&self, id: AttachmentId) {
-        let mut missing = self.missing();
+        let mut missing = self.missing.lock();
         if missing.len() < ATTACHMENTS_MISSING_MAX {
             missing.insert(id);
         } else if !missing.contains(&id) {
@@ -251,7 +239,7 @@ impl<E: Engine> Attachments<E> {
 
     /// Sleeps. Returns `false` if the node stopped meanwhile.
     async fn sleep(&self, duration: Duration) -> bool {
-        let end = runtime::after(runtime::now(), duration);
+        let end = runtime::now() + duration;
         while !self.node.should_stop() {
             let left = runtime::remaining(end);
             if left.is_zero() {

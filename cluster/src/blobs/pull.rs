@@ -60,7 +60,7 @@ impl<E: Engine> Attachments<E> {
             if std::mem::replace(&mut storage, self.node.storage()) != storage {
                 // The missing and lost counts apply only to the previous storage.
                 sweeps = Sweeps::default();
-                self.missing().clear();
+                self.missing.lock().clear();
                 self.unavailable.store(0, Ordering::Relaxed);
                 self.lost.store(0, Ordering::Relaxed);
                 self.sweep.store(true, Ordering::Relaxed);
@@ -105,7 +105,7 @@ impl<E: Engine> Attachments<E> {
                 Some(Sweep { began: now, after: None, unavailable: 0, lost: 0, silent: BTreeSet::new() });
         }
         for _ in 0..SWEEP_PAGES_MAX {
-            let has_space = self.missing().len() + ATTACHMENT_NAMES_MAX <= ATTACHMENTS_MISSING_MAX;
+            let has_space = self.missing.lock().len() + ATTACHMENT_NAMES_MAX <= ATTACHMENTS_MISSING_MAX;
             let Some(sweep) = sweeps.running.as_mut().filter(|_| has_space) else { break };
             // Take a new view for each page: a sweep can be long, and a view pins old row versions.
             let names = self.node.machine().view().attachments(sweep.after, ATTACHMENT_NAMES_MAX)?;
@@ -114,7 +114,7 @@ impl<E: Engine> Attachments<E> {
                 self.lost.store(sweep.lost, Ordering::Relaxed);
                 let factor = if sweep.silent.is_empty() { 10 } else { 1 };
                 let pause = SWEEP_REPEAT_MIN.max(runtime::since(sweep.began) * factor);
-                let repeat_at = (sweep.unavailable > 0).then(|| runtime::after(runtime::now(), pause));
+                let repeat_at = (sweep.unavailable > 0).then(|| runtime::now() + pause);
                 *sweeps = Sweeps { running: None, repeat_at };
                 break;
             };
@@ -138,7 +138,7 @@ impl<E: Engine> Attachments<E> {
         let (absent, mut unavailable) = (self.absent(names).await?, 0);
         for (id, holders) in absent.iter().zip(self.locate(&absent, silent).await) {
             if holders.is_empty() {
-                self.missing().remove(id);
+                self.missing.lock().remove(id);
                 unavailable += 1;
             } else if !holders.contains(&self.node.id().0) {
                 self.note_missing(*id);
@@ -149,7 +149,7 @@ impl<E: Engine> Attachments<E> {
 
     /// Leaves an attachment to the next sweep if no peer has it any more, or if failures clog the missing set.
     fn note_failed(&self, id: AttachmentId, error: &BlobError) {
-        let mut missing = self.missing();
+        let mut missing = self.missing.lock();
         if *error == BlobError::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {
             missing.remove(&id);
             self.sweep.store(true, Ordering::Relaxed);
@@ -159,7 +159,7 @@ impl<E: Engine> Attachments<E> {
     /// Fetches the next missing attachments, round-robin. Returns the numbers of attempts and of successes.
     async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, usize) {
         let batch: Vec<AttachmentId> = {
-            let missing = self.missing();
+            let missing = self.missing.lock();
             let later = missing.iter().filter(|id| after.is_none_or(|after| **id > after));
             later.take(TRIED_MAX).copied().collect()
         };

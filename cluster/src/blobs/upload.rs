@@ -24,7 +24,6 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// An attachment that is durable on a majority.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StoredBlob {
-    /// Its metadata.
     pub record: BlobRecord,
     /// Voters that have it on disk.
     pub holders: Vec<NodeId>,
@@ -38,7 +37,6 @@ pub struct BlobUpload<E: Engine> {
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Starts an upload.
     pub(crate) async fn begin_upload(self: &Arc<Self>) -> Result<BlobUpload<E>, BlobError> {
         let writer = self.on_disk(|blobs| blobs.begin(ATTACHMENT_BYTES_MAX)).await?;
         Ok(BlobUpload { attachments: Arc::clone(self), writer: Some(writer), buffer: BytesMut::new() })
@@ -79,7 +77,7 @@ impl<E: Engine> BlobUpload<E> {
         about: AttachmentMetadata,
         deadline: Duration,
     ) -> Result<StoredBlob, BlobError> {
-        let deadline = runtime::after(runtime::now(), deadline);
+        let deadline = runtime::now() + deadline;
         let (mut writer, buffer) = self.parts()?;
         let at = self.attachments.storing_time();
         let record = blocking(move || {

@@ -8,12 +8,13 @@ mod comparison;
 pub(crate) mod scrubber;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft::type_config::TypeConfigExt as _;
+use parking_lot::Mutex;
 use store::{Engine, StateSums, SumsPoint, differing_parts};
 use tally::ids::{NodeId, hex};
 
@@ -50,9 +51,7 @@ pub(crate) struct Equality<E: Engine> {
     /// The latest hash points of each peer.
     peer_points: Mutex<BTreeMap<NodeId, Points>>,
     comparison: Mutex<Comparison>,
-    /// Applied index of the scrubber's last clean pass.
     scrubbed_index: AtomicU64,
-    /// Number of clean scrubber passes.
     scrub_passes: AtomicU64,
 }
 
@@ -68,7 +67,7 @@ impl<E: Engine> Equality<E> {
     }
 
     fn comparison(&self) -> Comparison {
-        self.comparison.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.comparison.lock().clone()
     }
 
     /// Whether voters differ and no state has a majority. No snapshot is installed in that case.
@@ -78,7 +77,7 @@ impl<E: Engine> Equality<E> {
 
     /// Whether a peer is known to have a wrong state.
     pub(crate) fn differs(&self, node: NodeId) -> bool {
-        let peer_points = self.peer_points.lock().unwrap_or_else(PoisonError::into_inner);
+        let peer_points = self.peer_points.lock();
         peer_points.get(&node).is_some_and(|points| points.quarantined)
             || self.comparison().differing.contains_key(&node.0)
     }
@@ -88,7 +87,7 @@ impl<E: Engine> Equality<E> {
         let comparison = self.comparison();
         let quarantine = self.node.machine().quarantine();
         let mut differing: Vec<NodeId> = comparison.differing.keys().copied().map(NodeId).collect();
-        let peer_points = self.peer_points.lock().unwrap_or_else(PoisonError::into_inner);
+        let peer_points = self.peer_points.lock();
         differing.extend(peer_points.iter().filter(|(_, points)| points.quarantined).map(|(node, _)| *node));
         drop(peer_points);
         differing.extend(quarantine.is_some().then_some(self.node.id()));
@@ -135,7 +134,7 @@ impl<E: Engine> Equality<E> {
         let answers = join_all(asked).await;
         let mut tables: BTreeMap<u64, HashHistory> = BTreeMap::new();
         {
-            let mut peer_points = self.peer_points.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut peer_points = self.peer_points.lock();
             peer_points.retain(|node, _| answers.iter().any(|(member, _)| member == node));
             // A silent peer's earlier points remain valid for their indexes.
             peer_points.extend(answers.into_iter().filter_map(|(node, points)| Some((node, points?))));
@@ -156,7 +155,7 @@ impl<E: Engine> Equality<E> {
             // Writes a file.
             drop(TypeConfig::spawn_blocking(move || equality.quarantine(&reason)).await);
         }
-        *self.comparison.lock().unwrap_or_else(PoisonError::into_inner) = comparison;
+        *self.comparison.lock() = comparison;
     }
 
     async fn ask_points(&self, member: &Member) -> Option<Points> {

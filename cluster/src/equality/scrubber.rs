@@ -71,7 +71,7 @@ impl<E: Engine> Equality<E> {
 
     /// Sleeps, unless the node stops.
     fn rest(&self, time: Duration) -> ControlFlow<()> {
-        let end = runtime::after(runtime::now(), time);
+        let end = runtime::now() + time;
         while !self.node.should_stop() {
             if runtime::now() >= end {
                 return ControlFlow::Continue(());

@@ -7,11 +7,12 @@
 mod presence;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::select;
+use parking_lot::Mutex;
 use store::Engine;
 use tally::Levels;
 use tally::ids::NodeId;
@@ -196,14 +197,14 @@ impl<E: Engine> Greetings<E> {
                 presence.answered(member, name.as_deref());
                 self.compare_lag(member.id);
                 let report = PeerReport::new(hello, began_ms, runtime::since(began));
-                self.lock_reports().insert(member.id, report.clone());
+                self.reports.lock().insert(member.id, report.clone());
                 return Some(report);
             }
             // A removed node is refused every two seconds.
             Err(PeerError::Refused(why)) => {
                 // The protocol has no code for it, and every release begins its reason with these words.
                 if why.starts_with(&format!("node {} is not a member", self.node.id().0)) {
-                    *self.removed_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(runtime::now());
+                    *self.removed_at.lock() = Some(runtime::now());
                 }
                 if !self.refusal_logged.swap(true, Ordering::Relaxed) {
                     tracing::error!(peer = member.id.0, why, "a peer refuses this node");
@@ -225,7 +226,7 @@ impl<E: Engine> Greetings<E> {
         if !self.refusal_logged.load(Ordering::Relaxed) {
             return None;
         }
-        self.removed_at.lock().unwrap_or_else(PoisonError::into_inner).map(runtime::since)
+        self.removed_at.lock().map(runtime::since)
     }
 
     fn compare_lag(&self, peer: NodeId) {
@@ -240,12 +241,12 @@ impl<E: Engine> Greetings<E> {
 
     /// The latest report of each peer.
     pub(crate) fn reports(&self) -> BTreeMap<NodeId, PeerReport> {
-        self.lock_reports().clone()
+        self.reports.lock().clone()
     }
 
     /// Whether any peer's latest report passes a test.
     pub(crate) fn any_report(&self, test: impl FnMut(&PeerReport) -> bool) -> bool {
-        self.lock_reports().values().any(test)
+        self.reports.lock().values().any(test)
     }
 
     /// Asks a member which levels it supports. An earlier report may come from another release.
@@ -253,7 +254,7 @@ impl<E: Engine> Greetings<E> {
         if member.id == self.node.id() {
             return Some(self.node.machine().levels());
         }
-        let deadline = runtime::after(runtime::now(), ANSWER_MAX);
+        let deadline = runtime::now() + ANSWER_MAX;
         loop {
             if let Some(report) = self.greet(member).await {
                 return Some(report.levels);
@@ -263,10 +264,6 @@ impl<E: Engine> Greetings<E> {
             }
             runtime::sleep(ANSWER_PAUSE).await;
         }
-    }
-
-    fn lock_reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, PeerReport>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -3,9 +3,9 @@
 //! Invariant: a lost peer costs one line, one reminder in ten minutes, and one line when it returns.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use crate::member::Member;
@@ -39,7 +39,7 @@ pub(super) struct Presence {
 impl Presence {
     /// Records a greeting without an answer, and returns whether it was logged. A single miss is not.
     pub(super) fn missed(&self, member: &Member, name: Option<&str>, reason: &str) -> bool {
-        let mut absences = self.absences.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut absences = self.absences.lock();
         let Some(absence) = absences.get_mut(&member.id) else {
             absences.insert(member.id, Absence { since: runtime::now(), logged_at: None });
             return false;
@@ -66,7 +66,7 @@ impl Presence {
 
     /// Records an answer, and returns whether it was logged.
     pub(super) fn answered(&self, member: &Member, name: Option<&str>) -> bool {
-        let absence = self.absences.lock().unwrap_or_else(PoisonError::into_inner).remove(&member.id);
+        let absence = self.absences.lock().remove(&member.id);
         let Some(absence) = absence.filter(|absence| absence.logged_at.is_some()) else { return false };
         let away_s = runtime::since(absence.since).as_secs();
         tracing::info!(peer = member.id.0, name, address = member.peer_address, away_s, "a peer is back");
@@ -76,7 +76,7 @@ impl Presence {
     /// On the leader: warns when a peer lacks entries that are a minute old, and its lag has grown since.
     pub(super) fn compare_lag(&self, peer: NodeId, matched: u64, last_index: u64) -> bool {
         let now = LagSample { at: runtime::now(), last_index, lag: last_index.saturating_sub(matched) };
-        let mut lags = self.lags.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lags = self.lags.lock();
         let sample = lags.entry(peer).or_insert(now);
         if runtime::since(sample.at) < LAG_INTERVAL {
             return false;
@@ -95,7 +95,7 @@ impl Presence {
 
     /// Forgets the lag of a peer whose progress is not known.
     pub(super) fn forget_lag(&self, peer: NodeId) {
-        self.lags.lock().unwrap_or_else(PoisonError::into_inner).remove(&peer);
+        self.lags.lock().remove(&peer);
     }
 }
 

@@ -21,7 +21,6 @@ impl<E: Engine> Cluster<E> {
         self.features().reads.read(mode, min_index).await
     }
 
-    /// Returns the attachment statistics of this node.
     pub fn blob_status(&self) -> BlobStatus {
         self.features().attachments.status()
     }
@@ -54,7 +53,6 @@ impl<E: Engine> Cluster<E> {
         self.features().attachments.list(after, limit).await
     }
 
-    /// Starts an upload.
     pub async fn begin_blob(&self) -> Result<BlobUpload<E>, BlobError> {
         self.features().attachments.begin_upload().await
     }

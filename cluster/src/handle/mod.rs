@@ -50,12 +50,10 @@ impl<E: Engine> std::fmt::Debug for Cluster<E> {
 }
 
 impl<E: Engine> Cluster<E> {
-    /// The settings that this node runs with.
     pub fn settings(&self) -> &Settings {
         self.features().node.settings()
     }
 
-    /// This node's clock.
     pub fn now(&self) -> LogTime {
         self.features().node.now()
     }
@@ -75,12 +73,10 @@ impl<E: Engine> Cluster<E> {
         self.features().node.log()
     }
 
-    /// Watches the applied index.
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.features().node.applied()
     }
 
-    /// The current applied index.
     pub fn applied_index(&self) -> u64 {
         self.features().node.applied_index()
     }

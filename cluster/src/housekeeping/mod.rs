@@ -32,7 +32,6 @@ const FLUSH_ENTRIES: u64 = 20_000;
 const FLUSH_INTERVAL: Duration = Duration::from_secs(10);
 const ROUND: Duration = Duration::from_secs(1);
 const NOTES_PER_ROUND: u32 = 20;
-/// Timeout for building a snapshot.
 const SNAPSHOT_DEADLINE: Duration = Duration::from_mins(10);
 
 /// Decides when to flush, snapshot and purge.
@@ -94,7 +93,7 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Sleeps for one round. Samples the applied index and bytes several times, so that a burst yields several marks.
     async fn sample_for_one_round(&self, marks: &mut Marks) {
-        let (end, mut applied) = (runtime::after(runtime::now(), ROUND), self.node.applied());
+        let (end, mut applied) = (runtime::now() + ROUND, self.node.applied());
         while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
             marks.note(*applied.borrow_and_update(), self.applied_bytes.load(Ordering::Relaxed));
             let (changed, stopped) = (pin!(applied.changed()), pin!(self.node.stopped()));

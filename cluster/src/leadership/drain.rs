@@ -2,10 +2,11 @@
 //!
 //! Invariant: a drain never leaves the cluster without a leader. It ends if no other node can lead.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use store::Engine;
 use tally::ids::NodeId;
 
@@ -36,11 +37,11 @@ impl LeaderContact {
 
     /// Records a message from a leader.
     pub(crate) fn note(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = runtime::now();
+        *self.0.lock() = runtime::now();
     }
 
     fn silence(&self) -> Duration {
-        runtime::since(*self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        runtime::since(*self.0.lock())
     }
 }
 

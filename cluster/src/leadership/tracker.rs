@@ -1,9 +1,10 @@
 //! Tracks leader changes and, on the leader, the acknowledgements of a majority.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use store::Engine;
 use tally::ids::{LogTime, NodeId};
 
@@ -18,9 +19,7 @@ const HISTORY_MAX: usize = 8;
 /// The start of a leadership, as this node observed it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Leadership {
-    /// Its term.
     pub term: u64,
-    /// The leader.
     pub leader: NodeId,
     /// When this node first heard of it, by its own clock.
     pub at: LogTime,
@@ -44,7 +43,7 @@ impl Leaderships {
         if before != 0 {
             self.changes.fetch_add(1, Ordering::Relaxed);
         }
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         if last.len() >= HISTORY_MAX {
             last.pop_front();
         }
@@ -58,7 +57,7 @@ impl Leaderships {
 
     /// The latest leaderships, oldest first.
     fn last(&self) -> Vec<Leadership> {
-        self.last.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect()
+        self.last.lock().iter().copied().collect()
     }
 }
 

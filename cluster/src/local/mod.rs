@@ -73,12 +73,10 @@ impl<E: Engine> LocalNode<E> {
         &self.reminders
     }
 
-    /// The settings that this node runs with.
     pub(crate) const fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// This node's clock.
     pub(crate) fn now(&self) -> LogTime {
         self.settings.clock.now()
     }
@@ -103,12 +101,10 @@ impl<E: Engine> LocalNode<E> {
         &self.log
     }
 
-    /// Watches the applied index.
     pub(crate) fn applied(&self) -> watch::Receiver<u64> {
         self.applied.clone()
     }
 
-    /// The current applied index.
     pub(crate) fn applied_index(&self) -> u64 {
         *self.applied.borrow()
     }

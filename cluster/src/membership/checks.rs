@@ -11,7 +11,7 @@ use tally::storage::Storage;
 use super::Membership;
 use crate::blobs::MissingBlobs;
 use crate::error::OperateError;
-use crate::types::RaftMetrics;
+use crate::types::{RaftMetrics, matched};
 use crate::{quorum, runtime};
 
 /// Longest wait for a new voter to fetch the log and attachments. Shorter than the whole change, so that the caller
@@ -56,7 +56,7 @@ impl<E: Engine> Membership<E> {
     /// A new leader has no answers yet, so it waits for the first ones before it counts a node as down.
     pub(super) async fn refuse_dead_quorum(&self, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let timers = self.node.settings().timers;
-        let deadline = runtime::after(runtime::now(), Duration::from_millis(3 * timers.election_max_ms));
+        let deadline = runtime::now() + Duration::from_millis(3 * timers.election_max_ms);
         loop {
             let heard = self.node.metrics().heartbeat.clone().unwrap_or_default();
             let alive = self.node.alive();
@@ -75,7 +75,7 @@ impl<E: Engine> Membership<E> {
 
     /// Waits until a new voter has almost the whole log and every attachment that a member stores.
     pub(super) async fn wait_complete(&self, id: NodeId, target: &BTreeSet<u64>) -> Result<(), OperateError> {
-        let deadline = runtime::after(runtime::now(), CATCH_UP_MAX);
+        let deadline = runtime::now() + CATCH_UP_MAX;
         self.wait_caught_up(id).await?;
         if self.node.storage().writes_to_bucket() {
             return Ok(());
@@ -119,7 +119,7 @@ impl<E: Engine> Membership<E> {
     /// Asks until every live member has reported: it may hold last copies. A node that has just died counts as live
     /// for a moment.
     async fn missing_for(&self, target: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
-        let deadline = runtime::after(runtime::now(), CATCH_UP_MAX / 2);
+        let deadline = runtime::now() + CATCH_UP_MAX / 2;
         loop {
             let missing = self.attachments.missing_for(target).await?;
             let alive = self.node.alive();
@@ -135,10 +135,8 @@ impl<E: Engine> Membership<E> {
 
     async fn wait_caught_up(&self, id: NodeId) -> Result<(), OperateError> {
         let caught_up = |metrics: &RaftMetrics| {
-            let matched =
-                metrics.replication.as_ref().and_then(|matched| matched.get(&id.0).copied().flatten());
             let last = metrics.last_log_index.unwrap_or_default();
-            matched.is_some_and(|matched| last.saturating_sub(matched.index) <= PROMOTE_LAG_ENTRIES_MAX)
+            matched(metrics, id.0).is_some_and(|index| last.saturating_sub(index) <= PROMOTE_LAG_ENTRIES_MAX)
         };
         let waited = self.raft.wait(Some(CATCH_UP_MAX)).metrics(caught_up, "learner caught up").await;
         waited.map(drop).map_err(|_| {

@@ -29,7 +29,6 @@ use crate::runtime;
 use crate::settings::EDGES_MAX;
 use crate::types::{members, next_voters, voters};
 
-/// Timeout for a membership change.
 const CHANGE_DEADLINE: Duration = Duration::from_secs(30);
 /// Fewest voters that tolerate the loss of one.
 const SAFE_VOTERS_MIN: usize = 3;
@@ -220,7 +219,7 @@ impl<E: Engine> Membership<E> {
         // Its last report may predate a certificate change.
         self.greetings.greet(&member).await;
         if self.greetings.reports().get(&id).is_none_or(|report| report.edge) {
-            return Err(edge_cannot_vote(id));
+            return Err(OperateError::Precondition(texts::member_is_edge(id.0)));
         }
         let member = Member { role: MemberRole::Voter, ..member };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(id.0, member)]));
@@ -231,8 +230,4 @@ impl<E: Engine> Membership<E> {
 
 fn not_a_member(id: NodeId) -> OperateError {
     OperateError::Precondition(texts::member_not_added(id.0))
-}
-
-fn edge_cannot_vote(id: NodeId) -> OperateError {
-    OperateError::Precondition(texts::member_is_edge(id.0))
 }

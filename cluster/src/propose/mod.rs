@@ -87,7 +87,7 @@ impl<E: Engine> Proposals<E> {
         items: Vec<Item>,
         checked: &BucketChecks,
     ) -> Results {
-        let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
+        let deadline = runtime::now() + Duration::from_millis(PROPOSE_DEADLINE_MS);
         let count = items.len();
         let bytes = items.iter().map(weight).sum();
         let Some(_reservation) = self.reserve(principal, count, bytes) else {
@@ -108,7 +108,7 @@ impl<E: Engine> Proposals<E> {
 
     /// Proposes items that a peer forwarded to this node as the leader. Never forwards them again.
     pub(crate) async fn propose_forwarded(&self, principal: Principal, items: Vec<Item>) -> Results {
-        let deadline = runtime::after(runtime::now(), Duration::from_millis(PROPOSE_DEADLINE_MS));
+        let deadline = runtime::now() + Duration::from_millis(PROPOSE_DEADLINE_MS);
         let count = items.len();
         let bytes = items.iter().map(weight).sum();
         let Some(_reservation) = self.reserve(principal, count, bytes) else {

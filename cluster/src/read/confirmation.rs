@@ -25,11 +25,9 @@ use crate::types::raft_vote;
 /// A voter's response to a confirmation heartbeat.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Answer {
-    /// It follows.
     Follows,
     /// It has voted for, or follows, a later leader.
     HigherVote,
-    /// It does not answer.
     Silent,
 }
 

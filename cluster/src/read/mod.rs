@@ -5,12 +5,13 @@
 
 mod confirmation;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared};
 use openraft::ReadPolicy;
+use parking_lot::Mutex;
 use store::{Engine, View};
 use tokio::sync::Semaphore;
 
@@ -32,17 +33,13 @@ pub enum ReadMode {
     /// The local state, however old.
     Local,
     /// The local state, if a leader with a majority confirmed it recently enough.
-    Bounded {
-        /// The longest age, in milliseconds.
-        max_age_ms: u64,
-    },
+    Bounded { max_age_ms: u64 },
     /// A state that includes every write acknowledged before the call.
     Linearizable,
 }
 
 /// Most concurrent rounds. Two, so that one stuck round does not block all reads.
 const ROUNDS_MAX: usize = 2;
-/// Timeout of one round.
 const ROUND_DEADLINE: Duration = Duration::from_secs(1);
 /// Wait between two attempts when there is no leader.
 const RETRY: Duration = Duration::from_millis(10);
@@ -91,8 +88,7 @@ impl<E: Engine> Reads<E> {
             ReadMode::Local => {}
             ReadMode::Bounded { max_age_ms } => self.check_age(max_age_ms)?,
             ReadMode::Linearizable => {
-                let deadline =
-                    runtime::after(runtime::now(), Duration::from_millis(LINEARIZABLE_DEADLINE_MS));
+                let deadline = runtime::now() + Duration::from_millis(LINEARIZABLE_DEADLINE_MS);
                 let index = self.read_index(deadline).await.ok_or(ReadError::NoLeader)?;
                 if !self.wait_applied(index, deadline).await {
                     return Err(ReadError::NoLeader);
@@ -100,7 +96,7 @@ impl<E: Engine> Reads<E> {
             }
         }
         if let Some(wanted) = min_index {
-            let deadline = runtime::after(runtime::now(), Duration::from_millis(MIN_INDEX_DEADLINE_MS));
+            let deadline = runtime::now() + Duration::from_millis(MIN_INDEX_DEADLINE_MS);
             if !self.wait_applied(wanted, deadline).await {
                 return Err(ReadError::BehindIndex { wanted, applied: self.node.applied_index() });
             }
@@ -135,7 +131,7 @@ impl<E: Engine> Reads<E> {
     }
 
     fn join_round(self: &Arc<Self>) -> Round {
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = self.pending.lock();
         if let Some(round) = &*pending {
             return round.clone();
         }
@@ -153,7 +149,7 @@ impl<E: Engine> Reads<E> {
 
     /// Closes the pending round as it starts. Later reads join a new one.
     fn close_round(&self) {
-        *self.pending.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.pending.lock() = None;
     }
 
     async fn ask_index(&self) -> Option<u64> {

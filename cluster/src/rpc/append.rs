@@ -110,7 +110,6 @@ pub(crate) struct AppendInfo {
 }
 
 impl AppendInfo {
-    /// The sender's term.
     pub(crate) const fn term(&self) -> u64 {
         self.term
     }

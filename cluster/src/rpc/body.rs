@@ -16,7 +16,6 @@ use tokio::sync::mpsc;
 use super::wire::{self, WireError};
 use crate::settings::FRAME_BYTES_MAX;
 
-/// An outgoing body.
 pub(crate) enum PeerBody {
     /// One frame, or nothing.
     Whole(Option<Bytes>),
@@ -61,7 +60,6 @@ impl Body for PeerBody {
     }
 }
 
-/// Why a body could not be read.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BodyError {
     #[error("the connection broke: {0}")]

@@ -6,10 +6,11 @@
 //! Invariant: a restart is never taken for a clone. The original must answer between two greetings of the clone.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use http::{HeaderMap, HeaderValue};
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use crate::runtime::{self, Instant};
@@ -59,7 +60,7 @@ impl Runs {
 
     /// Records the answer to a greeting that was sent to the member's address at `asked_at`.
     pub(crate) fn answered(&self, peer: NodeId, headers: &HeaderMap, asked_at: Instant) {
-        let mut peers = self.peers();
+        let mut peers = self.peers.lock();
         let known = peers.entry(peer).or_default();
         known.original = run_in(headers).map(|run| (run, asked_at));
         let name = headers.get(NAME_HEADER).and_then(|name| name.to_str().ok());
@@ -68,14 +69,14 @@ impl Runs {
 
     /// Whether a greeting comes from a clone of that peer.
     pub(crate) fn is_clone(&self, peer: NodeId, headers: &HeaderMap) -> bool {
-        let mut peers = self.peers();
+        let mut peers = self.peers.lock();
         let Some((run, known)) = run_in(headers).zip(peers.get_mut(&peer)) else { return false };
         let Some((_, asked_at)) = known.original.filter(|(original, _)| *original != run) else {
             return false;
         };
         known.other.take_if(|(other, _)| *other != run);
         let (_, first_at) = *known.other.get_or_insert((run, runtime::now()));
-        asked_at >= runtime::after(first_at, OVERLAP_MIN)
+        asked_at >= first_at + OVERLAP_MIN
     }
 
     /// Records a voter's refusal.
@@ -92,11 +93,7 @@ impl Runs {
 
     /// The name in the peer's settings, if it has answered since this node started.
     pub(crate) fn name(&self, peer: NodeId) -> Option<String> {
-        self.peers().get(&peer)?.name.clone()
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, PeerRuns>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.peers.lock().get(&peer)?.name.clone()
     }
 }
 

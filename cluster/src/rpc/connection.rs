@@ -3,7 +3,7 @@
 //! Invariant: at most one connect attempt runs at a time, with bounded backoff after a failure. Repeated unanswered
 //! calls reset the connection, because a dead link reports no error.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use futures_util::future::{BoxFuture, Shared};
 use http::{HeaderValue, Request, StatusCode, Uri};
 use hyper::client::conn::http2::SendRequest;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use super::body::{Frames, PeerBody, collect};
@@ -34,7 +35,6 @@ pub(crate) const WINDOW_BYTES: u32 = 8 * 1024 * 1024;
 /// A refusal's text is truncated to this length.
 const REFUSAL_BYTES_MAX: usize = 1_000;
 
-/// Why a call did not succeed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum PeerError {
     /// There is no connection; the request was not sent.
@@ -63,7 +63,6 @@ type Connecting = Shared<BoxFuture<'static, Result<Sender, PeerError>>>;
 
 #[derive(Default)]
 struct State {
-    /// The peer's address.
     address: String,
     sender: Option<Sender>,
     connecting: Option<Connecting>,
@@ -109,15 +108,14 @@ impl Link {
 
     /// Switches to `address`, and drops a connection to any other address.
     pub(crate) fn set_address(&self, address: &str) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if state.address != address {
             *state = State { address: address.to_owned(), ..State::default() };
         }
     }
 
-    /// Whether the connection is open.
     pub(crate) fn is_connected(&self) -> bool {
-        self.state().sender.as_ref().is_some_and(|sender| !sender.is_closed())
+        self.state.lock().sender.as_ref().is_some_and(|sender| !sender.is_closed())
     }
 
     /// Sends a frame and waits for the response.
@@ -158,7 +156,7 @@ impl Link {
 
     /// Drops the connection. Calls in flight fail, and the next call reconnects.
     pub(crate) fn reset(&self) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.sender = None;
         state.unanswered = 0;
     }
@@ -196,7 +194,7 @@ impl Link {
     }
 
     fn broken(&self, error: &hyper::Error) -> PeerError {
-        self.state().sender.take_if(|sender| sender.is_closed());
+        self.state.lock().sender.take_if(|sender| sender.is_closed());
         if error.is_canceled() {
             // hyper reports a request that was never sent as canceled.
             return PeerError::Unreachable("the peer closed the connection".into());
@@ -207,7 +205,7 @@ impl Link {
 
     async fn sender(&self) -> Result<Sender, PeerError> {
         let connecting = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if let Some(sender) = &state.sender {
                 if !sender.is_closed() {
                     return Ok(sender.clone());
@@ -231,7 +229,7 @@ impl Link {
 
     /// Records the result of a connect attempt, once.
     fn settle(&self, connecting: &Connecting, result: &Result<Sender, PeerError>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !state.connecting.as_ref().is_some_and(|current| current.ptr_eq(connecting)) {
             return;
         }
@@ -247,7 +245,7 @@ impl Link {
                 tracing::debug!(%error, peer = self.peer.id.0, purpose = ?self.purpose, "no connection to a peer");
                 let wait_ms = (RETRY_MS_MIN << state.failures).min(RETRY_MS_MAX);
                 state.failures = (state.failures + 1).min(5);
-                let at = runtime::after(runtime::now(), Duration::from_millis(wait_ms));
+                let at = runtime::now() + Duration::from_millis(wait_ms);
                 state.retry_at = Some((at, error.clone()));
             }
         }
@@ -262,10 +260,6 @@ impl Link {
             });
             connected.await.unwrap_or_else(|_| Err(PeerError::Unreachable("no connection in time".into())))
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -309,7 +303,7 @@ impl CallGuard<'_> {
 
 impl Drop for CallGuard<'_> {
     fn drop(&mut self) {
-        let mut state = self.link.state();
+        let mut state = self.link.state.lock();
         if self.answered {
             state.unanswered = 0;
             return;

@@ -5,13 +5,12 @@
 //! nothing more. openraft never sees the conflict, because it would overwrite the log or panic.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use crate::member::Member;
 
-/// One peer's acknowledgements.
 #[derive(Clone, Copy, Debug, Default)]
 struct Acknowledgements {
     /// The term of `acknowledged`.
@@ -42,7 +41,7 @@ pub(crate) struct Fence(Mutex<BTreeMap<(NodeId, [u8; 16]), Acknowledgements>>);
 impl Fence {
     /// A peer acknowledged everything up to `index` in `term`, when everything up to `committed` was committed.
     pub(crate) fn acknowledged(&self, peer: &Member, term: u64, index: u64, committed: u64) {
-        let mut marks = self.marks();
+        let mut marks = self.0.lock();
         let mark = marks.entry((peer.id, peer.incarnation)).or_default();
         if mark.term < term {
             mark.term = term;
@@ -56,7 +55,7 @@ impl Fence {
 
     /// Records that a peer denies having `index` in `term`. Returns the lost index if this newly fences the peer.
     pub(crate) fn denied(&self, peer: &Member, term: u64, index: u64) -> Option<u64> {
-        let mut marks = self.marks();
+        let mut marks = self.0.lock();
         let mark = marks.get_mut(&(peer.id, peer.incarnation))?;
         if mark.lost.is_none() && index <= mark.floor(term) {
             mark.lost = Some(mark.floor(term));
@@ -67,11 +66,7 @@ impl Fence {
 
     /// Whether a peer is fenced, and the index it lost.
     pub(crate) fn lost(&self, peer: &Member) -> Option<u64> {
-        self.marks().get(&(peer.id, peer.incarnation))?.lost
-    }
-
-    fn marks(&self) -> MutexGuard<'_, BTreeMap<(NodeId, [u8; 16]), Acknowledgements>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().get(&(peer.id, peer.incarnation))?.lost
     }
 }
 

@@ -4,11 +4,12 @@
 //! others have an unknown outcome.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 use super::body::Frames;
@@ -50,7 +51,7 @@ impl Forwarding {
     }
 
     fn enqueue(&self, link: &Arc<Link>, call: Call) -> Result<(), PeerError> {
-        let mut current = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.0.lock();
         current.take_if(|(open, calls)| !Arc::ptr_eq(open, link) || calls.is_closed());
         let (_, calls) = current.get_or_insert_with(|| {
             let (calls, queue) = mpsc::channel(ITEMS_IN_FLIGHT_MAX);
@@ -154,7 +155,7 @@ impl Stream {
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,
             Some((_, sent_at)) => {
-                let timeout = runtime::remaining(runtime::after(*sent_at, SILENCE_MAX));
+                let timeout = runtime::remaining(*sent_at + SILENCE_MAX);
                 runtime::timeout(timeout, self.responses.next()).await.map_err(|_| PeerError::Timeout)?
             }
         };

@@ -12,7 +12,6 @@ use tally::ids::NodeId;
 use super::wire::{Reader, WireError, Writer};
 use crate::dial::PeerIdentity;
 
-/// Name of the header.
 pub(crate) const HEADER: &str = "rakit-peer";
 /// The response header in which a refusing node reports its epoch.
 pub(crate) const EPOCH_HEADER: &str = "rakit-epoch";
@@ -59,7 +58,6 @@ pub(crate) enum IdentityError {
     EdgeForbidden,
 }
 
-/// This node's identity.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LocalIdentity {
     pub(crate) cluster: [u8; 16],
@@ -158,7 +156,6 @@ impl Envelope {
         HeaderValue::from_str(&digits).unwrap_or_else(|_| HeaderValue::from_static(""))
     }
 
-    /// Decodes a header value.
     pub(crate) fn from_header(value: &HeaderValue) -> Result<Self, IdentityError> {
         let bytes = unhex(value.as_bytes()).ok_or(IdentityError::Missing)?;
         Self::read(Reader::new(bytes.freeze())).map_err(|_| IdentityError::Missing)

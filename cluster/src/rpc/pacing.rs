@@ -38,7 +38,7 @@ struct Pacer {
 impl Pacer {
     /// Returns what to send now.
     fn pace(&mut self, mut request: Request, now: Instant) -> Option<Request> {
-        if self.entries_at.is_none_or(|at| now > runtime::after(at, GAP_MAX)) {
+        if self.entries_at.is_none_or(|at| now > at + GAP_MAX) {
             self.streak = 0;
         }
         let last = request.entries.last().map(|entry| entry.log_id);
@@ -48,12 +48,12 @@ impl Pacer {
         }
         let owed_at = self.owed.take().map(|(_, at)| at);
         let delays = |(sent, at): &(Option<RaftLogId>, Instant)| {
-            let early = last.is_none() || now < runtime::after(*at, INTERVAL);
+            let early = last.is_none() || now < *at + INTERVAL;
             self.streak >= STREAK_MIN && request.leader_commit > *sent && early
         };
         let Some((sent, _)) = self.sent.filter(delays) else { return Some(self.note_sent(request, now)) };
         let owed = Request { prev_log_id: last.or(request.prev_log_id), entries: Vec::new(), ..request };
-        self.owed = Some((owed, owed_at.unwrap_or_else(|| runtime::after(now, INTERVAL * 2))));
+        self.owed = Some((owed, owed_at.unwrap_or_else(|| now + INTERVAL * 2)));
         request.leader_commit = sent;
         last.map(|_| request)
     }
@@ -122,7 +122,7 @@ mod tests {
         let mut output =
             paced(Box::pin(futures_util::stream::poll_fn(move |context| receiver.poll_recv(context))));
         let began = runtime::now();
-        let due = |index: u64| runtime::after(began, gap * u32::try_from(index).unwrap());
+        let due = |index: u64| began + gap * u32::try_from(index).unwrap();
         let writing = async {
             for index in 0..100 {
                 runtime::sleep(runtime::remaining(due(index))).await;
@@ -141,7 +141,7 @@ mod tests {
                     last = Some(entry.log_id);
                 }
                 let oldest_uncommitted = committed.map_or(0, |id: RaftLogId| id.index + 1);
-                assert!(runtime::now() <= runtime::after(due(oldest_uncommitted), INTERVAL * 2));
+                assert!(runtime::now() <= due(oldest_uncommitted) + INTERVAL * 2);
                 (count, committed) = (count + 1, request.leader_commit);
             }
             count

@@ -3,8 +3,9 @@
 //! Invariant: there is one [`Link`] per peer, incarnation and purpose. It follows the peer's address changes.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use super::clones::Runs;
@@ -42,7 +43,7 @@ impl Peers {
 
     /// The link to a member; a new one when its incarnation changed.
     pub(crate) fn link(&self, peer: &Member, purpose: Purpose) -> Arc<Link> {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.links.lock();
         if let Some(link) = links.get(&(peer.id, purpose)).filter(|link| link.is_to(peer)) {
             return Arc::clone(link);
         }
@@ -55,7 +56,7 @@ impl Peers {
 
     /// Points the existing links to a member at its current address. Holders of a link need not know.
     pub(crate) fn update_address(&self, peer: &Member) {
-        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let links = self.links.lock();
         let range = (peer.id, Purpose::Control)..=(peer.id, Purpose::Bulk);
         for (_, link) in links.range(range).filter(|(_, link)| link.is_to(peer)) {
             link.set_address(&peer.peer_address);
@@ -64,18 +65,18 @@ impl Peers {
 
     /// Drops all connections. Each link reconnects on demand.
     pub(crate) fn reset(&self) {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner).values().for_each(|link| link.reset());
+        self.links.lock().values().for_each(|link| link.reset());
     }
 
     /// Whether the connection for votes, heartbeats and leadership transfers is open.
     pub(crate) fn has_control_connection(&self, peer: NodeId) -> bool {
-        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let links = self.links.lock();
         links.get(&(peer, Purpose::Control)).is_some_and(|link| link.is_connected())
     }
 
     /// Whether any connection to the peer is open.
     pub(crate) fn is_connected(&self, peer: NodeId) -> bool {
-        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let links = self.links.lock();
         links.range((peer, Purpose::Control)..=(peer, Purpose::Bulk)).any(|(_, link)| link.is_connected())
     }
 }

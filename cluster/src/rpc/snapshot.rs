@@ -24,7 +24,6 @@ use crate::runtime;
 use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftVote, TypeConfig};
 
-/// Timeout for one chunk.
 const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 /// Timeout for the receiver to verify and install the snapshot.
 const FINISH_DEADLINE: Duration = Duration::from_mins(10);

@@ -6,17 +6,17 @@
 //! a gigabyte of single forms).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::reminders::Reminders;
 use crate::runtime::{self, Instant};
 
-/// Most concurrent transfers.
 const TRANSFERS_MAX: usize = 1;
 /// Rate limit of a transfer: about half of a gigabit link.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
@@ -53,9 +53,7 @@ pub(crate) struct Transfers {
 /// Bytes of snapshots since the start of this node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct SnapshotBytes {
-    /// Sent to others.
     pub sent: u64,
-    /// Received from others.
     pub received: u64,
     /// Not transferred again, because an interrupted attempt had delivered them.
     pub resumed: u64,
@@ -75,7 +73,6 @@ impl Default for Transfers {
     }
 }
 
-/// A running transfer.
 pub(crate) struct Transfer {
     transfers: Arc<Transfers>,
     peer: NodeId,
@@ -98,7 +95,7 @@ impl Transfers {
                 *hold = fresh;
             }
         };
-        self.holds().entry(peer).and_modify(renew).or_insert(fresh);
+        self.holds.lock().entry(peer).and_modify(renew).or_insert(fresh);
         let slot = Arc::clone(&self.slots).acquire_owned().await.ok()?;
         Some(Transfer {
             transfers: Arc::clone(self),
@@ -112,7 +109,7 @@ impl Transfers {
 
     /// Records that the receiver makes progress, and that it will need the entries after `index`.
     pub(crate) fn progressed(&self, peer: NodeId, index: u64) {
-        if let Some(hold) = self.holds().get_mut(&peer) {
+        if let Some(hold) = self.holds.lock().get_mut(&peer) {
             (hold.index, hold.progress_at, hold.active) = (hold.index.min(index), runtime::now(), true);
         }
     }
@@ -125,7 +122,7 @@ impl Transfers {
 
     /// The lowest index that the log must keep for running or recently interrupted transfers.
     pub(crate) fn held(&self, last: u64) -> Option<u64> {
-        let mut holds = self.holds();
+        let mut holds = self.holds.lock();
         for (peer, hold) in &mut *holds {
             let stalled = runtime::since(hold.progress_at) > HOLD_MAX;
             let too_far_behind = last.saturating_sub(hold.index) > HOLD_ENTRIES_MAX;
@@ -141,7 +138,6 @@ impl Transfers {
         holds.values().filter(|hold| !hold.warned).map(|hold| hold.index).min()
     }
 
-    /// Counts received bytes.
     pub(crate) fn received(&self, bytes: u64) {
         self.received.fetch_add(bytes, Ordering::Relaxed);
     }
@@ -160,23 +156,19 @@ impl Transfers {
 
     /// Whether the peer waits for a snapshot.
     pub(crate) fn is_sending(&self, peer: NodeId) -> bool {
-        self.holds().get(&peer).is_some_and(|hold| !hold.installed)
+        self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
     /// Moves holds along with the last index that each receiver has. A hold ends when its receiver is not in
     /// `matched`, or has passed `snapshot`: the log is never purged beyond that.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
-        self.holds().retain(|peer, hold| {
+        self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };
             if matched > hold.index {
                 (hold.index, hold.progress_at, hold.installed) = (matched, runtime::now(), true);
             }
             matched <= snapshot
         });
-    }
-
-    fn holds(&self) -> MutexGuard<'_, BTreeMap<NodeId, LogHold>> {
-        self.holds.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -196,17 +188,15 @@ impl Transfer {
     /// Records that the receiver has installed the snapshot.
     pub(crate) fn finish(self) {
         self.transfers.progressed(self.peer, self.index);
-        if let Some(hold) = self.transfers.holds().get_mut(&self.peer) {
+        if let Some(hold) = self.transfers.holds.lock().get_mut(&self.peer) {
             hold.installed = true;
         }
     }
 
-    /// Bytes sent so far.
     pub(crate) const fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Resolves when this node stops.
     pub(crate) fn node_stopped(&self) -> impl Future<Output = ()> + Send + use<> {
         let mut stopped = self.transfers.stopped.subscribe();
         async move { drop(stopped.wait_for(|stopped| *stopped).await) }

@@ -54,7 +54,6 @@ impl<E: Engine> PeerServer<E> {
         }
     }
 
-    /// Closes all inbound connections.
     pub(crate) fn close_connections(&self) {
         self.close_signal.send_replace(());
     }

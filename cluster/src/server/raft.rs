@@ -1,12 +1,13 @@
 //! Handlers for Raft's own requests: appends, heartbeats, votes, leadership transfers and fencing.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use hyper::body::Incoming;
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
+use parking_lot::Mutex;
 use store::Engine;
 use tokio::sync::mpsc;
 
@@ -66,7 +67,7 @@ impl<E: Engine> RaftHandlers<E> {
                     }
                     Ok(append) => {
                         reader.contact.note();
-                        *latest.lock().unwrap_or_else(PoisonError::into_inner) = append.pulse;
+                        *latest.lock() = append.pulse;
                         Some((without_later_commit(append.request), frames))
                     }
                     Err(error) => {
@@ -79,7 +80,7 @@ impl<E: Engine> RaftHandlers<E> {
         runtime::spawn(async move {
             let mut results = std::pin::pin!(responder.raft.stream_append(requests));
             while let Some(Ok(result)) = results.next().await {
-                let pulse = *pulse.lock().unwrap_or_else(PoisonError::into_inner);
+                let pulse = *pulse.lock();
                 responder.note_leader(&result, pulse);
                 let stamp = responder.freshness.stamp();
                 if answers.send(wire::append::encode_response(&result, stamp)).await.is_err() {

@@ -3,12 +3,13 @@
 //! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool. A failed flush
 //! stops the node.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::raft::SnapshotResponse;
 use openraft::type_config::TypeConfigExt as _;
+use parking_lot::Mutex;
 use store::{Engine, IncomingSnapshot, Manifest, StoreError, VerifiedSnapshot};
 use tally::ids::NodeId;
 use tally::units;
@@ -111,7 +112,6 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(())
     }
 
-    /// Writes one chunk.
     pub(super) async fn chunk(&self, sender: NodeId, chunk: Chunk) -> Result<(), String> {
         let (mut receiving, _running) = self.take(sender, &chunk.snapshot)?;
         let bytes = units::to_u64(chunk.bytes.len());
@@ -166,7 +166,7 @@ impl<E: Engine> SnapshotReceiver<E> {
 
     /// Accepts `sender` unless another sender is active. Its offer would delete what has arrived.
     fn admit(&self, sender: NodeId) -> Result<Arc<()>, String> {
-        let mut incoming = self.incoming();
+        let mut incoming = self.incoming.lock();
         let is_active = |incoming: &IncomingTransfer<E>| {
             Arc::strong_count(&incoming.requests) > 1
                 || runtime::since(incoming.active_at) < self.silence_max()
@@ -186,23 +186,19 @@ impl<E: Engine> SnapshotReceiver<E> {
 
     /// Records progress, unless another sender has taken over.
     fn put(&self, sender: NodeId, snapshot: Option<IncomingSnapshot<E>>) {
-        if let Some(incoming) = self.incoming().as_mut().filter(|incoming| incoming.sender == sender) {
+        if let Some(incoming) = self.incoming.lock().as_mut().filter(|incoming| incoming.sender == sender) {
             (incoming.active_at, incoming.snapshot) = (runtime::now(), snapshot);
         }
     }
 
     /// Takes the snapshot, so that only one request works on it. Two senders may use one id for different files.
     fn take(&self, sender: NodeId, id: &str) -> Result<(IncomingSnapshot<E>, Arc<()>), String> {
-        let mut incoming = self.incoming();
+        let mut incoming = self.incoming.lock();
         let found = incoming.as_mut().filter(|incoming| incoming.sender == sender).and_then(|incoming| {
             let snapshot = incoming.snapshot.take_if(|receiving| receiving.manifest().id == id)?;
             Some((snapshot, Arc::clone(&incoming.requests)))
         });
         found.ok_or_else(|| format!("snapshot {id} is not being received here; offer it again"))
-    }
-
-    fn incoming(&self) -> MutexGuard<'_, Option<IncomingTransfer<E>>> {
-        self.incoming.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

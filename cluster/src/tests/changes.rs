@@ -39,7 +39,6 @@ enum PowerLossTime {
     Never,
 }
 
-/// The operation under test.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Operation {
     Promote,
@@ -86,7 +85,7 @@ async fn find_leader(world: &World<Disk>, what: &str) -> Node {
 
 /// Retries an operation on live nodes until it succeeds. Only retryable errors are accepted.
 async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, what: &str) {
-    let deadline = runtime::after(runtime::now(), TIMEOUT);
+    let deadline = runtime::now() + TIMEOUT;
     loop {
         match execute(&find_leader(world, what).await, operation, id).await {
             Ok(()) => return,
@@ -109,7 +108,9 @@ async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, wh
 async fn run_until_power_loss(
     world: &World<Disk>,
     disk: &Disk,
-    (coordinator, operation, id): (&Node, Operation, u64),
+    coordinator: &Node,
+    operation: Operation,
+    id: u64,
 ) -> PowerLossTime {
     let mut no_power = std::pin::pin!(async {
         while !disk.steps.over() {
@@ -149,7 +150,7 @@ async fn interrupt(
     let coordinator = world.all().into_iter().find(|node| ![dies, leader].contains(&node.settings().node.0));
     let coordinator = coordinator.unwrap();
     disk.steps.arm(step);
-    let loss = run_until_power_loss(world, &disk, (&coordinator, operation, id)).await;
+    let loss = run_until_power_loss(world, &disk, &coordinator, operation, id).await;
     // Writes that the last response did not wait for may still be unflushed. Losing them is harmless.
     world.kill(dies).await;
     // No task of the killed node may write once the power is back.
@@ -184,7 +185,7 @@ async fn interrupt(
 
 /// Retries `ask` on the leader until it is available. Restarted nodes may still trigger an election.
 async fn unless_unavailable<T>(world: &World<Disk>, ask: impl AsyncFn(Node) -> Result<T, OperateError>) -> T {
-    let deadline = runtime::after(runtime::now(), TIMEOUT);
+    let deadline = runtime::now() + TIMEOUT;
     loop {
         match ask(find_leader(world, "a leader for a newcomer").await).await {
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,

@@ -8,9 +8,8 @@ use openraft::raft::AppendEntriesRequest;
 use store::{MemoryDisk, MemoryEngine};
 use tally::ids::NodeId;
 
-use super::harness::{CLUSTER, Pipes, World, incarnation, member, settings};
+use super::harness::{CLUSTER, Pipes, World, local_identity, member, settings};
 use crate::freshness::Pulse;
-use crate::rpc::identity::LocalIdentity;
 use crate::rpc::peers::Peers;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
@@ -33,15 +32,8 @@ async fn follower_ignores_commit_index_of_later_term() {
     let world = World::empty(disks);
     let follower = world.start(settings(1)).await;
     let from = PeerIdentity { cluster: CLUSTER, node: NodeId(2), edge: false };
-    let myself = LocalIdentity {
-        cluster: CLUSTER,
-        epoch: 1,
-        node: NodeId(2),
-        incarnation: incarnation(2),
-        edge: false,
-    };
     let peers = Peers::new(
-        myself,
+        local_identity(2),
         Arc::new(Pipes { hub: Arc::clone(&world.hub), from }),
         crate::rpc::clones::Runs::default(),
     );

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use store::engine::Disk;
 use store::{Engine, Identity, MemoryDisk, StateMemory, create_on, open_on};
 use tally::command::{Command, Item, Principal, RequestIdentity};
@@ -15,6 +16,7 @@ use tally::ids::{Fingerprint, NodeId, RequestKey};
 use tally::outcome::{Answer, Outcome};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, ReadHalf, WriteHalf, split};
 
+use crate::rpc::identity::LocalIdentity;
 use crate::runtime;
 use crate::settings::{AttachmentRates, LogRetention, Settings};
 use crate::timers::Timers;
@@ -26,7 +28,6 @@ pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
 /// The running nodes and the network between them.
 pub(super) struct Hub<E: Engine> {
     running: Mutex<BTreeMap<NodeId, Cluster<E>>>,
-    cut: Mutex<BTreeSet<NodeId>>,
     /// Whether entries are dropped. Votes and heartbeats are delivered.
     pub(super) no_appends: AtomicBool,
     /// One-way network delay.
@@ -39,7 +40,6 @@ impl<E: Engine> Hub<E> {
     pub(super) fn new() -> Arc<Self> {
         Arc::new(Self {
             running: Mutex::new(BTreeMap::new()),
-            cut: Mutex::default(),
             no_appends: AtomicBool::default(),
             delay: Mutex::default(),
             bulk_delay: Mutex::default(),
@@ -47,7 +47,7 @@ impl<E: Engine> Hub<E> {
     }
 
     fn find(&self, id: NodeId) -> Option<Cluster<E>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
+        self.running.lock().get(&id).cloned()
     }
 }
 
@@ -65,15 +65,13 @@ impl<E: Engine> Dial for Pipes<E> {
         purpose: Purpose,
     ) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let found = self.hub.find(peer);
-        let cut = self.hub.cut.lock().unwrap_or_else(PoisonError::into_inner);
         let no_appends = purpose == Purpose::Append && self.hub.no_appends.load(Ordering::Relaxed);
-        let cut = no_appends || cut.contains(&peer) || cut.contains(&self.from.node);
-        let (from, mut delay) = (self.from, *self.hub.delay.lock().unwrap());
+        let (from, mut delay) = (self.from, *self.hub.delay.lock());
         if purpose == Purpose::Bulk {
-            delay += *self.hub.bulk_delay.lock().unwrap();
+            delay += *self.hub.bulk_delay.lock();
         }
         async move {
-            let cluster = found.filter(|_| !cut).ok_or(io::ErrorKind::ConnectionRefused)?;
+            let cluster = found.filter(|_| !no_appends).ok_or(io::ErrorKind::ConnectionRefused)?;
             let (ours, mut theirs) = tokio::io::duplex(PIPE_BYTES);
             if !delay.is_zero() {
                 let (near, far) = tokio::io::duplex(PIPE_BYTES);
@@ -105,7 +103,7 @@ async fn relay_one_way(mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<Duple
     let reading = async move {
         let mut buffer = vec![0; PIPE_BYTES];
         while let Ok(count @ 1..) = from.read(&mut buffer).await {
-            sender.send((runtime::after(runtime::now(), delay), buffer[..count].to_vec())).unwrap();
+            sender.send((runtime::now() + delay, buffer[..count].to_vec())).unwrap();
         }
     };
     let writing = async move {
@@ -122,7 +120,7 @@ async fn relay_one_way(mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<Duple
     futures_util::future::join(reading, writing).await;
 }
 
-pub(super) fn incarnation(id: u64) -> [u8; 16] {
+fn incarnation(id: u64) -> [u8; 16] {
     [u8::try_from(id).unwrap(); 16]
 }
 
@@ -161,6 +159,11 @@ pub(super) fn member(id: u64) -> Member {
         peer_address: format!("node-{id}"),
         ..Member::default()
     }
+}
+
+/// The identity of a voter in the first epoch.
+pub(super) fn local_identity(id: u64) -> LocalIdentity {
+    LocalIdentity { cluster: CLUSTER, epoch: 1, node: NodeId(id), incarnation: incarnation(id), edge: false }
 }
 
 pub(super) fn identity(settings: &Settings) -> Identity {
@@ -218,7 +221,7 @@ impl<D: Disk> World<D> {
     }
 
     pub(super) fn all(&self) -> Vec<Cluster<D::Engine>> {
-        let running = self.hub.running.lock().unwrap_or_else(PoisonError::into_inner);
+        let running = self.hub.running.lock();
         running.values().cloned().collect()
     }
 
@@ -240,7 +243,7 @@ impl<D: Disk> World<D> {
         let dial = Arc::new(Pipes { hub: Arc::clone(&self.hub), from });
         let id = settings.node;
         let cluster = Cluster::start(settings, stores.0, stores.1, dial).await.unwrap();
-        self.hub.running.lock().unwrap_or_else(PoisonError::into_inner).insert(id, cluster.clone());
+        self.hub.running.lock().insert(id, cluster.clone());
         cluster
     }
 
@@ -259,8 +262,7 @@ impl<D: Disk> World<D> {
 
     /// Stops a node without notifying the others.
     pub(super) async fn kill(&self, id: u64) {
-        let node =
-            self.hub.running.lock().unwrap_or_else(PoisonError::into_inner).remove(&NodeId(id)).unwrap();
+        let node = self.hub.running.lock().remove(&NodeId(id)).unwrap();
         node.features().node.set_stopping();
         node.features().raft.shutdown().await.unwrap();
     }
@@ -351,7 +353,7 @@ pub(super) fn numbers(results: &[Result<Answer, ProposeError>]) -> Vec<u64> {
 
 /// Polls until a condition holds. Panics after [`TIMEOUT`].
 pub(super) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = runtime::after(runtime::now(), TIMEOUT);
+    let deadline = runtime::now() + TIMEOUT;
     while !holds() {
         assert!(runtime::now() < deadline, "not in time: {what}");
         runtime::sleep(Duration::from_millis(5)).await;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use store::MemoryEngine;
 use tally::ids::NodeId;
 
-use super::harness::{CLUSTER, Pipes, World, incarnation, member, until};
+use super::harness::{CLUSTER, Pipes, World, local_identity, member, until};
 use crate::dial::{PeerIdentity, Purpose};
 use crate::rpc::clones::Runs;
 use crate::rpc::connection::PeerError;
@@ -47,13 +47,7 @@ async fn call_as(
 async fn peer_request_with_wrong_identity_is_refused() {
     let world = World::of(3).await;
     world.agree().await;
-    let honest = LocalIdentity {
-        cluster: CLUSTER,
-        epoch: 1,
-        node: NodeId(3),
-        incarnation: incarnation(3),
-        edge: false,
-    };
+    let honest = local_identity(3);
     let certificate = PeerIdentity { cluster: CLUSTER, node: NodeId(3), edge: false };
     assert_eq!(call_as(&world, honest, certificate, member(1), Route::Hello).await, Ok(()));
 
@@ -107,13 +101,7 @@ async fn wiped_node_cannot_rejoin_with_same_id() {
 async fn newer_epoch_is_learned_from_voter_request_or_refusal() {
     let world = World::of(3).await;
     world.agree().await;
-    let later = LocalIdentity {
-        cluster: CLUSTER,
-        epoch: 2,
-        node: NodeId(3),
-        incarnation: incarnation(3),
-        edge: false,
-    };
+    let later = LocalIdentity { epoch: 2, ..local_identity(3) };
     let certificate = PeerIdentity { cluster: CLUSTER, node: NodeId(3), edge: false };
     // Neither an edge nor a sender with a mismatched id can stop a node.
     let reader = PeerIdentity { edge: true, ..certificate };

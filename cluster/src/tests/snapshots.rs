@@ -49,7 +49,7 @@ async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] 
     }
     world.all_applied().await;
     purge(&other).await;
-    *world.hub.bulk_delay.lock().unwrap() = Duration::from_millis(100);
+    *world.hub.bulk_delay.lock() = Duration::from_millis(100);
     let receiver = world.start(settings).await;
     until("the first chunk", || receiver.snapshot_bytes().received > 0).await;
     [sender, receiver, other]

@@ -35,7 +35,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
     })
     .await;
     // The current leader learns it within one round of greetings.
-    let deadline = crate::runtime::after(crate::runtime::now(), super::harness::TIMEOUT);
+    let deadline = crate::runtime::now() + super::harness::TIMEOUT;
     while submit(3).await != Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may still write");
     }

@@ -142,7 +142,7 @@ async fn leader_age_is_refreshed_when_latency_exceeds_heartbeat_interval() {
         ..settings(id)
     };
     let world = World::empty([1, 2, 3].map(|id| (id, MemoryDisk::new())).into());
-    *world.hub.delay.lock().unwrap() = Duration::from_millis(60);
+    *world.hub.delay.lock() = Duration::from_millis(60);
     for id in [1, 2, 3] {
         world.start(far(id)).await;
     }

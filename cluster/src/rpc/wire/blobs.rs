@@ -15,9 +15,7 @@ const NAME_BYTES: usize = 32;
 /// A request for a part of an attachment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Part {
-    /// The attachment.
     pub(crate) id: AttachmentId,
-    /// Offset of the first byte.
     pub(crate) offset: u64,
     /// Most bytes to return.
     pub(crate) length: u32,
@@ -28,9 +26,7 @@ pub(crate) struct Part {
 pub(crate) struct PartResponse {
     /// Size of the whole attachment.
     pub(crate) size: u64,
-    /// Its metadata.
     pub(crate) about: AttachmentMetadata,
-    /// The part.
     pub(crate) bytes: Bytes,
 }
 

@@ -7,7 +7,6 @@ use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 
 use super::WireError;
 
-/// Writes fields.
 pub(crate) struct Writer {
     pub(super) buffer: BytesMut,
 }
@@ -73,7 +72,6 @@ impl Writer {
     }
 }
 
-/// Reads fields.
 #[derive(Debug)]
 pub(crate) struct Reader {
     pub(super) buffer: Bytes,

@@ -22,7 +22,6 @@ use crate::settings::FRAME_BYTES_MAX;
 
 /// The format that this release writes and reads.
 pub(crate) const FORMAT: u8 = 1;
-/// Size of the frame header.
 pub(crate) const HEADER_BYTES: usize = 10;
 
 /// The type of a frame. The numbers never change.
@@ -31,49 +30,36 @@ pub(crate) const HEADER_BYTES: usize = 10;
 pub(crate) enum Kind {
     /// A request for a vote or a pre-vote.
     VoteRequest = 1,
-    /// Its answer.
     VoteResponse = 2,
     /// Entries, or none: a heartbeat.
     AppendRequest = 3,
-    /// Its answer.
     AppendResponse = 4,
-    /// A leadership transfer.
     TransferRequest = 5,
-    /// Its answer.
     TransferResponse = 6,
     /// A linearizable read asks for an index.
     ReadIndexRequest = 7,
-    /// Its answer.
     ReadIndexResponse = 8,
     /// Items for the leader.
     ForwardRequest = 9,
-    /// Their answers.
     ForwardResponse = 10,
-    /// A snapshot is offered.
     SnapshotOffer = 11,
-    /// What the receiver has of it.
+    /// The bytes of each offered file that the receiver has.
     SnapshotState = 12,
-    /// A piece of a file.
     SnapshotChunk = 13,
-    /// All pieces were sent.
+    /// All chunks were sent.
     SnapshotFinish = 14,
-    /// The receiver's vote after it.
+    /// The receiver's vote after the installation.
     SnapshotResponse = 15,
-    /// A greeting.
     HelloRequest = 16,
-    /// Its answer.
     HelloResponse = 17,
     /// A membership or leadership change.
     ChangeRequest = 18,
-    /// Its answer.
     ChangeResponse = 19,
     /// A request for the peer's hash points.
     PointsRequest = 20,
-    /// Its answer.
     PointsResponse = 21,
     /// A request for the sums of each part of the state at one hash point.
     SumsRequest = 22,
-    /// Its answer.
     SumsResponse = 23,
     /// Several frames of [`Self::ForwardRequest`].
     ForwardRequests = 24,
@@ -85,7 +71,6 @@ pub(crate) enum Kind {
     BlobHoldResponse = 31,
     /// A part of an attachment is asked for.
     BlobReadRequest = 32,
-    /// Its bytes.
     BlobReadResponse = 33,
     /// Attachments to check for.
     BlobCheckRequest = 34,
@@ -95,28 +80,20 @@ pub(crate) enum Kind {
     Fenced = 40,
 }
 
-/// Why a frame cannot be read.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub(crate) enum WireError {
-    /// It is truncated.
     #[error("the frame is cut short")]
     Short,
-    /// It exceeds the size limit.
     #[error("the frame is too large")]
     TooLarge,
-    /// It is of a format this release does not know.
     #[error("the frame's format {0} is not known")]
     Format(u8),
-    /// It is of another kind than expected.
     #[error("the frame is of kind {0}, not the one expected")]
     Kind(u8),
-    /// Its checksum is wrong.
     #[error("the frame's checksum is wrong")]
     Checksum,
-    /// It contains an invalid value.
     #[error("the frame contains an invalid value")]
     Value,
-    /// Bytes are left over.
     #[error("bytes are left over in the frame")]
     Leftover,
 }
@@ -130,11 +107,9 @@ pub(crate) fn encode(kind: Kind, capacity: usize, fill: impl FnOnce(&mut Writer)
 }
 
 /// Decodes exactly one frame.
-pub(crate) fn decode(kind: Kind, frame: Bytes) -> Result<Reader, WireError> {
-    let mut buffer = frame;
+pub(crate) fn decode(kind: Kind, mut buffer: Bytes) -> Result<Reader, WireError> {
     let header = Header::read(&mut buffer)?;
-    let reader = header.body(kind, buffer)?;
-    Ok(reader)
+    header.body(kind, buffer)
 }
 
 /// Takes the next whole frame out of a stream's buffer; `None` when more bytes are needed.

@@ -9,13 +9,11 @@ use super::{Kind, WireError, decode, encode};
 
 /// Most points in one response. A node keeps the same number.
 pub(crate) const POINTS_MAX: usize = 64;
-/// Bytes of one point.
 const POINT_BYTES: usize = 24;
 
 /// A node's report about its state.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Points {
-    /// Whether its state is quarantined.
     pub(crate) quarantined: bool,
     /// Index and hash, oldest first.
     pub(crate) points: Vec<HashPoint>,

@@ -9,10 +9,8 @@ use crate::space::DiskLevel;
 
 use super::{Kind, WireError, decode, encode};
 
-/// A peer's response to a greeting.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Hello {
-    /// Release it runs.
     pub(crate) release: String,
     /// Feature levels that it can apply and read.
     pub(crate) levels: Levels,
@@ -20,9 +18,7 @@ pub(crate) struct Hello {
     pub(crate) edge: bool,
     /// Its obstacles to leading, one bit each.
     pub(crate) obstacles: u8,
-    /// Its disk space level.
     pub(crate) pressure: DiskLevel,
-    /// Index it has applied.
     pub(crate) applied: u64,
     /// Its clock, in milliseconds since 1970.
     pub(crate) clock_ms: u64,

@@ -9,16 +9,12 @@ use openraft::raft::SnapshotResponse;
 use super::{Kind, WireError, decode, encode};
 use crate::types::{RaftVote, TypeConfig, raft_vote, store_vote};
 
-/// A piece of a file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Chunk {
-    /// The snapshot id.
     pub(crate) snapshot: String,
     /// Position of the file in the manifest.
     pub(crate) file: u32,
-    /// Offset in the file.
     pub(crate) offset: u64,
-    /// The bytes.
     pub(crate) bytes: Bytes,
 }
 

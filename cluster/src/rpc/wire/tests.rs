@@ -10,7 +10,7 @@ use openraft::raft::{
 use proptest::prelude::*;
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
 use tally::command::{Command, Header, Item, Principal, Proposal};
-use tally::ids::{AttachmentId, LogTime, NodeId};
+use tally::ids::{AttachmentId, LogTime, NodeId, hex};
 use tally::outcome::{Answer, Outcome};
 
 use super::append::Append;
@@ -75,10 +75,6 @@ fn attachment_frames_round_trip() {
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
     let frame = blobs::encode_read_response(Some(&long));
     assert_eq!(blobs::decode_read_response(frame), Err(WireError::TooLarge));
-}
-
-fn hex(bytes: &[u8]) -> String {
-    tally::ids::hex(bytes)
 }
 
 #[test]
