@@ -70,7 +70,7 @@ mod framing {
     use super::put_frame;
 
     #[test]
-    fn a_put_is_framed_as_grpc_wants_it() {
+    fn put_request_has_grpc_framing() {
         let value = [7; 200];
         let frame = put_frame("key", &value);
         // No compression, the length of the message, then both fields with their lengths as varints.

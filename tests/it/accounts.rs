@@ -43,7 +43,7 @@ fn token(answer: &Answer) -> String {
 }
 
 #[tokio::test]
-async fn codes_go_from_a_table_to_paper_to_a_session_that_every_node_knows() {
+async fn imported_activation_code_opens_a_session_on_every_node() {
     let cluster = Cluster::with_register().await;
     let (table, codes) = (cluster.folder().join("akun.csv"), cluster.folder().join("kode"));
     let station = &stations()[0];
@@ -106,7 +106,7 @@ async fn codes_go_from_a_table_to_paper_to_a_session_that_every_node_knows() {
 }
 
 #[tokio::test]
-async fn a_form_lives_through_all_its_steps_on_three_nodes() {
+async fn form_passes_all_its_steps_on_three_nodes() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let station = &stations()[0];

@@ -93,7 +93,7 @@ async fn read(
 }
 
 #[tokio::test]
-async fn the_examples_get_the_answers_on_the_page() {
+async fn documented_api_examples_match_real_responses() {
     let cluster = Cluster::empty().await;
     let root = releases::folder().join("..");
     let mut page = std::fs::read_to_string(root.join("docs/using/api.md")).unwrap();
@@ -131,7 +131,7 @@ async fn the_examples_get_the_answers_on_the_page() {
 }
 
 #[test]
-fn a_different_answer_is_detected() {
+fn example_check_detects_a_different_response() {
     let documented = "HTTP/2 201\nreplay: true\n\n{\"index\": 1,\n \"list\": [{\"votes\": 2}]}\n";
     let output =
         "HTTP/2 201 \nreplay: true\ndate: today\n\n{\"index\":7,\"list\":[{\"votes\":2,\"more\":3}]}\n";

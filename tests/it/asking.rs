@@ -20,7 +20,7 @@ async fn with_form() -> Cluster {
 }
 
 #[tokio::test]
-async fn results_come_as_files_from_any_node_that_lives() {
+async fn export_fails_over_to_a_live_node() {
     let cluster = with_form().await;
     let file = cluster.file_path();
     let file = file.to_str().unwrap();
@@ -57,7 +57,7 @@ async fn results_come_as_files_from_any_node_that_lives() {
 }
 
 #[tokio::test]
-async fn accounts_are_made_changed_reset_and_signed_out() {
+async fn accounts_command_creates_changes_resets_and_signs_out() {
     let cluster = Cluster::with_register().await;
     let file = cluster.file_path();
     let typed = async |words: &[&str]| {
@@ -104,7 +104,7 @@ async fn accounts_are_made_changed_reset_and_signed_out() {
 }
 
 #[tokio::test]
-async fn a_measured_cluster_counts_as_before() {
+async fn bench_leaves_the_count_unchanged() {
     let cluster = with_form().await;
     let file = cluster.file_path();
     let results = async || {

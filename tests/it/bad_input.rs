@@ -80,7 +80,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[tokio::test]
-async fn bad_writes_are_refused_and_leave_nothing() {
+async fn malformed_writes_are_refused_and_store_nothing() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     for Case { what, station, body, status, code } in cases() {

@@ -54,7 +54,7 @@ async fn settings_with_an_unknown_key_are_refused() {
 }
 
 #[tokio::test]
-async fn nobody_answers() {
+async fn status_fails_when_no_node_answers() {
     let folder = tempfile::tempdir().unwrap();
     let missing = folder.path().join("cluster.json");
     let ended = rakit(["status", "--cluster", missing.to_str().unwrap()]).await;
@@ -69,7 +69,7 @@ async fn nobody_answers() {
 }
 
 #[tokio::test]
-async fn status_tells_the_leader() {
+async fn status_names_the_leader() {
     let cluster = Cluster::empty().await;
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
@@ -104,7 +104,7 @@ fn fingerprint(folder: &Path) -> Vec<(std::path::PathBuf, u64)> {
 }
 
 #[tokio::test]
-async fn a_node_does_not_start_where_it_does_not_belong() {
+async fn serve_refuses_data_that_is_not_its_own() {
     let mut cluster = Cluster::empty().await;
     let other = Cluster::empty().await;
     let node = cluster.nodes()[0].clone();

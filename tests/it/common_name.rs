@@ -47,7 +47,7 @@ async fn fingerprint(cluster: &Cluster, node: usize, name: &str) -> Option<serde
 }
 
 #[tokio::test]
-async fn commands_and_phones_each_get_the_certificate_that_they_trust() {
+async fn node_picks_the_certificate_by_server_name() {
     let folder = tempfile::tempdir().unwrap();
     public_authority(folder.path()).await;
     let mut environment = settings(folder.path(), "https://localhost");
@@ -96,7 +96,7 @@ async fn commands_and_phones_each_get_the_certificate_that_they_trust() {
 }
 
 #[tokio::test]
-async fn an_officer_gets_from_the_printed_sheet_to_a_receipt_that_anybody_can_check() {
+async fn printed_sheet_leads_an_officer_to_a_verifiable_receipt() {
     let (folder, scanner, port) =
         (tempfile::tempdir().unwrap(), Clamd::start().await.unwrap(), kit::ports::free(1).unwrap());
     public_authority(folder.path()).await;

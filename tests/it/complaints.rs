@@ -11,7 +11,7 @@ use tests::wait;
 use uuid::Uuid;
 
 #[tokio::test]
-async fn a_complaint_is_taken_once_answered_and_shown_everywhere() {
+async fn answered_complaint_is_stored_once_and_shown_on_every_node() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let station = &stations()[0];

@@ -27,7 +27,7 @@ fn skipped(ended: &CommandOutput) -> bool {
 }
 
 #[tokio::test]
-async fn acknowledged_writes_outlive_kills_and_power_losses() {
+async fn acknowledged_writes_survive_kills_and_power_losses() {
     let ended = crash(&["--rounds", "4", "--seed", "7"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);
@@ -36,13 +36,13 @@ async fn acknowledged_writes_outlive_kills_and_power_losses() {
 }
 
 #[tokio::test]
-async fn a_hanging_disk_does_not_keep_the_lead() {
+async fn leader_with_a_hung_disk_loses_leadership() {
     let ended = crash(&["--rounds", "1", "--fault", "hang-leader"]).await.expect_code(0);
     assert!(ended.stdout.contains("another node led after"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn a_restart_after_a_failed_flush_trusts_only_the_disk() {
+async fn restart_after_a_failed_flush_trusts_only_the_disk() {
     // One round with the log in its database, one with segments.
     let ended = crash(&["--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {
@@ -52,7 +52,7 @@ async fn a_restart_after_a_failed_flush_trusts_only_the_disk() {
 }
 
 #[tokio::test]
-async fn nodes_that_do_not_flush_are_caught() {
+async fn checker_catches_nodes_that_skip_flushes() {
     let ended = crash(&["--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(1);

@@ -107,7 +107,7 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
 }
 
 #[tokio::test]
-async fn a_damaged_node_names_the_file_and_the_others_go_on() {
+async fn damaged_node_names_the_file_while_its_peers_serve() {
     // The last level whose log is in RocksDB. The next test damages segments.
     let mut cluster = Cluster::with_register_at(5).await;
     let leader = cluster.leader().await;
@@ -161,7 +161,7 @@ async fn a_damaged_node_names_the_file_and_the_others_go_on() {
 }
 
 #[tokio::test]
-async fn segments_outlive_a_kill_of_all_and_a_lost_one_is_named() {
+async fn log_segments_survive_kills_and_a_missing_one_is_named() {
     let mut cluster = Cluster::with_register_at(1).await;
     report(&cluster, 0, 0..5).await;
     cluster.raise_level_fully().await;

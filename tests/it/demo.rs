@@ -76,7 +76,7 @@ impl Demo {
 }
 
 #[tokio::test]
-async fn a_demo_with_faults_loses_no_form_and_marks_all_that_it_serves() {
+async fn demo_with_faults_loses_no_form_and_marks_its_responses() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &["--faults"]).await;
     let output = fs::read_to_string(&demo.output).unwrap();
@@ -110,7 +110,7 @@ async fn a_demo_with_faults_loses_no_form_and_marks_all_that_it_serves() {
 }
 
 #[tokio::test]
-async fn a_demo_describes_its_nodes_adopts_a_restarted_one_and_stops_all() {
+async fn demo_lists_its_nodes_and_stops_restarted_ones_too() {
     let folder = tempfile::tempdir().unwrap();
     let (dir, port) = (folder.path().join("demo"), kit::ports::free(3).unwrap().to_string());
     let mut demo = Command::new(path_of("rakit"));

@@ -36,12 +36,12 @@ fn program(name: &str, how: &str) -> Option<PathBuf> {
 }
 
 #[tokio::test]
-async fn systemd_takes_the_units_and_they_confine_a_node() {
+async fn systemd_units_are_valid_and_confine_the_node() {
     drop(run(&mut Command::new(project("docs/deploy/systemd/check"))).await.expect_well());
 }
 
 #[tokio::test]
-async fn scripts_are_sound() {
+async fn scripts_pass_their_linters() {
     let Some(shellcheck) = program("shellcheck", "make setup") else { return };
     let scripts = [
         "docs/deploy/systemd/check",
@@ -73,7 +73,7 @@ async fn scripts_are_sound() {
 }
 
 #[tokio::test]
-async fn the_kernel_understands_how_many_lines_an_address_may_have() {
+async fn nftables_accepts_the_connection_limits() {
     if program("nft", "make setup").is_none() {
         return;
     }
@@ -83,7 +83,7 @@ async fn the_kernel_understands_how_many_lines_an_address_may_have() {
 }
 
 #[tokio::test]
-async fn files_for_containers_kubernetes_and_ansible_are_well_formed() {
+async fn container_kubernetes_and_ansible_files_pass_their_linters() {
     const HOW: &str = ".ci/setup deploying";
     let checks: [(&str, &[&str], &[&str]); 4] = [
         ("hadolint", &[], &["docs/deploy/container/Dockerfile"]),
@@ -117,7 +117,7 @@ async fn files_for_containers_kubernetes_and_ansible_are_well_formed() {
 
 /// Builds the image from the existing binary. A full container build would compile RocksDB again.
 #[tokio::test]
-async fn the_image_runs_where_there_is_an_engine() {
+async fn container_image_builds_and_runs() {
     if run(Command::new("sh").args(["-c", "docker info"])).await.code != 0 {
         eprintln!("SKIPPED: no container engine runs here: the image of docs/deploy/container is not built");
         return;
@@ -165,7 +165,7 @@ async fn probed(path: &str, port: &str) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn a_probe_asks_a_running_node() {
+async fn container_probe_checks_a_running_node() {
     let cluster = Cluster::empty().await;
     let node = (cluster.leader().await + 1) % 3;
     let ops = &cluster.nodes()[node].ops;
@@ -196,28 +196,28 @@ async fn typed(pages: &str) {
 }
 
 #[tokio::test]
-async fn what_pages_say_of_a_cluster_and_its_day_is_so() {
+async fn runbooks_work_for_first_cluster_and_election_day() {
     typed("first-cluster,forms,units,certificates,election-day,power-cut").await;
 }
 
 #[tokio::test]
-async fn what_pages_say_of_one_lost_node_edges_backups_and_upgrades_is_so() {
+async fn runbooks_work_for_lost_node_edges_backups_and_upgrades() {
     typed("first-cluster,forms,lost-node,edges,backup,upgrade,restore").await;
 }
 
 #[tokio::test]
-async fn what_pages_say_of_nodes_without_the_package_is_so() {
+async fn runbooks_work_without_the_package() {
     typed("first-cluster,forms,unpackaged,archive").await;
 }
 
 #[tokio::test]
-async fn the_package_installs_upgrades_and_leaves_data() {
+async fn package_installs_and_upgrades_and_its_removal_keeps_data() {
     let mut package = Command::new(project("tests/newcomer/package"));
     package.arg("--rakit").arg(path_of("rakit"));
     drop(run_within(PAGES_PATIENCE, &mut package).await.expect_well());
 }
 
 #[tokio::test]
-async fn what_pages_say_of_a_lost_majority_is_so() {
+async fn runbooks_work_for_a_lost_majority() {
     typed("first-cluster,forms,lost-majority").await;
 }

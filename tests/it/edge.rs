@@ -91,7 +91,7 @@ async fn serves_everything(world: &World) {
 }
 
 #[tokio::test]
-async fn an_edge_serves_the_public_and_nobody_else() {
+async fn edge_serves_only_the_public() {
     let world = World::new().await;
     let officer = world.cluster.admin(0).await;
     let body = form::body(&form::of_votes([30, 20, 10], 1));
@@ -142,7 +142,7 @@ async fn an_edge_serves_the_public_and_nobody_else() {
 }
 
 #[tokio::test]
-async fn a_node_that_votes_must_serve_officers() {
+async fn voter_needs_an_officer_listener() {
     let cluster = Cluster::empty().await;
     let invitation = cluster.folder().join("invitation.json");
     let _host = cluster.invite(&invitation, &[]).await;

@@ -101,17 +101,17 @@ async fn play_on(cluster: Cluster, file: &str) {
 }
 
 #[tokio::test]
-async fn forms_are_filled_in_mended_confirmed_and_corrected() {
+async fn officer_enters_confirms_and_corrects_forms() {
     play("forms").await;
 }
 
 #[tokio::test]
-async fn a_phone_that_is_cut_off_or_killed_sends_once() {
+async fn offline_or_killed_phone_sends_a_form_once() {
     play("faults").await;
 }
 
 #[tokio::test]
-async fn a_phone_shows_a_rehearsal_and_forgets_it() {
+async fn phone_marks_rehearsal_forms_and_deletes_them_afterwards() {
     play("rehearsal").await;
 }
 
@@ -130,12 +130,12 @@ async fn receipts_and_pages_are_verified_in_the_browser() {
 }
 
 #[tokio::test]
-async fn every_screen_can_be_used_by_everybody() {
+async fn every_app_screen_is_accessible() {
     play("looks").await;
 }
 
 #[tokio::test]
-async fn odd_phones_work_or_say_why_not() {
+async fn limited_browsers_work_or_explain_why_not() {
     play("odd-phones").await;
 }
 
@@ -153,13 +153,13 @@ async fn photos_are_uploaded_before_the_form_that_names_them() {
 }
 
 #[tokio::test]
-async fn numbers_go_first_and_photos_follow() {
+async fn form_is_sent_first_and_its_photos_follow() {
     play_with_outage("numbers-first", VILLAGE.1).await;
 }
 
 #[tokio::test]
 #[ignore = "takes a quarter of an hour"]
-async fn fifty_phones_outlast_ten_minutes_without_a_scanner() {
+async fn fifty_phones_survive_ten_minutes_without_a_scanner() {
     play_with_outage("outage", 50).await;
 }
 
@@ -180,17 +180,17 @@ async fn play_with_outage(file: &str, stations: u32) {
 }
 
 #[tokio::test]
-async fn the_desk_is_used_by_all_who_sit_there() {
+async fn back_office_works_for_every_role() {
     play_with_scanner("desk").await;
 }
 
 #[tokio::test]
-async fn a_second_reading_is_blank_and_compared() {
+async fn second_reading_starts_blank_and_is_compared() {
     play("second-reading").await;
 }
 
 #[tokio::test]
-async fn pure_modules_keep_their_promises() {
+async fn javascript_unit_tests_pass() {
     let tests = browser::scripts().join("unit");
     let mut names: Vec<PathBuf> =
         std::fs::read_dir(tests).unwrap().map(|entry| entry.unwrap().path()).collect();

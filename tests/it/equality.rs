@@ -78,7 +78,7 @@ async fn state_hash(cluster: &Cluster) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn a_state_that_its_disk_changed_is_found_and_served_to_nobody() {
+async fn corrupted_state_is_detected_and_never_served() {
     let mut cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let wrong = (leader + 1) % 3;

@@ -79,7 +79,7 @@ async fn write_share(officers: &[Officer], writer: usize, acknowledged: &AtomicU
 }
 
 #[tokio::test]
-async fn a_killed_leader_loses_nothing() {
+async fn killed_leader_loses_no_acknowledged_write() {
     let mut cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let officers: Vec<Officer> = cluster.nodes().iter().map(|node| admin.at(&node.officer)).collect();

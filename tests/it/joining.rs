@@ -27,7 +27,7 @@ async fn role(cluster: &Cluster, id: u64) -> Option<String> {
 }
 
 #[tokio::test]
-async fn a_node_joins_votes_comes_back_anew_and_goes() {
+async fn node_joins_votes_rejoins_and_leaves() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let invitation = cluster.folder().join("invitation.json");

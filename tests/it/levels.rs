@@ -37,7 +37,7 @@ async fn levels(node: &Node) -> Option<(u64, u64)> {
 }
 
 #[tokio::test]
-async fn a_new_cluster_signs_imported_forms_without_a_level_command() {
+async fn new_cluster_signs_imported_forms_without_a_level_command() {
     let cluster = Cluster::with_register().await;
     let (table, stations) = (cluster.folder().join("forms.csv"), stations());
     let rows = format!("{};10;5;1\n{};20;6;2\n", stations[0], stations[1]);
@@ -68,7 +68,7 @@ async fn a_new_cluster_signs_imported_forms_without_a_level_command() {
 }
 
 #[tokio::test]
-async fn an_older_level_is_reported_survives_a_restart_and_stays_healthy() {
+async fn older_level_is_reported_and_survives_a_restart() {
     let mut cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(2)).await;
     cluster.kill(0).await;
     cluster.start(0);
@@ -108,7 +108,7 @@ async fn founding_needs_the_first_node_and_a_majority_and_skips_lower_levels() {
 }
 
 #[tokio::test]
-async fn the_plan_of_an_older_release_founds_at_level_1() {
+async fn founding_plan_of_an_older_release_starts_at_level_1() {
     let (_folder, nodes) = init(1).await;
     // Releases up to 0.3.0 write the same plan, without this file.
     std::fs::remove_file(nodes[0].dir.join("data/founding-level.json")).unwrap();

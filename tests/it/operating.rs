@@ -43,7 +43,7 @@ fn codes(answer: &Value, id: u64) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn what_would_break_is_said_and_a_rollout_does_not_begin() {
+async fn cluster_check_names_the_risk_and_blocks_a_rollout() {
     let cluster = Cluster::empty().await;
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
@@ -99,7 +99,7 @@ async fn out_of_use(cluster: &Cluster) -> usize {
 }
 
 #[tokio::test]
-async fn a_node_is_drained_by_its_number_whichever_listeners_are_named() {
+async fn drain_finds_a_node_by_its_id_through_any_listener() {
     let cluster = Cluster::empty().await;
     for node in 0..3 {
         cluster.ready(node).await;
@@ -117,7 +117,7 @@ async fn a_node_is_drained_by_its_number_whichever_listeners_are_named() {
 }
 
 #[tokio::test]
-async fn a_rollout_that_stops_in_the_middle_leaves_no_node_out_of_use() {
+async fn aborted_rollout_leaves_no_node_drained() {
     let cluster = Cluster::empty().await;
     for node in 0..3 {
         cluster.ready(node).await;
@@ -166,7 +166,7 @@ async fn a_rollout_that_stops_in_the_middle_leaves_no_node_out_of_use() {
 }
 
 #[tokio::test]
-async fn a_node_that_moved_is_reached_under_its_new_address() {
+async fn moved_node_is_reached_at_its_new_address() {
     let mut cluster = Cluster::empty().await;
     let moved = (cluster.leader().await + 1) % 3;
     let node = cluster.nodes()[moved].clone();
@@ -184,7 +184,7 @@ async fn a_node_that_moved_is_reached_under_its_new_address() {
 }
 
 #[tokio::test]
-async fn status_is_shown_again_and_again_until_ctrl_c() {
+async fn status_watch_repeats_until_ctrl_c() {
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     let mut command = Command::new(path_of("rakit"));
     command.args(["status", "--watch", "--json", "--cluster"]).arg(cluster.file_path());
@@ -204,7 +204,7 @@ async fn status_is_shown_again_and_again_until_ctrl_c() {
 }
 
 #[tokio::test]
-async fn a_form_is_followed_from_its_request_to_the_disks_by_its_key() {
+async fn logs_trace_a_form_by_its_idempotency_key() {
     let settings = [("RAKIT_TELEMETRY_FILTER", "info,cluster=debug"), ("RAKIT_TELEMETRY_FORMAT", "json")];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;
@@ -231,7 +231,7 @@ async fn a_form_is_followed_from_its_request_to_the_disks_by_its_key() {
 }
 
 #[tokio::test]
-async fn a_level_that_not_all_know_is_not_raised() {
+async fn level_is_not_raised_unless_all_nodes_support_it() {
     let mut cluster = Cluster::empty_at(1).await;
     for node in 0..3 {
         cluster.ready(node).await;
@@ -274,7 +274,7 @@ async fn a_level_that_not_all_know_is_not_raised() {
 }
 
 #[tokio::test]
-async fn a_bundle_holds_no_secret_and_manuals_are_written() {
+async fn debug_bundle_holds_no_secret_and_man_pages_are_written() {
     let cluster = Cluster::empty().await;
     let (bundle, settings) =
         (cluster.folder().join("bundle.tar.gz"), cluster.nodes()[0].dir.join("rakit.toml"));
@@ -322,7 +322,7 @@ async fn passed(cluster: &Cluster, name: &str) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn sockets_that_cannot_be_used_are_named() {
+async fn unusable_inherited_sockets_are_named() {
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     let nameless = passed(&cluster, "elsewhere").await.expect_code(PRECONDITION);
     assert!(nameless.stderr.contains("FileDescriptorName"), "{nameless:?}");
@@ -345,7 +345,7 @@ async fn told(socket: &UnixDatagram, word: &str) {
 }
 
 #[tokio::test]
-async fn a_service_manager_is_told_that_a_node_serves_lives_and_stops() {
+async fn service_manager_gets_ready_watchdog_and_stopping_messages() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("notify");
     let socket = UnixDatagram::bind(&path).unwrap();
@@ -373,7 +373,7 @@ async fn requests(cluster: &Cluster, node: usize) -> Option<u64> {
 }
 
 #[tokio::test]
-async fn whoever_waits_for_news_is_answered_when_a_node_stops() {
+async fn long_polls_are_answered_at_shutdown() {
     let cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let node = (0..3).find(|node| *node != leader).unwrap();

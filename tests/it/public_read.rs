@@ -45,7 +45,7 @@ async fn results_and_pages_come_from_every_node() {
 }
 
 #[tokio::test]
-async fn answers_say_how_old_they_are_and_can_be_cached() {
+async fn responses_report_their_age_and_are_cacheable() {
     let cluster = Cluster::with_register().await;
     let path = format!("/api/v1/results/{CONTEST}/31");
     let mut tags = Vec::new();
@@ -75,7 +75,7 @@ async fn answers_say_how_old_they_are_and_can_be_cached() {
 }
 
 #[tokio::test]
-async fn nothing_can_be_changed_from_outside() {
+async fn public_listener_refuses_writes() {
     let cluster = Cluster::with_register().await;
     let base = &cluster.nodes()[0].public;
     for path in
@@ -101,7 +101,7 @@ async fn nothing_can_be_changed_from_outside() {
 }
 
 #[tokio::test]
-async fn public_pages_at_the_officers_port_are_not_rendered_on_the_officers_threads() {
+async fn public_pages_never_render_on_officer_threads() {
     let cluster = Cluster::with_register().await;
     let used_us = |name: &str| -> u64 {
         let threads = tests::process::threads_cpu_us(cluster.pid(0).unwrap());

@@ -151,7 +151,7 @@ fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
 }
 
 #[tokio::test]
-async fn no_stream_can_be_cut_in_two_ways() {
+async fn ambiguous_request_framing_is_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let door = OfficerEndpoint::of(&cluster);
     for (what, stream) in refused_streams() {
@@ -238,7 +238,7 @@ async fn served(cluster: &Cluster) -> Answer {
 }
 
 #[tokio::test]
-async fn who_is_slow_is_cut_off_and_nobody_else_notices() {
+async fn slow_clients_time_out_without_delaying_others() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let door = OfficerEndpoint::of(&cluster);
     let mut lines = Vec::new();
@@ -270,7 +270,7 @@ async fn who_is_slow_is_cut_off_and_nobody_else_notices() {
 }
 
 #[tokio::test]
-async fn heads_have_a_largest_size() {
+async fn oversized_request_heads_are_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let door = OfficerEndpoint::of(&cluster);
     let long = format!("GET /api/v1/me HTTP/1.1\r\nX: {}\r\n\r\n", "a".repeat(HEAD_BYTES));
@@ -292,7 +292,7 @@ async fn heads_have_a_largest_size() {
 }
 
 #[tokio::test]
-async fn every_kind_of_answer_says_how_it_may_be_used() {
+async fn every_kind_of_response_has_security_headers() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let officer = cluster.admin(0).await;
     let node = &cluster.nodes()[0];
@@ -341,7 +341,7 @@ async fn every_kind_of_answer_says_how_it_may_be_used() {
 }
 
 #[tokio::test]
-async fn the_fast_path_honours_host_if_match_and_each_accept_encoding_line() {
+async fn fast_path_honours_host_if_match_and_each_accept_encoding_line() {
     let cluster = Cluster::with_register().await;
     let address = cluster.nodes()[0].public.trim_start_matches("http://").trim_end_matches('/').to_owned();
     let ask = async |lines: &str| {

@@ -20,7 +20,7 @@ fn text(path: &Path) -> &str {
 }
 
 #[tokio::test]
-async fn a_rollout_to_another_release_and_back_is_noticed_by_nobody() {
+async fn rollout_to_another_release_and_back_fails_no_request() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
     for release in releases::with_programs() {
@@ -51,7 +51,7 @@ async fn held(data: &Path) -> Value {
 }
 
 #[tokio::test]
-async fn once_the_level_is_raised_an_older_release_is_refused_and_changes_nothing() {
+async fn older_release_refuses_a_raised_level_and_changes_nothing() {
     let mut cluster = Cluster::with_register_at(1).await;
     let file = cluster.file_path();
     let typed =

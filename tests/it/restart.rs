@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt as _;
 use uuid::Uuid;
 
 #[tokio::test]
-async fn everything_is_there_after_all_nodes_were_killed() {
+async fn data_and_idempotency_keys_survive_killing_all_nodes() {
     let mut cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let mut keys = Vec::new();
@@ -60,7 +60,7 @@ async fn everything_is_there_after_all_nodes_were_killed() {
 }
 
 #[tokio::test]
-async fn a_follower_that_was_away_catches_up() {
+async fn restarted_follower_catches_up() {
     let mut cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let away = (leader + 1) % 3;
@@ -93,7 +93,7 @@ async fn stranger(address: String) {
 }
 
 #[tokio::test]
-async fn silent_strangers_at_the_peer_listeners_do_not_keep_a_node_out() {
+async fn idle_connections_at_the_peer_listener_do_not_block_a_node() {
     let mut cluster = Cluster::with_register().await;
     let follower = (cluster.leader().await + 1) % 3;
     cluster.kill(follower).await;

@@ -17,32 +17,32 @@ async fn ended(arguments: &[&str]) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn members_come_and_go_under_load_and_wrong_orders_are_refused() {
+async fn members_change_under_load_and_invalid_changes_are_refused() {
     let ended = chaos(&["members", "--short", "--interruptions", "1"]).await;
     assert!(ended.stdout.contains("2 changes interrupted"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn a_snapshot_that_is_cut_goes_on_where_it_was() {
+async fn interrupted_snapshot_transfer_resumes() {
     // Latency is not judged: it is meaningful only on an idle machine.
     let ended = chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--unjudged"]).await;
     assert!(ended.stdout.contains("with 3 cuts"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn a_backup_and_a_recovery_hold_what_they_say() {
+async fn backup_and_recovery_hold_the_writes_that_they_report() {
     let ended = chaos(&["backup", "--writes", "300"]).await;
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn every_user_goes_on_after_each_runbook() {
+async fn all_users_can_continue_after_each_runbook() {
     let ended = chaos(&["drill", "--writes", "20"]).await;
     assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn every_fault_planted_into_the_transparency_log_is_noticed() {
+async fn checkers_catch_bugs_injected_into_the_transparency_log() {
     let ended = chaos(&["log", "--hours-offline", "1"]).await;
     for verdict in [
         "other-tree: witness: tile",
@@ -65,7 +65,7 @@ async fn every_fault_planted_into_the_transparency_log_is_noticed() {
 }
 
 #[tokio::test]
-async fn faults_of_every_kind_leave_every_promise_kept() {
+async fn promises_hold_under_mixed_faults() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
     // `make chaos` judges latency, on an idle machine.
@@ -92,7 +92,7 @@ async fn faults_of_every_kind_leave_every_promise_kept() {
 }
 
 #[tokio::test]
-async fn what_is_planted_around_photos_is_noticed() {
+async fn checkers_catch_bugs_injected_into_photos() {
     for plant in ["blind-scanner", "lost-photo"] {
         let arguments = ["live", "hand-overs", "--seconds", "8", "--unjudged", "--plant", plant];
         let ended = ended(&arguments).await.expect_code(1);
@@ -123,7 +123,7 @@ async fn notices_with(scenario: &[&str], planted: &[PlantCase]) {
 }
 
 #[tokio::test]
-async fn what_is_planted_around_sessions_readings_and_the_audit_log_is_noticed() {
+async fn checkers_catch_bugs_injected_into_sessions_readings_and_audit_log() {
     const CODES: &str = "a code opens sessions for one attempt alone";
     const TOKENS: &str = "a token serves everywhere until it is revoked";
     const READINGS: &str = "second readings and certifications are by the book";
@@ -144,7 +144,7 @@ async fn what_is_planted_around_sessions_readings_and_the_audit_log_is_noticed()
 }
 
 #[tokio::test]
-async fn what_is_planted_on_the_public_side_is_noticed() {
+async fn checkers_catch_bugs_injected_into_public_responses() {
     const EVENTS: &str = "events never go back, and have their numbers";
     const FILES: &str = "a file is whole and of one index";
     let one = [
@@ -164,7 +164,7 @@ async fn what_is_planted_on_the_public_side_is_noticed() {
 }
 
 #[tokio::test]
-async fn a_rollout_is_noticed_by_nobody_while_ports_are_held_and_by_the_judge_otherwise() {
+async fn rollout_fails_no_request_unless_ports_close() {
     // Without a scanner, the run leaves out photos and says so.
     let ended = ended(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
@@ -172,7 +172,7 @@ async fn a_rollout_is_noticed_by_nobody_while_ports_are_held_and_by_the_judge_ot
 }
 
 #[tokio::test]
-async fn a_rollout_that_was_interrupted_goes_on_where_it_was_or_leads_back() {
+async fn interrupted_rollout_resumes_or_rolls_back() {
     const ROUNDS: &str = "a roll-out goes on where it was, or leads back";
     let other = releases::newest().program();
     let other = other.to_str().unwrap();
@@ -185,7 +185,7 @@ async fn a_rollout_that_was_interrupted_goes_on_where_it_was_or_leads_back() {
 }
 
 #[tokio::test]
-async fn two_releases_side_by_side_have_one_state_and_another_is_noticed() {
+async fn mixed_releases_have_equal_state_and_a_difference_is_caught() {
     const STATE: &str = "one index, one state (P6)";
     let other = releases::newest().program();
     let other = other.to_str().unwrap();

@@ -13,7 +13,7 @@ async fn sim(arguments: &[&str]) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn a_seed_goes_the_same_way_twice() {
+async fn same_seed_gives_the_same_run() {
     let arguments = ["--seed", "7", "--seconds", "20", "--json"];
     let first = sim(&arguments).await.expect_code(0);
     let second = sim(&arguments).await.expect_code(0);
@@ -23,14 +23,14 @@ async fn a_seed_goes_the_same_way_twice() {
 }
 
 #[tokio::test]
-async fn a_dozen_seeds_keep_every_promise() {
+async fn promises_hold_for_a_dozen_seeds() {
     let ended = sim(&["--sweep", "12", "--seconds", "20"]).await.expect_code(0);
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }
 
 /// Regression seeds: proposals retried without a pause while there was no leader, and an age that omitted disk time.
 #[tokio::test]
-async fn seeds_that_found_something_find_nothing_any_more() {
+async fn regression_seeds_pass() {
     for seed in ["1", "10030"] {
         let ended = sim(&["--seed", seed]).await.expect_code(0);
         assert!(ended.stdout.contains("trace"), "{ended:?}");
@@ -38,7 +38,7 @@ async fn seeds_that_found_something_find_nothing_any_more() {
 }
 
 #[tokio::test]
-async fn planted_faults_are_noticed() {
+async fn checkers_catch_injected_bugs() {
     for (plant, judge) in [
         ("stale-read", "linearizability"),
         ("retry-with-new-key", "exactly-once"),

@@ -82,7 +82,7 @@ fn text(attributes: &[KeyValue], key: &str) -> String {
 }
 
 #[tokio::test]
-async fn one_write_is_one_trace_over_all_nodes() {
+async fn one_write_is_one_trace_across_all_nodes() {
     let (url, spans) = collector().await;
     let folder = tempfile::tempdir().unwrap();
     let settings = vec![("RAKIT_TELEMETRY_OTLP_ENDPOINT".to_owned(), url)];

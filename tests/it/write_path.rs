@@ -22,7 +22,7 @@ fn rules(answer: &Answer) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_report_is_stored_once_and_corrected_on_top() {
+async fn form_is_stored_once_and_a_correction_adds_a_revision() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let station = &stations()[0];
@@ -75,7 +75,7 @@ async fn a_report_is_stored_once_and_corrected_on_top() {
 }
 
 #[tokio::test]
-async fn what_breaks_a_rule_is_confirmed_held_or_refused() {
+async fn rule_violations_are_confirmed_held_or_refused() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(1).await;
     let good = form::of_votes([80, 70, 50], 3);
@@ -114,7 +114,7 @@ async fn what_breaks_a_rule_is_confirmed_held_or_refused() {
 }
 
 #[tokio::test]
-async fn rights_end_at_the_scope() {
+async fn officer_cannot_write_outside_the_scope() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let accounts = cluster.folder().join("accounts.csv");

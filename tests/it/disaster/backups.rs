@@ -25,7 +25,7 @@ async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
 }
 
 #[tokio::test]
-async fn a_backup_skips_a_removed_node_and_is_stale_only_on_request() {
+async fn backup_skips_a_removed_node_and_is_stale_only_on_request() {
     let cluster = Cluster::with_register().await;
     let (dir, file) = (cluster.folder().join("backups"), text(&cluster.file_path()));
     let remove = ["node", "remove", "1", "--force", "--name", "rakit", "--cluster", &file];
@@ -49,7 +49,7 @@ async fn a_backup_skips_a_removed_node_and_is_stale_only_on_request() {
 }
 
 #[tokio::test]
-async fn a_fresh_disk_and_a_damaged_manifest_stop_no_backup() {
+async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
     let cluster = Cluster::with_register().await;
     let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
     for disk in [&dir, &target] {
@@ -78,7 +78,7 @@ async fn a_fresh_disk_and_a_damaged_manifest_stop_no_backup() {
 }
 
 #[tokio::test]
-async fn a_restore_takes_over_the_old_settings_or_says_that_it_does_not() {
+async fn restore_keeps_the_old_settings_or_warns() {
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     let path = |name: &str| text(&cluster.folder().join(name));
     drop(take(Path::new(&path("backups")), &cluster, &[0], &[]).await.expect_code(0));

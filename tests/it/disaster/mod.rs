@@ -101,7 +101,7 @@ fn up_to(receipts: &[Receipt], index: u64) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_backup_becomes_a_new_cluster_and_a_survivor_becomes_one() {
+async fn restore_and_recovery_each_found_a_working_cluster() {
     drill(Cluster::with_register().await).await;
 }
 
@@ -307,7 +307,7 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 }
 
 #[tokio::test]
-async fn nodes_stop_when_their_logs_are_deleted_and_a_state_is_recovered() {
+async fn deleted_log_stops_a_node_and_its_state_can_be_recovered() {
     let cluster = Cluster::with_register().await;
     // Before the forms: a node that is still creating its first segment would stop with an error of the disk instead.
     for node in 0..3 {

@@ -80,7 +80,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
 }
 
 #[tokio::test]
-async fn a_disqualification_holds_only_in_its_constituency_and_a_forged_one_is_noticed() {
+async fn disqualification_is_local_to_its_constituency_and_verifiable() {
     let cluster = counted().await;
     for (words, named) in [
         ("pdpr --number 2", "--region"),
@@ -135,7 +135,7 @@ async fn a_disqualification_holds_only_in_its_constituency_and_a_forged_one_is_n
 }
 
 #[tokio::test]
-async fn a_replaced_constituency_keeps_its_seats_and_a_retired_one_is_named() {
+async fn replaced_constituency_keeps_its_seats_and_a_retired_one_is_named() {
     let cluster = counted().await;
     let table = std::fs::read_to_string(example("dapil.csv")).unwrap();
     let import = async |text: &str| {

@@ -15,7 +15,7 @@ fn contest(number: u32) -> Value {
 }
 
 #[tokio::test]
-async fn a_file_larger_than_a_request_is_loaded_whole_or_not_at_all() {
+async fn contest_file_larger_than_a_request_loads_whole_or_not_at_all() {
     let cluster = Cluster::empty().await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
     let get = async |path: &str| {

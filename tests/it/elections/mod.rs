@@ -80,7 +80,7 @@ pub(crate) async fn counted_on(cluster: Cluster) -> Cluster {
 }
 
 #[tokio::test]
-async fn officers_and_readers_get_through_five_ballots() {
+async fn five_ballots_can_be_entered_and_read_in_a_browser() {
     let scanner = Clamd::start().await.unwrap();
     let environment = vec![scanner.setting()];
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;

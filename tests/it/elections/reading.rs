@@ -50,7 +50,7 @@ async fn party_totals_are_the_same_in_every_format() {
 }
 
 #[tokio::test]
-async fn a_form_renews_its_election_and_the_other_pages_of_its_station() {
+async fn new_form_refreshes_election_and_station_pages() {
     let cluster = counted().await;
     let page = "/tps/3273021001002/ppwp";
     shows(&cluster, page, "DPR <small>Belum masuk").await;
@@ -80,7 +80,7 @@ async fn a_form_renews_its_election_and_the_other_pages_of_its_station() {
 }
 
 #[tokio::test]
-async fn seats_are_estimated_only_while_the_operator_wants_it() {
+async fn seats_are_estimated_only_while_enabled() {
     let cluster = counted_on(Cluster::empty_at(2).await).await;
     let table = example("dapil.csv");
     let import =

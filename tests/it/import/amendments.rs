@@ -166,7 +166,7 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
 }
 
 #[tokio::test]
-async fn a_district_moves_and_a_contest_with_forms_is_replaced() {
+async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
     let cluster = alone().await;
     let table = format!("{HEADER}\n{}\n", row("3101011002007", [100, 50, 30], 180, 5));
     drop(load(&cluster, "tallies", &table, &[]).await.expect_code(0));

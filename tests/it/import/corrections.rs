@@ -12,7 +12,7 @@ async fn votes(cluster: &Cluster) -> Value {
 }
 
 #[tokio::test]
-async fn a_broken_file_stores_nothing_wherever_its_fault_is() {
+async fn broken_file_stores_nothing_wherever_its_fault_is() {
     let cluster = alone().await;
     let sound = format!("{HEADER}3101011001001;10;5;1\n");
     for (last, words) in [
@@ -55,7 +55,7 @@ async fn rejects_are_named_and_load_once_they_are_corrected() {
 }
 
 #[tokio::test]
-async fn a_changed_feed_corrects_only_when_asked() {
+async fn changed_table_corrects_forms_only_on_request() {
     let cluster = alone().await;
     let day = |votes: u32| format!("{HEADER}3101011001001;{votes};5;1\n3101011001002;20;5;1\n");
     let change = json!([{ "key": "3101011001001", "column": "suara_p1", "stored": "91", "new": "41" }]);
@@ -125,7 +125,7 @@ async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
 }
 
 #[tokio::test]
-async fn a_file_that_was_loaded_before_is_not_unchanged_once_its_forms_are_not_stored() {
+async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
     let cluster = alone().await;
     let rows = "3101011001001;91;5;1;a\n3101011001002;20;5;1;b\n3101011001003;30;5;1;c\n";
     let first = format!("{};catatan\n{rows}", HEADER.trim_end());
@@ -147,7 +147,7 @@ async fn a_file_that_was_loaded_before_is_not_unchanged_once_its_forms_are_not_s
 }
 
 #[tokio::test]
-async fn an_export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
+async fn export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
     let cluster = alone().await;
     let export = |contest: &str, rehearsal: bool| {
         let form = json!({"votes": {"100025": 10, "100026": 5, "100027": 1}});
@@ -176,7 +176,7 @@ async fn an_export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
 }
 
 #[tokio::test]
-async fn the_nist_report_of_a_rehearsal_is_marked_as_a_test() {
+async fn nist_report_of_a_rehearsal_is_marked_as_a_test() {
     let cluster = alone().await;
     let (path, file) = ("exports/ppwp/0.cdf.json", cluster.file_path());
     assert_eq!(read(&cluster, path).await["IsTest"], Value::Null);

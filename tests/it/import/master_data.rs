@@ -7,7 +7,7 @@ use tests::program::{rakit, write_file};
 use super::{alone, load, read};
 
 #[tokio::test]
-async fn no_import_clears_what_its_file_does_not_name() {
+async fn import_keeps_fields_that_its_file_omits() {
     let cluster = alone().await;
     let station = async || {
         let page = read(&cluster, "regions/3101011001").await;
@@ -35,7 +35,7 @@ async fn no_import_clears_what_its_file_does_not_name() {
 }
 
 #[tokio::test]
-async fn a_wrong_row_keeps_the_whole_file_out() {
+async fn invalid_row_rejects_the_whole_file() {
     let cluster = alone().await;
     let before = read(&cluster, "regions/0").await["children"].take();
     for (verb, text) in [
@@ -60,7 +60,7 @@ async fn a_wrong_row_keeps_the_whole_file_out() {
 }
 
 #[tokio::test]
-async fn a_password_file_with_a_byte_order_mark_opens_new_and_old_accounts() {
+async fn password_file_with_a_byte_order_mark_opens_new_and_old_accounts() {
     let cluster = alone().await;
     let account = |name: &str, password: &str| json!({ "username": name, "password": password, "role": "super_admin", "scope": "0" });
     let accounts =

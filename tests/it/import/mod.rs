@@ -89,7 +89,7 @@ fn counts(summary: &Value) -> [u64; 7] {
 }
 
 #[tokio::test]
-async fn every_row_ends_in_one_place_and_twice_is_once() {
+async fn every_row_gets_one_outcome_and_a_rerun_changes_nothing() {
     let cluster = Cluster::with_register().await;
     let file = cluster.folder().join("tallies.csv");
     write_file(&file, &table());

@@ -15,7 +15,7 @@ fn contests(options: &[(&str, &str)]) -> Value {
 }
 
 #[tokio::test]
-async fn a_name_is_stored_alike_from_a_table_a_file_and_a_call() {
+async fn names_are_normalised_alike_from_table_file_and_api() {
     let cluster = alone().await;
     let admin = cluster.admin(0).await;
     drop(load(&cluster, "regions", &format!("kode,nama\n41,{DIRTY}\n"), &[]).await.expect_code(0));
@@ -45,7 +45,7 @@ async fn a_name_is_stored_alike_from_a_table_a_file_and_a_call() {
 }
 
 #[tokio::test]
-async fn earlier_totals_need_known_regions_and_numbers_and_add_to_those_stored() {
+async fn earlier_totals_are_validated_and_added_to_those_stored() {
     let cluster = alone().await;
     drop(load(&cluster, "regions", "kode,nama\n3171,Selatan\n", &[]).await.expect_code(0));
     let import = async |rows: &str, more: &[&str]| {

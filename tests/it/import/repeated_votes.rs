@@ -9,7 +9,7 @@ const STATION: &str = "3101011001001";
 const VOTES: &str = "kode_tps,suara_p1,suara_p2,suara_p3";
 
 #[tokio::test]
-async fn a_repeated_vote_keeps_nothing_of_the_annulled_one_and_stays_marked() {
+async fn revote_replaces_all_numbers_and_stays_marked() {
     let cluster = alone().await;
     let form = async || read(&cluster, &format!("stations/{STATION}/ppwp")).await;
     let first = format!("{HEADER}\n{}\n", row(STATION, [100, 60, 35], 195, 5));
@@ -65,7 +65,7 @@ async fn a_repeated_vote_keeps_nothing_of_the_annulled_one_and_stays_marked() {
 }
 
 #[tokio::test]
-async fn a_repeated_row_is_unchanged_only_if_its_form_is_stored() {
+async fn revote_row_is_unchanged_only_if_its_form_is_stored() {
     let cluster = alone().await;
     let rows = format!("{STATION},5,4,2\n3101011001777,5,4,2\n").repeat(2);
     let summary = load(&cluster, "tallies", &format!("{VOTES}\n{rows}"), &[]).await.expect_code(1).json();

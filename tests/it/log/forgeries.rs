@@ -162,7 +162,7 @@ fn has_kind(report: &Value, kind: &str) -> bool {
 }
 
 #[tokio::test]
-async fn no_forged_site_is_verified() {
+async fn verifier_rejects_every_forged_site() {
     let site = SampleSite::start().await;
     let (source, mut missed) = (text(&site.version), Vec::new());
     for (name, kind, forge) in [OF_THE_LIST, OF_JSON_PAGES, OF_OTHER_FILES].concat() {

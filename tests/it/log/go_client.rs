@@ -65,7 +65,7 @@ fn overwrite(file: &Path, bytes: &[u8]) {
 }
 
 #[tokio::test]
-async fn go_verifies_inclusion_receipts_and_consistency_and_rejects_changed_files() {
+async fn go_client_verifies_proofs_and_rejects_changed_files() {
     let cluster = Cluster::with_register().await;
     let Some(go) = GoClient::build(cluster.folder()).await else { return };
     let [earlier, first, last, copy] =

@@ -128,7 +128,7 @@ fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
 }
 
 #[tokio::test]
-async fn every_random_edit_of_a_number_is_noticed() {
+async fn verifier_detects_random_edits_of_numbers() {
     let (site, mut random) = (SampleSite::start().await, Random(SEED));
     let (files, mut missed) = (files_by_kind(&site.version), Vec::new());
     for _ in 0..EDITS {

@@ -23,7 +23,7 @@ fn entries(mut bundle: &[u8]) -> Vec<(String, u64, u64)> {
 }
 
 #[tokio::test]
-async fn forms_from_a_mixed_cluster_enter_the_log_in_order_when_the_level_is_raised() {
+async fn raising_the_level_logs_earlier_forms_in_order() {
     let release = releases::with_programs().into_iter().rfind(|release| release.level < LOG_LEVEL);
     let release = release.unwrap_or_else(releases::newest);
     let mut cluster = Cluster::with_register_at(1).await;

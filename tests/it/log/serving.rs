@@ -13,7 +13,7 @@ fn signatures(note: &str) -> usize {
 }
 
 #[tokio::test]
-async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
+async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     let mut cluster = Cluster::with_register_at(6).await;
     drop(cluster.public(0, "/log/checkpoint").await.expect_status(404));
     cluster.raise_level_fully().await;
@@ -62,7 +62,7 @@ async fn a_majority_signs_while_a_node_is_down_or_has_lost_its_key() {
 }
 
 #[tokio::test]
-async fn a_restarted_node_reads_its_saved_totals_and_replaces_wrong_ones() {
+async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     /// The place of the log index in the file.
     const INDEX: std::ops::Range<usize> = 37..45;
     let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
@@ -101,7 +101,7 @@ async fn a_restarted_node_reads_its_saved_totals_and_replaces_wrong_ones() {
 }
 
 #[tokio::test]
-async fn a_restarted_node_continues_its_saved_trends() {
+async fn restarted_node_continues_its_saved_trends() {
     let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
     let (stations, node, path) =

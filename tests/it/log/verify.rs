@@ -32,7 +32,7 @@ fn flip_last(bytes: &mut [u8]) {
 }
 
 #[tokio::test]
-async fn a_published_directory_verifies_and_every_changed_file_is_named() {
+async fn published_directory_verifies_and_changed_files_are_named() {
     let cluster = single_node().await;
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
@@ -168,7 +168,7 @@ async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
 }
 
 #[tokio::test]
-async fn the_end_of_a_rehearsal_replaces_the_published_log() {
+async fn ending_a_rehearsal_replaces_the_published_log() {
     let cluster = single_node().await;
     let (stations, dir) = (stations(), cluster.folder().join("site"));
     drop(command(&cluster, &["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0));

@@ -99,7 +99,7 @@ async fn a_receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
 }
 
 #[tokio::test]
-async fn a_registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
+async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     let cluster = Cluster::with_register().await;
     let (officer, stations, nodes) = (cluster.admin(0).await, stations(), cluster.nodes());
     let witness = Witness::new(&cluster, "saksi.json");
@@ -177,7 +177,7 @@ async fn copy(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn a_witness_refuses_changed_files_a_log_that_went_back_and_a_fork() {
+async fn witness_refuses_changed_files_rollbacks_and_forks() {
     let mut cluster = single_node().await;
     let (stations, live) = (stations(), cluster.nodes()[0].public.clone());
     let (data, kept) = (cluster.nodes()[0].dir.join("data"), cluster.folder().join("kept"));
@@ -231,7 +231,7 @@ async fn a_witness_refuses_changed_files_a_log_that_went_back_and_a_fork() {
 }
 
 #[tokio::test]
-async fn a_witness_refuses_hidden_contests_and_forged_pages() {
+async fn witness_refuses_hidden_contests_and_forged_pages() {
     let site = SampleSite::start().await;
     let (server, witness) =
         (FileServer::start(&site.version).await, Witness::new(&site.cluster, "saksi.json"));
@@ -255,7 +255,7 @@ async fn a_witness_refuses_hidden_contests_and_forged_pages() {
 }
 
 #[tokio::test]
-async fn a_restored_log_stops_the_witness_and_names_the_missing_entries() {
+async fn restored_log_stops_the_witness_which_names_the_missing_entries() {
     let cluster = single_node().await;
     let (officer, stations, old) = (cluster.admin(0).await, stations(), &cluster.nodes()[0].public);
     let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));

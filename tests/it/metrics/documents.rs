@@ -19,7 +19,7 @@ fn alerts() -> Vec<String> {
 }
 
 #[tokio::test]
-async fn rules_hold_what_they_promise() {
+async fn alert_rules_pass_promtool_tests() {
     if !installed(&[PROMTOOL]) {
         return;
     }
@@ -36,7 +36,7 @@ async fn rules_hold_what_they_promise() {
 }
 
 #[test]
-fn each_alert_has_a_section_a_story_and_an_address() {
+fn every_alert_has_a_runbook_section_a_test_and_a_link() {
     let (rules, stories, runbook) = (text(RULES), text(RULES_TEST), text(RUNBOOK));
     let alerts = alerts();
     assert!(alerts.len() >= 15, "only {alerts:?}: has the form of the rules changed?");

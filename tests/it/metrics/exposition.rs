@@ -43,7 +43,7 @@ async fn told() -> (Cluster, usize, Vec<String>) {
 }
 
 #[tokio::test]
-async fn nodes_tell_what_the_reference_says_and_promtool_has_nothing_to_say() {
+async fn metrics_match_the_reference_and_pass_promtool() {
     let (cluster, leader, told) = told().await;
     let all: BTreeMap<String, String> = told.iter().flat_map(|told| families(told)).collect();
     assert_eq!(all, documented(), "left: exported, right: in {REFERENCE}");

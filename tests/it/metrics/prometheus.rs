@@ -97,7 +97,7 @@ fn expressions(dashboard: &Value) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
-async fn every_panel_shows_something_and_nothing_is_wrong_with_a_sound_cluster() {
+async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
     if !installed(&[PROMETHEUS, PROMTOOL]) {
         return;
     }
@@ -144,7 +144,7 @@ async fn every_panel_shows_something_and_nothing_is_wrong_with_a_sound_cluster()
 }
 
 #[tokio::test]
-async fn a_node_is_asked_from_elsewhere_with_the_certificate_that_the_settings_name() {
+async fn prometheus_scrapes_remotely_with_the_configured_certificate() {
     if !installed(&[PROMETHEUS, PROMTOOL]) {
         return;
     }

@@ -94,7 +94,7 @@ async fn operators_on_a_network_have_roles() {
 }
 
 #[tokio::test]
-async fn certificates_fail_with_a_cure_and_keep_to_their_names() {
+async fn wrong_ca_names_the_remedy_and_name_constraints_hold() {
     let place = Workplace::init(1).await;
     let _node = place.serve("").await;
     place.ok("ca init --dir other --cluster lain").await;
@@ -122,7 +122,7 @@ async fn certificates_fail_with_a_cure_and_keep_to_their_names() {
 }
 
 #[tokio::test]
-async fn one_set_of_options_names_the_cluster_for_every_verb() {
+async fn every_verb_accepts_the_same_cluster_options() {
     let workplace = Workplace::init(1).await;
     let _node = workplace.serve("").await;
     let [public, officer, ops] = [0, 1, 3].map(|offset| format!("127.0.0.1:{}", workplace.port + offset));

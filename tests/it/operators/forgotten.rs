@@ -9,7 +9,7 @@ use tests::program::write_file;
 use super::Workplace;
 
 #[tokio::test]
-async fn a_forgotten_rollout_is_named_and_needs_a_choice() {
+async fn unfinished_rollout_is_named_and_needs_a_choice() {
     let workplace = Workplace::init(1).await;
     let _node = workplace.serve("").await;
     let url = format!("http://127.0.0.1:{}/api/v1/cluster", workplace.port + 3);

@@ -19,7 +19,7 @@ use tokio::process::Command;
 use super::{Workplace, logged};
 
 #[tokio::test]
-async fn a_minute_without_a_peer_is_at_most_ten_lines() {
+async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
     let mut cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let (lost, other) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -58,7 +58,7 @@ async fn a_minute_without_a_peer_is_at_most_ten_lines() {
 }
 
 #[tokio::test]
-async fn a_clone_ends_and_the_original_goes_on() {
+async fn cloned_node_exits_and_the_original_keeps_running() {
     let mut cluster = Cluster::empty().await;
     let leader = cluster.leader().await;
     let original = (leader + 1) % 3;
@@ -86,7 +86,7 @@ async fn a_clone_ends_and_the_original_goes_on() {
 }
 
 #[tokio::test]
-async fn a_full_log_pipe_stops_neither_writes_nor_a_shutdown() {
+async fn full_log_pipe_blocks_neither_writes_nor_shutdown() {
     let place = Workplace::init(1).await;
     let mut node = place.serving("--set telemetry.filter=debug").stderr(Stdio::piped()).spawn().unwrap();
     let http = trusting(&fs::read(place.path("c/ca/ca.pem")).unwrap());

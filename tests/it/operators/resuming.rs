@@ -31,7 +31,7 @@ async fn killed_at(guest: &Node, invitation: &Path, file: &str) {
 }
 
 #[tokio::test]
-async fn a_killed_join_resumes_and_an_abandoned_one_is_replaced() {
+async fn killed_join_resumes_and_an_abandoned_one_is_replaced() {
     let cluster = Cluster::empty().await;
     let guest = cluster.guest("guest", false);
     let abandoned = cluster.folder().join("abandoned.json");

@@ -13,7 +13,7 @@ use tests::{process, wait};
 use super::{DAY_S, Workplace, logged, wrong_clock};
 
 #[tokio::test]
-async fn a_start_waits_for_the_disk_the_clock_and_a_port() {
+async fn startup_waits_for_disk_clock_and_port() {
     let place = Workplace::init(1).await;
     let clock = wrong_clock(place.folder.path()).await;
     write_file(&place.path("clock"), &(-2_000 * DAY_S).to_string());
@@ -36,7 +36,7 @@ async fn a_start_waits_for_the_disk_the_clock_and_a_port() {
 }
 
 #[tokio::test]
-async fn a_signal_ends_the_wait_for_an_address() {
+async fn signal_ends_the_wait_for_an_address() {
     let place = Workplace::init(1).await;
     // Reserved for documentation (RFC 5737): no machine has it.
     let mut node = place.serving("--set listeners.peer.address=192.0.2.1:8082").spawn().unwrap();
@@ -47,7 +47,7 @@ async fn a_signal_ends_the_wait_for_an_address() {
 }
 
 #[tokio::test]
-async fn public_pages_outlive_the_certificates() {
+async fn public_pages_are_served_with_expired_certificates() {
     let folder = tempfile::tempdir().unwrap();
     let clock = wrong_clock(folder.path()).await;
     let mut cluster = Cluster::with_settings(folder.path(), 3, clock.clone()).await;
@@ -81,7 +81,7 @@ async fn public_pages_outlive_the_certificates() {
 }
 
 #[tokio::test]
-async fn the_check_finds_a_moved_node_and_a_missing_chain() {
+async fn config_check_finds_a_moved_node_and_a_missing_chain() {
     let place = Workplace::init(3).await;
     let check = "config check c/node-1/rakit.toml";
     assert!(place.rakit(check).await.expect_code(0).stderr.contains("from this machine only"));
@@ -102,7 +102,7 @@ async fn the_check_finds_a_moved_node_and_a_missing_chain() {
 }
 
 #[tokio::test]
-async fn a_file_system_without_hard_links_is_refused() {
+async fn file_system_without_hard_links_is_refused() {
     let place = Workplace::init(1).await;
     // The mqueue file system supports files but no links, and every kernel has it.
     let inside = async |line: &str| {
@@ -117,7 +117,7 @@ async fn a_file_system_without_hard_links_is_refused() {
 }
 
 #[tokio::test]
-async fn a_node_reports_a_misspelt_variable_and_survives_a_hangup() {
+async fn node_reports_a_misspelt_variable_and_survives_sighup() {
     let workplace = Workplace::init(1).await;
     let node = workplace.serving("").env("RAKIT_LIMITS_DRAIN_MSEC", "1").spawn().unwrap();
     workplace.logged("did you mean RAKIT_LIMITS_DRAIN_MS?").await;
@@ -127,7 +127,7 @@ async fn a_node_reports_a_misspelt_variable_and_survives_a_hangup() {
 }
 
 #[tokio::test]
-async fn a_new_cluster_without_its_founder_names_it_and_shows_no_empty_pages() {
+async fn new_cluster_without_its_founder_names_it_and_serves_no_empty_pages() {
     let workplace = Workplace::init(3).await;
     let mut serve = workplace.command("serve --config c/node-2/rakit.toml");
     let _node = serve.stderr(std::process::Stdio::null()).kill_on_drop(true).spawn().unwrap();

@@ -44,7 +44,7 @@ async fn config_check_tries_the_bucket_and_shows_no_credential() {
 }
 
 #[tokio::test]
-async fn a_move_is_refused_without_a_bucket_or_below_its_level() {
+async fn move_is_refused_without_a_bucket_or_below_its_level() {
     let store = object_store().await;
     for (settings, level, cause) in
         [(Vec::new(), None, "bucket.url is not set"), (store.settings(), Some(8), "level 9")]
@@ -58,7 +58,7 @@ async fn a_move_is_refused_without_a_bucket_or_below_its_level() {
 }
 
 #[tokio::test]
-async fn the_scrub_removes_only_uploads_that_no_form_names() {
+async fn scrub_removes_only_uploads_that_no_form_names() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let foreign = sha256(b"asing");
@@ -88,7 +88,7 @@ async fn the_scrub_removes_only_uploads_that_no_form_names() {
 }
 
 #[tokio::test]
-async fn a_new_leader_continues_the_scrub_where_it_was() {
+async fn new_leader_resumes_the_scrub() {
     const PHOTOS: u32 = 24;
     let store = object_store().await;
     // A pass then takes about half a second for each photo.
@@ -116,7 +116,7 @@ async fn a_new_leader_continues_the_scrub_where_it_was() {
 }
 
 #[tokio::test]
-async fn pictures_in_pages_are_redirected_to_the_cdn_and_programs_get_the_bytes() {
+async fn cdn_redirect_applies_to_pictures_in_pages_and_not_to_programs() {
     let store = object_store().await;
     let cdn = store.address_of("2029");
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_CDN_URL", &cdn)]).await;
@@ -180,7 +180,7 @@ async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
 }
 
 #[tokio::test]
-async fn a_restored_cluster_serves_the_bucket_and_removes_nothing_until_it_takes_over() {
+async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let (old, officer) = (&world.cluster, world.cluster.admin(0).await);

@@ -64,7 +64,7 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
 }
 
 #[tokio::test]
-async fn a_cluster_with_photos_in_a_bucket_is_restored_from_the_store_alone() {
+async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let photo = named_photo(&world.cluster.admin(0).await, 0).await;
@@ -75,7 +75,7 @@ async fn a_cluster_with_photos_in_a_bucket_is_restored_from_the_store_alone() {
 }
 
 #[tokio::test]
-async fn backups_in_a_bucket_share_their_files_and_restore_the_photos_of_the_nodes() {
+async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
     // It needs two parts.
@@ -106,7 +106,7 @@ async fn backups_in_a_bucket_share_their_files_and_restore_the_photos_of_the_nod
 }
 
 #[tokio::test]
-async fn damage_in_a_bucket_is_named_stops_a_prune_and_is_repaired_by_the_next_backup() {
+async fn damaged_bucket_backup_stops_a_prune_until_the_next_backup_repairs_it() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
     drop(back_up(&world, &store, BACKUPS).await.expect_code(0));
@@ -126,7 +126,7 @@ async fn damage_in_a_bucket_is_named_stops_a_prune_and_is_repaired_by_the_next_b
 }
 
 #[tokio::test]
-async fn a_locked_or_dead_store_refuses_a_backup_and_keeps_the_earlier_one() {
+async fn backup_to_a_locked_or_dead_store_fails_and_keeps_the_earlier_one() {
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));
     let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();

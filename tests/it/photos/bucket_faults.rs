@@ -42,7 +42,7 @@ async fn only_numbers_go_on(world: &World, officer: &Officer, station: usize, ca
 }
 
 #[tokio::test]
-async fn forms_go_on_while_the_store_hangs_is_dead_or_is_full() {
+async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
     let mut store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
     let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[1].public);
@@ -85,7 +85,7 @@ async fn forms_go_on_while_the_store_hangs_is_dead_or_is_full() {
 }
 
 #[tokio::test]
-async fn wrong_and_missing_objects_are_never_served_and_are_reported_until_uploaded_again() {
+async fn corrupt_or_missing_objects_are_reported_and_never_served() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let officer = world.cluster.admin(0).await;
@@ -115,7 +115,7 @@ async fn wrong_and_missing_objects_are_never_served_and_are_reported_until_uploa
 }
 
 #[tokio::test]
-async fn a_cluster_can_abandon_a_dead_bucket() {
+async fn cluster_can_abandon_a_dead_bucket() {
     let mut store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let officer = world.cluster.admin(0).await;

@@ -40,7 +40,7 @@ async fn assert_whole(world: &World, store: &Seaweed) -> Value {
 }
 
 #[tokio::test]
-async fn a_site_in_a_bucket_gets_only_changes_and_loses_only_its_own_files() {
+async fn site_upload_sends_only_changes_and_deletes_only_its_own_files() {
     const SITE: &str = "s3://foto/situs";
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;

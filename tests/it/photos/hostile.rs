@@ -56,7 +56,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[tokio::test]
-async fn hostile_files_are_refused_and_leave_nothing() {
+async fn hostile_uploads_are_refused_and_leave_no_file() {
     let mut world = World::new().await;
     let officer = world.cluster.admin(0).await;
     let pid = world.cluster.pid(0).expect("a running node");

@@ -7,7 +7,7 @@ use tests::program;
 use super::{World, object_store, report, upload};
 
 #[tokio::test]
-async fn what_is_found_later_is_not_served_any_more_and_its_form_stays() {
+async fn rescan_withdraws_an_infected_photo_and_keeps_its_form() {
     withdraws_infected_photos(&World::new().await, 3).await;
 }
 

@@ -35,7 +35,7 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
 }
 
 #[tokio::test]
-async fn photos_move_to_the_bucket_and_back_although_command_and_node_are_killed() {
+async fn move_to_the_bucket_and_back_survives_kills() {
     let mut store = object_store().await;
     let mut settings = store.settings();
     // Each node then moves about four photos a second.
@@ -72,7 +72,7 @@ async fn photos_move_to_the_bucket_and_back_although_command_and_node_are_killed
 }
 
 #[tokio::test]
-async fn a_move_back_reads_a_directory_that_is_longer_than_one_list() {
+async fn move_back_reads_every_page_of_a_listing() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let contents =

@@ -31,7 +31,7 @@ pub(super) async fn start(cluster: &Cluster) -> Proxy {
 }
 
 #[tokio::test]
-async fn whoever_lives_is_asked() {
+async fn haproxy_fails_over_to_live_nodes() {
     if !installed(&[PROGRAM]) {
         return;
     }
@@ -49,7 +49,7 @@ async fn whoever_lives_is_asked() {
 }
 
 #[tokio::test]
-async fn events_and_checkpoints_are_not_held_back() {
+async fn events_and_checkpoints_are_not_delayed() {
     if !installed(&[PROGRAM]) {
         return;
     }

@@ -35,7 +35,7 @@ async fn start(cluster: &Cluster) -> Proxy {
 }
 
 #[tokio::test]
-async fn pages_are_kept_and_outlive_the_nodes() {
+async fn cached_pages_are_served_while_all_nodes_are_down() {
     if !installed(&[PROGRAM, STREAM]) {
         return;
     }
@@ -53,7 +53,7 @@ async fn pages_are_kept_and_outlive_the_nodes() {
 }
 
 #[tokio::test]
-async fn events_and_checkpoints_are_not_held_back() {
+async fn events_and_checkpoints_are_not_delayed() {
     if !installed(&[PROGRAM, STREAM]) {
         return;
     }

@@ -47,7 +47,7 @@ fn changes(manifest: &Value) -> BTreeMap<String, u64> {
 }
 
 #[tokio::test]
-async fn photos_and_files_to_download_need_no_node() {
+async fn published_photos_and_downloads_need_no_node() {
     if !installed(&[NGINX]) {
         return;
     }

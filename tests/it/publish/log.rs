@@ -10,7 +10,7 @@ use super::{NGINX, publish, report, serve, shown};
 use crate::proxies::{ProxySetup, installed, nodes};
 
 #[tokio::test]
-async fn the_log_comes_from_the_disk_and_proofs_from_the_nodes() {
+async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
     if !installed(&[NGINX]) {
         return;
     }

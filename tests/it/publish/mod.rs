@@ -162,7 +162,7 @@ async fn unpacked(http: &Client, url: &str) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn the_files_are_what_the_nodes_show() {
+async fn published_files_match_the_nodes_pages() {
     if !installed(&[NGINX]) {
         return;
     }
@@ -233,7 +233,7 @@ async fn the_files_are_what_the_nodes_show() {
 }
 
 #[tokio::test]
-async fn a_later_version_shares_what_did_not_change_and_the_oldest_go() {
+async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     let cluster = nodes().await;
     let dir = cluster.folder().join("site");
     // The contest was just defined, and a front page cached before that would differ.
@@ -315,7 +315,7 @@ impl Drop for Publisher {
 }
 
 #[tokio::test]
-async fn a_publisher_that_is_killed_leaves_a_whole_version() {
+async fn killed_publisher_leaves_a_complete_version() {
     let cluster = nodes().await;
     let dir = cluster.folder().join("site");
     // Interrupt the first version.
@@ -354,7 +354,7 @@ async fn a_publisher_that_is_killed_leaves_a_whole_version() {
 }
 
 #[tokio::test]
-async fn a_directory_of_another_cluster_is_left_alone() {
+async fn publisher_refuses_the_directory_of_another_cluster() {
     let (cluster, other) = (nodes().await, Cluster::with_register().await);
     let dir = cluster.folder().join("site");
     drop(publish(&dir, &cluster, &["--depth", "nation"]).await.expect_code(0));

@@ -60,7 +60,7 @@ async fn crawl(cluster: &Cluster) -> CrawlResult {
 }
 
 #[tokio::test]
-async fn every_link_leads_somewhere_and_all_pages_add_up() {
+async fn every_link_resolves_and_all_pages_add_up() {
     let (cluster, _) = counted().await;
     // A proof page of one node links to proofs that the crawl fetches from another.
     cluster.signed_by_all(60).await;

@@ -108,7 +108,7 @@ async fn common_data_format(cluster: &Cluster, folder: &TempDir, results: &Value
 }
 
 #[tokio::test]
-async fn files_are_opened_by_the_programs_people_have() {
+async fn downloads_open_in_desktop_programs() {
     let (cluster, _) = counted().await;
     let folder = tempfile::Builder::new().prefix("rakit-berkas-").tempdir().expect("a folder");
     let results = cluster.public(0, &format!("/api/v1/results/{CONTEST}/0")).await.json();
@@ -132,7 +132,7 @@ async fn files_are_opened_by_the_programs_people_have() {
 }
 
 #[tokio::test]
-async fn a_workbook_has_every_station_of_a_large_province() {
+async fn workbook_has_every_station_of_a_large_province() {
     const VILLAGES: u32 = 75;
     const STATIONS: u32 = 800;
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;

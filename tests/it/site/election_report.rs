@@ -228,7 +228,7 @@ fn shaped(value: &Value, wanted: &str) -> bool {
 }
 
 #[test]
-fn wrong_reports_are_noticed() {
+fn validator_rejects_wrong_reports() {
     let report = serde_json::json!({
         "@type": "ElectionResults.ElectionReport", "Format": "precinct-contest", "GeneratedDate": "2024-02-14",
         "Issuer": "A", "IssuerAbbreviation": "A", "SequenceStart": 1, "SequenceEnd": "1", "Colour": "red",

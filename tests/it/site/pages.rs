@@ -124,7 +124,7 @@ async fn play(scanner: Option<Clamd>, file: &str) {
 }
 
 #[tokio::test]
-async fn every_page_can_be_read_by_everybody() {
+async fn every_public_page_is_accessible() {
     let nation = Nation::with(Some(Clamd::start().await.unwrap())).await;
     let (earlier, cluster) = (nation.cluster.folder().join("2019.csv"), nation.cluster.file_path());
     write_file(
@@ -141,12 +141,12 @@ async fn every_page_can_be_read_by_everybody() {
 }
 
 #[tokio::test]
-async fn a_page_is_light_and_renews_itself() {
+async fn result_page_is_small_and_refreshes_itself() {
     play(None, "site-live").await;
 }
 
 #[tokio::test]
-async fn a_kiosk_forgets_its_visitors_prints_and_outlives_its_network() {
+async fn kiosk_resets_prints_and_works_offline() {
     play(None, "site-kiosk").await;
 }
 

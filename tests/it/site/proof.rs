@@ -17,7 +17,7 @@ async fn page_with(cluster: &Cluster, url: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_proof_page_links_its_files_and_names_a_restore() {
+async fn proof_page_links_its_files_and_names_a_restore() {
     const RESTORED: &str = "dimulai setelah pemulihan data";
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;

@@ -127,7 +127,7 @@ async fn photographed(scanner: &Clamd) -> Cluster {
 }
 
 #[tokio::test]
-async fn a_scraper_of_sirekap_comes_to_the_same_sums() {
+async fn sirekap_scraper_gets_the_same_sums() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = photographed(&scanner).await;
     let scraper = Scraper { cluster: &cluster };

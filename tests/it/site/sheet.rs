@@ -139,7 +139,7 @@ impl Versions {
 }
 
 #[test]
-fn pages_are_read_as_they_are_written() {
+fn sheet_parser_reads_the_numbers_of_a_page() {
     let page = "<a href=\"/api/v1/results/ppwp/31\">x</a><span>versi 1.024</span><section id=\"progres\">\
         <p><strong>50 %</strong> 1.000 dari 2.000 TPS masuk</p><ol id=\"suara\"><li><span class=\"got\">\
         <strong>9 %</strong><small>1.234 suara</small></span></li></ol><tbody id=\"baris\" data-live-rows>\

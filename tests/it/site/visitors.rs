@@ -10,7 +10,7 @@ use super::{form_of, report};
 use crate::demo::Demo;
 
 #[tokio::test]
-async fn a_setting_takes_the_leaders_off_the_map() {
+async fn setting_hides_the_leading_candidates_on_the_map() {
     for shows_leaders in [true, false] {
         let setting = ("RAKIT_SITE_LEADER_MAP".to_owned(), shows_leaders.to_string());
         let cluster = Cluster::alone(&std::env::temp_dir(), vec![setting]).await;
@@ -26,7 +26,7 @@ async fn a_setting_takes_the_leaders_off_the_map() {
 }
 
 #[tokio::test]
-async fn the_console_shows_lost_nodes_and_a_rollout_within_five_polls() {
+async fn console_shows_lost_nodes_and_a_rollout_within_five_polls() {
     let cluster = Cluster::empty().await;
     let nodes = cluster.nodes();
     let settings = json!({
@@ -38,7 +38,7 @@ async fn the_console_shows_lost_nodes_and_a_rollout_within_five_polls() {
 }
 
 #[tokio::test]
-async fn a_newcomer_needs_only_the_output_of_the_demo() {
+async fn demo_tour_works_from_its_output_alone() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &[]).await;
     let officers: Vec<&Value> =

@@ -18,7 +18,7 @@ async fn each_form_counts_once_through_a_faulty_network_and_killed_gateways() {
 }
 
 #[tokio::test]
-async fn every_planted_fault_is_noticed() {
+async fn checkers_catch_injected_sms_bugs() {
     let planted = [
         ("wiped-directory", "lost form"),
         ("new-key", "counted twice"),

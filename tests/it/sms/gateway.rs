@@ -34,7 +34,7 @@ async fn settled_report(cluster: &Cluster, received: u64) -> Value {
 }
 
 #[tokio::test]
-async fn a_modem_carries_a_typed_form_and_answers_an_unknown_sender_once() {
+async fn modem_carries_a_typed_form_and_answers_an_unknown_sender_once() {
     let (cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;
     let mut modem = Modem::start(cluster.folder());
@@ -83,7 +83,7 @@ async fn providers_get_the_answer_in_their_own_format() {
 }
 
 #[tokio::test]
-async fn a_message_outlives_a_killed_gateway_and_a_killed_node_and_its_answer_takes_the_send_url() {
+async fn message_is_stored_and_answered_after_gateway_and_node_are_killed() {
     let (mut cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;
     let provider = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -115,7 +115,7 @@ async fn a_message_outlives_a_killed_gateway_and_a_killed_node_and_its_answer_ta
 }
 
 #[tokio::test]
-async fn a_wrong_account_a_wrong_spool_and_a_second_gateway_stop_the_start() {
+async fn gateway_refuses_a_wrong_account_a_wrong_spool_and_a_second_instance() {
     let cluster = sms::cluster(1).await;
     let start = async |password, flags: &[&str]| {
         run(&mut Gateway::command(&cluster, (USERNAME, password), flags)).await

@@ -25,7 +25,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 }
 
 #[tokio::test]
-async fn a_phone_without_a_network_sends_by_sms_and_gets_the_same_receipt_online() {
+async fn offline_phone_sends_by_sms_and_gets_the_same_receipt_online() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()], None).await;
     sms::add_gateway_account(&cluster).await;

@@ -34,7 +34,7 @@ fn link_targets(markdown: &str) -> Vec<&str> {
 }
 
 #[test]
-fn links_lead_somewhere() {
+fn links_in_documents_resolve() {
     let files = project_files();
     let mut complaints = Vec::new();
     for file in files.iter().filter(|file| file.is("md")) {
@@ -157,7 +157,7 @@ fn unsafe_code_is_named_in_the_architecture() {
 }
 
 #[test]
-fn every_document_is_on_the_map() {
+fn every_document_is_in_the_index() {
     let files = project_files();
     let map = text_of(&files, "docs/README.md");
     let complaints: Vec<String> = files

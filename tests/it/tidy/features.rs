@@ -32,7 +32,7 @@ fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
 }
 
 #[test]
-fn the_command_shares_its_libraries_with_the_tests() {
+fn command_and_tests_select_the_same_features() {
     let workspace = features(&["--workspace"]);
     let complaints: Vec<String> = features(&["--package", "rakit", "--edges", "normal,build"])
         .into_iter()

@@ -31,7 +31,7 @@ const ASSETS: &str = "node/assets/";
 const ASSETS_BYTES_MAX: usize = 1024 * 1024;
 
 #[test]
-fn root_holds_exactly_the_house() {
+fn repository_root_holds_only_the_listed_entries() {
     let files = project_files();
     let found: BTreeSet<&str> = files.iter().filter_map(|file| file.path.split('/').next()).collect();
     let expected: BTreeSet<&str> = [FOLDERS, HIDDEN_FOLDERS, ROOT_FILES].concat().into_iter().collect();
@@ -42,7 +42,7 @@ fn root_holds_exactly_the_house() {
 }
 
 #[test]
-fn names_say_what_is_inside() {
+fn no_file_has_a_generic_name() {
     let complaints: Vec<String> = project_files()
         .iter()
         .filter(|file| {
@@ -57,7 +57,7 @@ fn names_say_what_is_inside() {
 }
 
 #[test]
-fn blobs_stay_small() {
+fn files_stay_within_their_byte_limits() {
     let files = project_files();
     let mut complaints: Vec<String> = files
         .iter()

@@ -18,7 +18,7 @@ fn rust_files() -> Vec<SourceFile> {
 }
 
 #[test]
-fn files_stay_short() {
+fn source_files_have_at_most_400_lines() {
     let mut complaints = Vec::new();
     for file in project_files() {
         if !HAND_WRITTEN.iter().any(|extension| file.is(extension)) {
@@ -38,7 +38,7 @@ fn files_stay_short() {
 }
 
 #[test]
-fn modules_open_with_their_promise() {
+fn modules_open_with_a_doc_comment() {
     let complaints: Vec<String> = rust_files()
         .iter()
         .filter(|file| !file.text().is_some_and(|text| text.trim_start().starts_with("//!")))
@@ -66,7 +66,7 @@ fn rust_is_ascii() {
 }
 
 #[test]
-fn nothing_is_left_for_later() {
+fn no_file_has_a_marker_of_unfinished_work() {
     // Put together here so that this file does not accuse itself.
     let words =
         [["FIX", "ME"], ["TO", "DO:"], ["TO", "DO("], ["X", "XX"], ["todo", "!("], ["unimplemented", "!("]]
@@ -83,7 +83,7 @@ fn nothing_is_left_for_later() {
 }
 
 #[test]
-fn no_file_knows_the_machine_it_was_written_on() {
+fn no_file_holds_a_local_absolute_path() {
     let paths = [["/wo", "rk/"], ["/fa", "rm/"], ["/home", "/"], ["/Us", "ers/"]].map(|parts| parts.concat());
     let mut complaints = Vec::new();
     for file in project_files() {
@@ -133,7 +133,7 @@ fn is_code(line: &str) -> bool {
 }
 
 #[test]
-fn reserved_words_stay_at_home() {
+fn restricted_identifiers_occur_only_where_allowed() {
     let mut complaints = Vec::new();
     for file in rust_files() {
         for reserved in RESERVED {

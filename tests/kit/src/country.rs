@@ -67,7 +67,7 @@ mod tests {
     use super::{VILLAGES, regions_csv, stations};
 
     #[test]
-    fn tables_add_up() {
+    fn sample_tables_add_up() {
         let one = regions_csv(&[("3301011001", 7)]);
         assert!(one.contains("\n33,1,,WILAYAH 33,7,,,\n"), "{one}");
 
