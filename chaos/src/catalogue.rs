@@ -12,10 +12,8 @@ use crate::live::storm::{Scenario, StormPlant};
 use crate::live::{self, Fault};
 use crate::sim;
 
-/// A name with its description.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Entry {
-    /// The name.
     pub name: String,
     /// One-line description.
     pub what: String,
@@ -56,7 +54,6 @@ fn values<V: ValueEnum>() -> Vec<Entry> {
 }
 
 impl Catalogue {
-    /// Collects the lists.
     pub fn new() -> Self {
         let scenario = |scenario: Scenario| Entry {
             name: scenario.name().to_owned(),

@@ -10,9 +10,7 @@ const DIGITS: [usize; 4] = [2, 4, 6, 10];
 /// One change to a form, as the feed reports it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct FeedChange {
-    /// Log index of the change.
     pub index: u64,
-    /// Code of the station.
     pub station: String,
     /// Revision after the change.
     pub revision: u32,
@@ -25,9 +23,7 @@ pub struct FeedChange {
 /// A station's form at one index. The default means no form.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Row {
-    /// Its revision.
     pub revision: u32,
-    /// Whether it is held.
     pub held: bool,
     /// Votes in ballot order; empty without a form.
     pub votes: Vec<u64>,
@@ -43,7 +39,6 @@ pub struct Sums {
 }
 
 impl Sums {
-    /// Adds up `rows`.
     pub fn of<'r>(rows: impl Iterator<Item = &'r Row>) -> Self {
         let mut sums = Self::default();
         rows.for_each(|row| sums.shift(&Row::default(), row));

@@ -10,11 +10,8 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-/// A promise was broken.
 const BROKEN: u8 = 1;
-/// Too little happened.
 const TOO_LITTLE: u8 = 2;
-/// The harness failed.
 const HARNESS: u8 = 3;
 /// Some faults could not be injected.
 const SKIPPED: u8 = 4;

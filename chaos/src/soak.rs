@@ -14,14 +14,12 @@ use crate::live::percentile;
 use crate::live::storm::Scenario;
 use crate::report::percent_available;
 
-/// Parameters of a soak.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Scenarios, in turn.
     pub scenarios: Vec<Scenario>,
     /// Cluster sizes. Each gets one round of all scenarios in turn.
     pub nodes: Vec<usize>,
-    /// Length of a run.
     pub seconds: u64,
     /// Seed of the first run; each later one has the next.
     pub seed: u64,
@@ -29,7 +27,6 @@ pub struct Plan {
     pub simulated: u64,
     /// No run starts after this time. Without it and without `runs`, only a broken promise ends the soak.
     pub time: Option<Duration>,
-    /// Maximum number of runs.
     pub runs: Option<u64>,
     /// Arguments that every live run gets.
     pub passed_on: Vec<String>,
@@ -37,7 +34,6 @@ pub struct Plan {
     pub report: Option<PathBuf>,
 }
 
-/// The totals of all runs.
 #[derive(Clone, Debug, Default)]
 pub struct Total {
     runs: u64,

@@ -3,7 +3,7 @@
 //! Invariant: the state here comes from answers to clients. It is never judged, so it may be stale or wrong.
 
 use crate::chance::Chance;
-use crate::judges::readings::life::{FormAction, FormStepRequest, Level, Role};
+use crate::judges::readings::life::{FormAction, FormStepRequest, Level};
 
 /// Whether a change is large (R27): another option leads, or an option's votes change by more than 50.
 pub(crate) fn is_large_change(old: [u64; 3], new: [u64; 3]) -> bool {
@@ -25,7 +25,6 @@ pub(crate) struct FormSnapshot {
     pub(crate) value: u64,
     /// The second reading, while it differs from the form.
     read: Option<u64>,
-    /// Its author.
     pub(crate) author: u64,
     /// A large change may wait for an approval.
     pub(crate) corrected: bool,
@@ -87,20 +86,10 @@ impl FormSnapshot {
     }
 }
 
-/// Whether a role may take this kind of step.
-pub(crate) const fn takes(role: Role, deed: FormAction) -> bool {
-    match deed {
-        FormAction::Write { .. } => matches!(role, Role::Officer | Role::Chief),
-        FormAction::Read { .. } => matches!(role, Role::Reviewer | Role::Chief),
-        FormAction::Hold | FormAction::Release | FormAction::Approve | FormAction::Certify(_) => {
-            matches!(role, Role::Certifier | Role::Chief)
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::judges::readings::life::Role;
 
     #[test]
     fn form_snapshot_follows_newest_response() {

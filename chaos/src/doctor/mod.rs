@@ -51,7 +51,6 @@ type ProbeResult = Result<String, String>;
 
 /// One capability.
 struct Probe {
-    /// The fault.
     fault: &'static str,
     /// How tests use it.
     purpose: &'static str,

@@ -5,11 +5,9 @@ use serde::Serialize;
 /// The result of probing one fault.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
-    /// The fault.
     pub fault: &'static str,
     /// How tests use it.
     pub purpose: &'static str,
-    /// Whether it works here.
     pub available: bool,
     /// Evidence that it works, or the reason why it does not.
     pub detail: String,
@@ -18,7 +16,6 @@ pub struct Finding {
 /// All findings, in a fixed order.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// One for each fault.
     pub findings: Vec<Finding>,
 }
 

@@ -10,9 +10,7 @@ pub type WriteId = (u64, u32);
 /// The value of a write and its log index.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct WriteRecord {
-    /// The value.
     pub value: u64,
-    /// Log index of the write.
     pub index: u64,
 }
 

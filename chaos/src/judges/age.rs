@@ -33,7 +33,7 @@ impl AckTimeline {
     }
 
     /// Checks an answer requested at `asked_us` that reports `index` and an age of `said_ms` (-1 for never).
-    pub fn judge(&self, node: u64, (index, said_ms): (u64, i64), asked_us: u64) -> Option<Complaint> {
+    pub fn judge(&self, node: u64, index: u64, said_ms: i64, asked_us: u64) -> Option<Complaint> {
         let before = u64::try_from(said_ms).ok()?.saturating_mul(1_000);
         let must = self.until(asked_us.checked_sub(before)?);
         (must > index).then(|| {
@@ -62,7 +62,7 @@ mod tests {
         acknowledged.wrote(100_000, 7);
         acknowledged.wrote(150_000, 6);
         acknowledged.wrote(200_000, 9);
-        let judge = |index, said_ms, asked_ms: u64| acknowledged.judge(1, (index, said_ms), asked_ms * 1_000);
+        let judge = |index, said_ms, asked_ms: u64| acknowledged.judge(1, index, said_ms, asked_ms * 1_000);
         assert_eq!(judge(6, 50, 150), None, "as old as the write itself");
         assert!(judge(6, 49, 150).is_some());
         assert_eq!(judge(7, 49, 150), None);

@@ -7,7 +7,6 @@ use super::Complaint;
 /// An observed log entry: its term and a hash of its bytes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct EntryDigest {
-    /// The term.
     pub term: u64,
     /// A hash of the payload.
     pub hash: u64,

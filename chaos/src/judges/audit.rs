@@ -13,7 +13,6 @@ use super::{Complaint, sum_reported};
 pub struct LineContent {
     /// The account that acted.
     pub actor: String,
-    /// The kind of event.
     pub event: String,
     /// The account acted on.
     pub subject: String,
@@ -21,12 +20,9 @@ pub struct LineContent {
     pub detail: String,
 }
 
-/// A line of the audit log.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Line {
-    /// Log index.
     pub index: u64,
-    /// Its content.
     pub said: LineContent,
     /// For a sighting: the number of occurrences.
     pub count: u64,
@@ -37,7 +33,6 @@ pub struct Line {
 pub struct Act {
     /// The expected content of its line.
     pub said: LineContent,
-    /// When it was requested.
     pub called_us: u64,
     /// When it was acknowledged; `None` if the outcome is unknown.
     pub ended_us: Option<u64>,

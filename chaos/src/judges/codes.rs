@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Complaint;
 
-/// The state of one code.
 #[derive(Clone, Debug, Default)]
 struct Code {
     sent: BTreeSet<u64>,

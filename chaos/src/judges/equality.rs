@@ -23,7 +23,6 @@ impl States {
         self.0.len()
     }
 
-    /// Whether no state was observed.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -8,18 +8,12 @@ use super::pages::Pages;
 use super::{Complaint, sum_reported};
 use crate::count_history::{CountHistory, Sums};
 
-/// The numbers of an event.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct EventNumbers {
-    /// Log index of these numbers.
     pub index: u64,
-    /// Version of the region.
     pub version: u64,
-    /// Reported forms.
     pub reported: u64,
-    /// Stations.
     pub stations: u64,
-    /// Votes of each option.
     pub votes: Vec<u64>,
     /// Totals: valid, invalid, all.
     pub sums: [u64; 3],

@@ -12,7 +12,6 @@ pub struct WriteOutcomes {
     pub accepted: BTreeMap<u64, WriteId>,
     /// Definitely refused.
     pub refused: BTreeSet<u64>,
-    /// Outcome unknown.
     pub unknown: BTreeSet<u64>,
 }
 

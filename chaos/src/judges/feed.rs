@@ -30,7 +30,6 @@ impl Feed {
         self.seen.len()
     }
 
-    /// Whether nothing was seen.
     pub fn is_empty(&self) -> bool {
         self.seen.is_empty()
     }

@@ -14,7 +14,6 @@ use crate::count_history::{CountHistory, Row, Sums};
 pub struct File {
     /// Describes the file and its source, for complaints.
     pub whence: String,
-    /// Code of the region.
     pub region: String,
     /// The last index that changed the region, if the file names it.
     pub index: Option<u64>,
@@ -38,8 +37,7 @@ impl File {
     /// Checks that all rows come from one index.
     pub fn judge(&self, course: &CountHistory) -> Option<Complaint> {
         let sums = Sums::of(self.rows.iter().map(|(_, row)| row));
-        let wrong =
-            |index: u64| self.rows.iter().find(|(station, row)| !is_same(row, &course.row(station, index)));
+        let wrong = |index: u64| self.rows.iter().find(|(station, row)| *row != course.row(station, index));
         if let Some(index) = self.index {
             let (station, row) = wrong(index)?;
             let should = course.row(station, index);
@@ -61,11 +59,6 @@ impl File {
             None => format!("{} is of no index: its rows make {sums:?}", self.whence),
         })
     }
-}
-
-/// Whether two rows are equal. A file shows a held form by its state.
-fn is_same(one: &Row, two: &Row) -> bool {
-    (one.revision, one.held) == (two.revision, two.held) && one.votes == two.votes
 }
 
 #[cfg(test)]

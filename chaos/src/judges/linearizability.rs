@@ -6,14 +6,12 @@
 
 use std::collections::BTreeSet;
 
-/// The outcome of a write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum WriteResult {
     /// It created this revision.
     Accepted(u32),
     /// It was refused as stale. Holds the current revision.
     Stale(u32),
-    /// The outcome is unknown.
     Unknown,
 }
 
@@ -24,32 +22,22 @@ pub enum Action {
     Write {
         /// The revision that the writer had seen.
         seen: u32,
-        /// The new value.
         value: u64,
-        /// The outcome.
         ended: WriteResult,
     },
     /// Reads revision and value.
-    Read {
-        /// The revision seen.
-        revision: u32,
-        /// The value seen.
-        value: u64,
-    },
+    Read { revision: u32, value: u64 },
 }
 
 /// An operation with its call and return times, in any unit.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Operation {
-    /// When it was called.
     pub called: u64,
     /// When it returned; `None` if it never did.
     pub returned: Option<u64>,
-    /// The action and its result.
     pub action: Action,
 }
 
-/// The result of the search.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Linearizability {
     /// A valid order exists.

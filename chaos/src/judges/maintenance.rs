@@ -10,13 +10,11 @@ pub enum RequestFailure {
     /// The server closed a keep-alive connection just as the client reused it. HTTP/1.1 clients cannot foresee this and
     /// retry (RFC 9112, section 9.6).
     Closed,
-    /// The connection was refused.
     Refused,
     /// The connection timed out.
     Late,
     /// An error response: status and reason.
     Status(u16, String),
-    /// Anything else.
     Other(String),
 }
 

@@ -11,11 +11,8 @@ use super::{Complaint, sum_reported};
 pub struct PageNumbers {
     /// Log index that the answer names.
     pub index: u64,
-    /// Reported forms.
     pub reported: u64,
-    /// Stations.
     pub stations: u64,
-    /// Votes of each option.
     pub votes: Vec<u64>,
     /// The totals shown next to the votes.
     pub sums: Vec<u64>,

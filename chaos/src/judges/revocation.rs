@@ -10,14 +10,11 @@ use super::Complaint;
 /// How long a node may still accept a token after its sign-out was acknowledged, when no fault is active.
 pub const DEATH_US_MAX: u64 = 1_000_000;
 
-/// The outcome of a request with a token.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Answer {
-    /// The token was accepted.
     Heard,
     /// The token was refused.
     Unauthenticated,
-    /// The outcome is unknown.
     None,
     /// The request was refused for another reason, with this error code.
     Refused(String),

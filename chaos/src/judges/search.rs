@@ -28,8 +28,10 @@ impl Search {
     /// Checks a node's answer to a search whose expected result is known.
     pub fn saw(
         &mut self,
-        (node, process): (u64, u32),
-        (asked, meant): (&str, &str),
+        node: u64,
+        process: u32,
+        asked: &str,
+        meant: &str,
         answer: &Answer,
     ) -> Option<Complaint> {
         match answer {
@@ -63,7 +65,7 @@ mod tests {
     #[test]
     fn expected_search_result_must_come_first() {
         let mut search = Search::default();
-        let mut saw = |answer: &Answer| search.saw((1, 70), ("bogor", "3201"), answer);
+        let mut saw = |answer: &Answer| search.saw(1, 70, "bogor", "3201", answer);
         assert_eq!(saw(&found(&["3201", "32"])), None);
         assert!(saw(&found(&["32", "3201"])).unwrap().contains("finds 32 first"));
         assert!(saw(&found(&[])).unwrap().contains("finds nothing first"));
@@ -74,7 +76,7 @@ mod tests {
     #[test]
     fn only_new_process_may_lack_search_index() {
         let mut search = Search::default();
-        let mut saw = |process, answer: &Answer| search.saw((1, process), ("bogor", "3201"), answer);
+        let mut saw = |process, answer: &Answer| search.saw(1, process, "bogor", "3201", answer);
         assert_eq!(saw(70, &Answer::NotYet), None);
         assert_eq!(saw(70, &found(&["3201"])), None);
         assert!(saw(70, &Answer::NotYet).unwrap().contains("has searched before"));

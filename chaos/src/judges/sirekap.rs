@@ -7,12 +7,10 @@
 use super::Complaint;
 use crate::count_history::{CountHistory, Sums};
 
-/// The content of a file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum SirekapContent {
     /// A region's file.
     Region {
-        /// Its sums.
         sums: Sums,
         /// Votes of each child, row by row.
         below: Vec<Vec<u64>>,
@@ -23,14 +21,12 @@ pub enum SirekapContent {
     Station(Option<Vec<u64>>),
 }
 
-/// A downloaded file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct File {
     /// Its source, for complaints.
     pub whence: String,
     /// Code of the region or station.
     pub code: String,
-    /// Its content.
     pub sheet: SirekapContent,
 }
 

@@ -10,7 +10,6 @@ use super::Complaint;
 /// The number of forms and their totals, for a region or a station.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Count {
-    /// Forms.
     pub reported: u64,
     /// Their totals, without held forms.
     pub totals: Totals,

@@ -13,7 +13,6 @@ const ON_ITS_WAY_MS: u64 = 50;
 /// Ages are reported in whole milliseconds.
 const GRAIN_MS: i64 = 1;
 
-/// An answer.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Answer {
     /// HTTP status; `None` if there was no answer.
@@ -22,9 +21,7 @@ pub struct Answer {
     pub index: Option<u64>,
     /// The age that it reports (-1 if the node never heard from a leader).
     pub age_ms: Option<i64>,
-    /// When it was requested.
     pub called_ms: u64,
-    /// When it arrived.
     pub ended_ms: u64,
 }
 
@@ -40,7 +37,6 @@ fn milliseconds(time: u64) -> i64 {
 }
 
 impl Survivor {
-    /// Checks one answer.
     pub fn saw(&mut self, address: &str, answer: Answer) -> Option<Complaint> {
         let Answer { status, index, age_ms, called_ms, ended_ms } = answer;
         match status {

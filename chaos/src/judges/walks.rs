@@ -20,7 +20,6 @@ impl Walk {
         self.met.len()
     }
 
-    /// Whether no item was received.
     pub fn is_empty(&self) -> bool {
         self.met.is_empty()
     }

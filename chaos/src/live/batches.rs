@@ -43,10 +43,11 @@ pub(super) async fn write(
     client: &Client<HttpTransport>,
     record: &Record,
     name: &str,
-    (first, count): (u64, u64),
+    first: u64,
+    count: u64,
     chance: &mut Chance,
 ) -> Result<(), Trouble> {
-    let forms = draw(record, name, (first, count), chance);
+    let forms = draw(record, name, first, count, chance);
     send(client, record, forms, || chance.percent(AGAIN_PERCENT)).await
 }
 
@@ -83,12 +84,12 @@ async fn send(
         }
     }
     for form in forms.iter().filter(|form| form.fate.is_none()) {
-        record.wrote_as("batch", &form.call, (form.seen, form.value), Fate::Unknown);
+        record.wrote_as("batch", &form.call, form.seen, form.value, Fate::Unknown);
     }
     Ok(())
 }
 
-fn draw(record: &Record, name: &str, (first, count): (u64, u64), chance: &mut Chance) -> Vec<Form> {
+fn draw(record: &Record, name: &str, first: u64, count: u64, chance: &mut Chance) -> Vec<Form> {
     let mut stations: Vec<u64> = (first..first + count).collect();
     chance.shuffle(&mut stations);
     stations.truncate(usize::try_from(chance.between(FORMS.0, FORMS.1)).unwrap_or(usize::MAX));
@@ -135,7 +136,7 @@ fn note(record: &Record, forms: &mut [Form], answer: &BatchResults) {
         };
         match form.fate {
             None => {
-                record.wrote_as("batch", &form.call, (form.seen, form.value), fate);
+                record.wrote_as("batch", &form.call, form.seen, form.value, fate);
                 form.fate = Some(fate);
             }
             Some(before) => {

@@ -15,7 +15,7 @@ use super::fleet::Fleet;
 use super::officers::STATIONS;
 use super::record::{Call, Record};
 use super::transport::HttpTransport;
-use super::{Trouble, country, harness};
+use super::{Trouble, country, harness, violation};
 use crate::judges::acknowledged::{self, WriteId, WriteRecord};
 use crate::judges::equality::States;
 use crate::judges::exactly_once;
@@ -54,7 +54,8 @@ pub(super) async fn all_writes(fleet: &Fleet, record: &Record) {
 pub(super) async fn exact_writes(
     fleet: &Fleet,
     record: &Record,
-    (after, through): (u64, u64),
+    after: u64,
+    through: u64,
 ) -> Result<u64, Trouble> {
     let mut expected = record.acknowledged();
     let changed = expected.iter().filter(|(_, write)| write.index > after);
@@ -111,7 +112,8 @@ async fn stored(
 
 /// Sends a linearizable read of a station and records it for [`order`]. Returns whether the node answered.
 pub(super) async fn read_linearizably(
-    (place, node): (usize, &Client<HttpTransport>),
+    place: usize,
+    node: &Client<HttpTransport>,
     record: &Record,
     station: u64,
 ) -> bool {
@@ -150,7 +152,7 @@ pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), Trouble> {
         let mut indexes = BTreeSet::new();
         for place in fleet.members() {
             let state = fleet.operator(place)?.state_hash(None).await;
-            let state = state.map_err(|error| Trouble::Violation(format!("no state hash: {error}")))?.value;
+            let state = state.map_err(|error| violation(format!("no state hash: {error}")))?.value;
             let hash = u128::from_str_radix(&state.hash, 16).map_err(harness)?;
             if let Some(complaint) = states.saw(fleet.id(place), state.index, hash) {
                 return Err(Trouble::Violation(complaint));
@@ -161,7 +163,7 @@ pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), Trouble> {
             return Ok(());
         }
         if began.elapsed() > CATCH_UP_MAX {
-            return Err(Trouble::Violation(format!("the nodes do not come to one index: {indexes:?}")));
+            return Err(violation(format!("the nodes do not come to one index: {indexes:?}")));
         }
     }
 }

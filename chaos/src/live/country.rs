@@ -54,7 +54,6 @@ pub(super) fn number_of_station(code: &str) -> Option<u64> {
     above.checked_add(u64::try_from(village).ok()?)
 }
 
-/// The name of a region.
 fn name_of(code: &str) -> &'static str {
     NAMES.iter().find(|(known, _)| *known == code).map_or("", |(_, name)| name)
 }
@@ -120,7 +119,6 @@ pub(super) fn region_codes() -> Vec<String> {
     NAMES.into_iter().map(|(code, _)| code).chain(["0"]).map(str::to_owned).collect()
 }
 
-/// The form of a number.
 pub(super) fn body(number: u64) -> Result<TallyBody, Trouble> {
     let small = |count: u64| u32::try_from(count).unwrap_or_default();
     let form = form::of_votes(votes(number).map(small), 0);

@@ -34,7 +34,6 @@ impl PowerDisk {
         Ok(Self { image, target, mount: Some(mount) })
     }
 
-    /// Where it is mounted.
     pub(super) fn path(&self) -> &Path {
         &self.target
     }

@@ -43,25 +43,26 @@ pub fn run(
 ) -> Result<(), Trouble> {
     let probe =
         Arc::new(tempfile::tempfile_in(below.clone().unwrap_or_else(std::env::temp_dir)).map_err(harness)?);
-    let play = async |stage: &mut Stage<'_>| play(stage, (seconds, &probe)).await;
+    let play = async |stage: &mut Stage<'_>| play(stage, seconds, &probe).await;
     on_one_thread(runner::run(&Blueprint::new(rakit, below), say, play))
 }
 
-async fn play(stage: &mut Stage<'_>, setup: (u64, &Arc<File>)) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<(), Trouble> {
     let nodes = (0..NODES).map(|place| stage.fleet.spec(place).cloned()).collect::<Result<Vec<_>, _>>()?;
     let authority = std::fs::read(stage.fleet.authority()).map_err(harness)?;
-    let before = steady_period(stage, "quiet", setup).await?;
+    let before = steady_period(stage, "quiet", seconds, probe).await?;
     let mut flooded = Vec::new();
     for listener in Listener::ALL {
         let (flood, began) = (Flood::start(listener, &nodes, &authority).map_err(harness)?, Instant::now());
-        flooded.push((listener, steady_period(stage, &format!("{listener:?} flooded"), setup).await?));
+        flooded
+            .push((listener, steady_period(stage, &format!("{listener:?} flooded"), seconds, probe).await?));
         let rate = flood.requests() / began.elapsed().as_secs().max(1);
         (stage.say)(&format!("    by {rate} requests a second"));
         if rate < REQUESTS_PER_S_MIN {
             return Err(Trouble::TooLittle(format!("{listener:?} got {rate} requests a second")));
         }
     }
-    let after = steady_period(stage, "quiet", setup).await?;
+    let after = steady_period(stage, "quiet", seconds, probe).await?;
     stage.judge().await?;
     let median_max = before.median.max(after.median) * SLOWDOWN_MAX;
     let percentile_max = before.percentile_99.max(after.percentile_99) * SLOWDOWN_MAX;
@@ -88,7 +89,8 @@ fn longest_flush(file: &File, seconds: u64) -> std::io::Result<Duration> {
 async fn steady_period(
     stage: &mut Stage<'_>,
     name: &str,
-    (seconds, probe): (u64, &Arc<File>),
+    seconds: u64,
+    probe: &Arc<File>,
 ) -> Result<WriteFigures, Trouble> {
     for _ in 1..ATTEMPTS_MAX {
         let probe = Arc::clone(probe);
@@ -114,8 +116,9 @@ async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<Write
             if began.elapsed().as_secs() >= seconds {
                 break;
             }
-            let form = (station, record.revision(station));
-            let failure = officers::write(client, record, format!("officer {officer}"), form, 1).await?;
+            let seen = record.revision(station);
+            let failure =
+                officers::write(client, record, format!("officer {officer}"), station, seen, 1).await?;
             failure.map_or(Ok(()), |error| Err(violation(format!("a form failed while {name}: {error}"))))?;
         }
         Ok::<(), Trouble>(())

@@ -62,7 +62,7 @@ async fn whole(
         (members(fleet), expected.values().map(|(index, _)| *index).max().unwrap_or_default());
     let mut last = None;
     for node in &nodes {
-        last = Some((node, covering((node, CHECKPOINT), record, index).await?));
+        last = Some((node, covering(node, CHECKPOINT, record, index).await?));
     }
     let (node, signed) = last.ok_or("no nodes")?;
     let origin = &signed.statement.origin;
@@ -82,7 +82,7 @@ async fn whole(
 /// Waits until every member serves a checkpoint.
 pub(super) async fn signed(fleet: &Fleet, record: &Record) -> Result<(), Trouble> {
     for node in members(fleet) {
-        covering((&node, CHECKPOINT), record, 0).await.map_err(violation)?;
+        covering(&node, CHECKPOINT, record, 0).await.map_err(violation)?;
     }
     Ok(())
 }

@@ -18,7 +18,6 @@ use super::visitor::Visitor;
 use crate::judges::Complaint;
 use crate::judges::log::{SignedCheckpoint, Source};
 
-/// The judge's name.
 pub(super) const JUDGE: &str = "log";
 pub(super) const CHECKPOINT: &str = "/log/checkpoint";
 pub(super) const TOTALS: &str = "/log/totals";
@@ -28,7 +27,6 @@ pub(super) const PACE: Duration = Duration::from_millis(250);
 /// Deadline for one file.
 pub(super) const FILE_MAX: Duration = Duration::from_secs(20);
 
-/// The body of a file.
 pub(super) async fn file(node: &Visitor, path: &str) -> Result<Bytes, Complaint> {
     match node.get(path, &[], FILE_MAX).await {
         Some(visit) if visit.status == 200 => Ok(visit.body),
@@ -64,7 +62,8 @@ pub(super) async fn watch(nodes: Vec<Visitor>, record: &Record) -> Infallible {
 
 /// Waits until a node serves a checkpoint that covers the log index.
 pub(super) async fn covering(
-    (node, path): (&Visitor, &'static str),
+    node: &Visitor,
+    path: &'static str,
     record: &Record,
     index: u64,
 ) -> Result<SignedCheckpoint, Complaint> {

@@ -13,7 +13,7 @@ use super::batches;
 use super::record::{Call, Fate, Record};
 use crate::chance::Chance;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, country};
+use crate::live::{Trouble, country, violation};
 
 /// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
@@ -50,7 +50,7 @@ pub(super) async fn contend(
             client.begin_at(0);
         }
         if chance.percent(BATCH_PERCENT) {
-            batches::write(client, record, &name, (first, OWN), &mut chance).await?;
+            batches::write(client, record, &name, first, OWN, &mut chance).await?;
             continue;
         }
         let own = first + chance.below(OWN);
@@ -58,7 +58,7 @@ pub(super) async fn contend(
         let seen = record.revision(station);
         // Sometimes use a stale revision.
         let seen = if chance.percent(3) { seen.saturating_sub(1) } else { seen };
-        write(client, record, name.clone(), (station, seen), PATIENCE).await?;
+        write(client, record, name.clone(), station, seen, PATIENCE).await?;
     }
     Ok(())
 }
@@ -76,10 +76,9 @@ pub(super) async fn write_steadily(
     while !stop.get() {
         let station = first_own(officer) + (offset + chance.below(stations)) % OWN;
         let seen = record.revision(station);
-        if let Some(error) =
-            write(client, record, format!("officer {officer}"), (station, seen), tries).await?
+        if let Some(error) = write(client, record, format!("officer {officer}"), station, seen, tries).await?
         {
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "station {}: revision {seen} was acknowledged, and the next write failed: {error}",
                 country::station(station)
             )));
@@ -101,7 +100,8 @@ pub(super) async fn write(
     client: &Client<HttpTransport>,
     record: &Record,
     name: String,
-    (station, seen): (u64, u32),
+    station: u64,
+    seen: u32,
     tries: u32,
 ) -> Result<Option<ClientError>, Trouble> {
     let value = record.next_form();

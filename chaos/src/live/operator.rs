@@ -6,7 +6,7 @@ use kit::command::CommandOutput;
 use serde_json::Value;
 use tokio::process::Command;
 
-use super::{Trouble, harness};
+use super::{Trouble, harness, violation};
 
 /// Deadline for one command.
 pub(super) const COMMAND_MAX: Duration = Duration::from_mins(15);
@@ -22,7 +22,7 @@ pub(super) async fn succeed(command: &mut Command, what: &str) -> Result<Command
     if output.done() {
         return Ok(output);
     }
-    Err(Trouble::Violation(format!("{what}: exit {}: {}", output.code, output.reason())))
+    Err(violation(format!("{what}: exit {}: {}", output.code, output.reason())))
 }
 
 /// Like [`succeed`], and parses the output as JSON.

@@ -23,14 +23,12 @@ use crate::report::{Operation, OperationOutcome, WRITE_ONCE};
 /// Complaints kept per judge.
 const COMPLAINTS_MAX: usize = 5;
 
-/// The outcome of a write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Fate {
     /// Accepted with this revision and log index.
     Accepted(u32, u64),
     /// Refused as stale. Holds the current revision.
     Stale(u32),
-    /// The outcome is unknown.
     Unknown,
 }
 
@@ -146,11 +144,11 @@ impl Record {
 
     /// Records a write that ended or was given up.
     pub(super) fn wrote(&self, call: &Call, seen: u32, value: u64, fate: Fate) {
-        self.wrote_as("write", call, (seen, value), fate);
+        self.wrote_as("write", call, seen, value, fate);
     }
 
     /// Like `wrote`, with an explicit operation kind.
-    pub(super) fn wrote_as(&self, kind: &'static str, call: &Call, (seen, value): (u32, u64), fate: Fate) {
+    pub(super) fn wrote_as(&self, kind: &'static str, call: &Call, seen: u32, value: u64, fate: Fate) {
         let now = self.now_us();
         let mut inner = self.inner.borrow_mut();
         let (result, outcome, revision, index) = match fate {
@@ -202,7 +200,9 @@ impl Record {
         &self,
         (client, object, called_us): (String, String, u64),
         kind: &'static str,
-        (ended, revision, index): (OperationOutcome, u64, u64),
+        ended: OperationOutcome,
+        revision: u64,
+        index: u64,
     ) {
         let ended_us = self.now_us();
         let operation = Operation { client, kind, object, called_us, ended_us, ended, revision, index };
@@ -215,7 +215,6 @@ impl Record {
         self.inner.borrow_mut().acts.push(Act { said: line, called_us, ended_us });
     }
 
-    /// All recorded actions.
     pub(super) fn acts(&self) -> Vec<Act> {
         self.inner.borrow().acts.clone()
     }
@@ -270,7 +269,6 @@ impl Record {
         self.inner.borrow_mut().excused.push(judge);
     }
 
-    /// Whether the judge was excused.
     pub(super) fn excused(&self, judge: &str) -> bool {
         self.inner.borrow().excused.contains(&judge)
     }
@@ -285,8 +283,8 @@ impl Record {
     }
 
     /// Checks the index and age that a node reported for a request sent at `asked_us`.
-    pub(super) fn age(&self, node: u64, reported: (u64, i64), asked_us: u64) {
-        let complaint = self.inner.borrow().by_time.judge(node, reported, asked_us);
+    pub(super) fn age(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) {
+        let complaint = self.inner.borrow().by_time.judge(node, index, age_ms, asked_us);
         self.judged("age", complaint);
     }
 
@@ -311,7 +309,6 @@ impl Record {
         (checks, inner.complaints.get(judge).cloned().unwrap_or_default())
     }
 
-    /// The complaints of all judges.
     pub(super) fn complaints(&self) -> Vec<String> {
         self.inner.borrow().complaints.values().flatten().cloned().collect()
     }
@@ -370,7 +367,7 @@ mod tests {
         let unknown = |kind: &'static str| {
             let record = Record::new();
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };
-            record.wrote_as(kind, &call, (0, 1), Fate::Unknown);
+            record.wrote_as(kind, &call, 0, 1, Fate::Unknown);
             let given_up = record.unknown_since(0);
             // Both kinds reach the linearizability and exactly-once judges.
             assert_eq!((record.stations().len(), record.sent().unknown.len()), (1, 1), "{kind}");

@@ -63,8 +63,8 @@ async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> R
 pub(super) async fn judge(node: &Visitor, record: &Record) -> Result<(), Complaint> {
     let (contest, began) = (ContestId::parse(country::CONTEST).ok_or("no contest")?, Instant::now());
     loop {
-        let totals = covering((node, TOTALS), record, 0).await?.statement;
-        let size = covering((node, CHECKPOINT), record, 0).await?.statement.head.size.max(totals.head.size);
+        let totals = covering(node, TOTALS, record, 0).await?.statement;
+        let size = covering(node, CHECKPOINT, record, 0).await?.statement.head.size.max(totals.head.size);
         let compared = compare(node, contest, &mut count(node, contest, &totals, size).await?).await;
         if compared.is_ok() || began.elapsed() > kit::wait::PATIENCE {
             return compared;

@@ -70,7 +70,8 @@ impl Stage<'_> {
     /// Runs `script` while the officers write, each starting at a different node. `seed` determines their choices.
     pub(super) async fn under_load<T>(
         &mut self,
-        (load, seed): (Load, u64),
+        load: Load,
+        seed: u64,
         script: impl AsyncFnOnce(&mut Self) -> Result<T, Trouble>,
     ) -> Result<T, Trouble> {
         let clients = self.fleet.spread(&self.officers, OFFICERS, self.guests);

@@ -2,13 +2,14 @@
 //!
 //! Invariant: TLS trusts only the test cluster's authority, or the old and the new one while it is replaced.
 
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::client::{Transport, TransportError};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
+use parking_lot::{Mutex, RwLock};
 use tally::units::millis;
 use tokio::time::Instant;
 
@@ -75,24 +76,23 @@ impl HttpTransport {
     /// Makes every clone trust only these authorities from its next request on.
     pub(super) fn trust(&self, authorities_pem: &[u8]) -> Result<(), Trouble> {
         let client = trusting(authorities_pem)?;
-        *self.client.write().unwrap_or_else(PoisonError::into_inner) = client;
+        *self.client.write() = client;
         Ok(())
     }
 
-    /// The current HTTP client.
     pub(super) fn client(&self) -> reqwest::Client {
-        self.client.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.client.read().clone()
     }
 
     /// Returns the failed requests to these ports with their times, and clears those of all ports.
     pub(super) fn take_missed(&self, ports: &[u16]) -> Vec<(Instant, RequestFailure)> {
-        let all = std::mem::take(&mut *self.missed.lock().unwrap_or_else(PoisonError::into_inner));
+        let all = std::mem::take(&mut *self.missed.lock());
         let at_these = all.into_iter().filter(|(port, ..)| ports.contains(port));
         at_these.map(|(_, at, missed)| (at, missed)).collect()
     }
 
     fn miss(&self, port: u16, what: RequestFailure) {
-        let mut missed = self.missed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut missed = self.missed.lock();
         if missed.len() < MISSED_MAX {
             missed.push((port, Instant::now(), what));
         }

@@ -13,19 +13,16 @@ use tokio::time::timeout;
 
 use super::transport::HttpTransport;
 
-/// Request headers.
 pub(super) type Headers<'h> = &'h [(&'static str, String)];
 
 /// A raw client for one node.
 pub(super) struct Visitor {
-    /// The node's ID.
     pub(super) id: u64,
     base: String,
     transport: Arc<HttpTransport>,
     process: Arc<AtomicU32>,
 }
 
-/// An answer.
 pub(super) struct Visit {
     pub(super) status: u16,
     headers: HeaderMap,
@@ -96,7 +93,6 @@ impl Visitor {
 }
 
 impl Visit {
-    /// A header's text.
     pub(super) fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name)?.to_str().ok()
     }

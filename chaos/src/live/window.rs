@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use kit::wait::{PATIENCE, poll_every};
 
-use super::Trouble;
 use super::record::Record;
+use super::{Trouble, violation};
 
 /// Interval for polling the number of acknowledged writes.
 const PACE: Duration = Duration::from_millis(2);
@@ -30,7 +30,6 @@ pub(super) struct WriteFigures {
     pub(super) median: Duration,
     pub(super) percentile_99: Duration,
     pub(super) slowest: Duration,
-    /// The longest gap.
     pub(super) gap: Duration,
 }
 
@@ -71,9 +70,7 @@ pub(super) async fn progress(record: &Record, more: u64) -> Result<(), Trouble> 
     let wanted = record.writes().saturating_add(more);
     let reached = poll_every(PACE, PATIENCE, async || (record.writes() >= wanted).then_some(())).await;
     let seconds = PATIENCE.as_secs();
-    reached.ok_or_else(|| {
-        Trouble::Violation(format!("a majority is up, but {more} writes take over {seconds} s"))
-    })
+    reached.ok_or_else(|| violation(format!("a majority is up, but {more} writes take over {seconds} s")))
 }
 
 #[cfg(test)]

@@ -28,7 +28,6 @@ pub(super) struct Bar {
     pub(super) title: String,
 }
 
-/// A text.
 #[derive(Clone, Debug)]
 pub(super) struct Label {
     pub(super) x: u64,
@@ -71,7 +70,7 @@ impl Drawing {
         let mut drawing = Self { width: WIDTH + LEFT + 20, ..Self::default() };
         let mut y = 8;
         for (place, name) in story.nodes.iter().enumerate() {
-            drawing.node(story, &scale, (place, name), y);
+            drawing.node(story, &scale, place, name, y);
             y += LANE;
         }
         y += 10;
@@ -89,7 +88,7 @@ impl Drawing {
         self.labels.push(Label { x, y, class, text });
     }
 
-    fn node(&mut self, story: &RunReport, scale: &Scale, (place, name): (usize, &String), y: u64) {
+    fn node(&mut self, story: &RunReport, scale: &Scale, place: usize, name: &String, y: u64) {
         self.label(LEFT - 8, y + 15, "name", name.clone());
         for stretch in story.stretches.iter().filter(|stretch| stretch.node == place) {
             let class = match stretch.role {

@@ -15,11 +15,9 @@ use serde::Serialize;
 pub(crate) use availability::percent_available;
 pub use availability::{Availability, Gap};
 
-/// A node's observed role.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// It led.
     Leader,
     /// It answered and did not lead.
     Follower,
@@ -30,55 +28,40 @@ pub enum Role {
 /// A node's role during an interval. All times in this module are microseconds since the start of the run.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Stretch {
-    /// Position of the node.
     pub node: usize,
-    /// Its role.
     pub role: Role,
-    /// Start.
     pub from_us: u64,
-    /// End.
     pub to_us: u64,
 }
 
-/// A fault.
 #[derive(Clone, Debug, Serialize)]
 pub struct Strike {
-    /// Its name.
     pub name: String,
     /// Positions of its targets.
     pub nodes: Vec<usize>,
-    /// Start.
     pub from_us: u64,
     /// End; equal to the start for an instantaneous fault.
     pub to_us: u64,
 }
 
-/// The outcome of an operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OperationOutcome {
-    /// It succeeded.
     Done,
-    /// It was refused.
     Refused,
-    /// The outcome is unknown.
     Unknown,
 }
 
 /// One operation of a client.
 #[derive(Clone, Debug, Serialize)]
 pub struct Operation {
-    /// The client's name.
     pub client: String,
     /// The kind of operation: `write`, `read-local` and so on.
     pub kind: &'static str,
     /// Its subject, such as a station or region.
     pub object: String,
-    /// When it was sent.
     pub called_us: u64,
-    /// When it ended.
     pub ended_us: u64,
-    /// Its outcome.
     pub ended: OperationOutcome,
     /// The revision or index that was requested or seen.
     pub revision: u64,
@@ -97,10 +80,8 @@ impl Operation {
     }
 }
 
-/// A judge's verdict.
 #[derive(Clone, Debug, Serialize)]
 pub struct JudgeVerdict {
-    /// The judge's name.
     pub judge: String,
     /// The promise, in words.
     pub promise: String,
@@ -115,15 +96,12 @@ pub struct JudgeVerdict {
 /// The write gaps around faults of one kind, in milliseconds.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Waits {
-    /// The fault.
     pub fault: String,
     /// How often it struck.
     pub times: usize,
     /// Median of each strike's longest gap.
     pub median_ms: u64,
-    /// Their 99th percentile.
     pub percentile_99_ms: u64,
-    /// The longest.
     pub worst_ms: u64,
     /// When the longest began, in microseconds since the start of the run.
     pub worst_from_us: u64,
@@ -136,27 +114,21 @@ pub struct Waits {
 /// Everything that a run recorded.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct RunReport {
-    /// Name of the scenario.
     pub scenario: String,
     /// Faults that this machine does not allow, and why.
     pub skipped: Option<String>,
     /// The command line that repeats the run.
     pub repeat: String,
-    /// How long it took.
     pub took_us: u64,
     /// Node names, by position.
     pub nodes: Vec<String>,
     /// The nodes' roles over time.
     #[serde(skip)]
     pub stretches: Vec<Stretch>,
-    /// The injected faults.
     pub strikes: Vec<Strike>,
-    /// The clients' operations.
     #[serde(skip)]
     pub operations: Vec<Operation>,
-    /// The judges' verdicts.
     pub verdicts: Vec<JudgeVerdict>,
-    /// Waits by fault.
     pub waits: Vec<Waits>,
     /// Other figures, with their labels.
     pub numbers: Vec<(String, String)>,

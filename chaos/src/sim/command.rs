@@ -5,7 +5,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Args, ValueEnum as _};
 
 use super::complaints::Complaints;
 use super::moment::reached_ms;
@@ -126,13 +126,13 @@ fn plants(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
     let mut code = KEPT;
     print("planted fault | judge who must notice | noticed by | seed | runs");
     print("---|---|---|---|---");
-    for plant in Plant::ALL {
+    for &plant in Plant::value_variants() {
         if arguments.plant.is_some_and(|wanted| wanted != plant) {
             continue;
         }
         let child = Child { seconds: arguments.seconds, plant: Some(plant) };
         let first = arguments.seed;
-        let noticed = child.first_noticed(plant.judge(), (first, PLANT_SEEDS_MAX), arguments.jobs);
+        let noticed = child.first_noticed(plant.judge(), first, PLANT_SEEDS_MAX, arguments.jobs);
         if let Some((seed, judges)) = noticed {
             let runs = seed - first + 1;
             print(&format!("{} | {} | {judges} | {seed} | {runs}", plant.name(), plant.judge()));

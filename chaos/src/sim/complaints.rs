@@ -3,10 +3,11 @@
 //! Invariant: complaints survive a run that panics or never ends.
 
 use std::panic;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::moment::reached_ms;
-use super::stream::locked;
 
 /// Judge and message of each complaint, in order. Clones share the list.
 #[derive(Clone, Debug, Default)]
@@ -15,15 +16,14 @@ pub(super) struct Complaints(Arc<Mutex<Vec<(&'static str, String)>>>);
 impl Complaints {
     /// Adds a complaint. Only each judge's first one is kept.
     pub(super) fn add(&self, judge: &'static str, what: &str) {
-        let mut complaints = locked(&self.0);
+        let mut complaints = self.0.lock();
         if !complaints.iter().any(|(before, _)| *before == judge) {
             complaints.push((judge, format!("at {} ms: {what}", reached_ms())));
         }
     }
 
-    /// All complaints so far.
     pub(super) fn list(&self) -> Vec<(&'static str, String)> {
-        locked(&self.0).clone()
+        self.0.lock().clone()
     }
 
     /// Turns every later panic of this process into a complaint. A panic ends only its task, and the rest of the node

@@ -14,12 +14,10 @@ use tally::station::Submission;
 use crate::judges::readings::life;
 use crate::steps;
 
-/// Stations.
 pub(super) const STATIONS: u64 = 9;
 /// The first station whose form separate staff review and certify. These stations follow the others.
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
-/// Total number of stations.
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
 /// The staff: name, role, and role in the judge's model.
 pub(super) const STAFF: [(&str, Role, life::Role); 5] = [
@@ -39,7 +37,6 @@ const LIFETIME_MS: u64 = 365 * 24 * 60 * 60 * 1_000;
 /// Voters in the register of each station.
 const REGISTERED: u32 = 250;
 
-/// The contest.
 pub(super) fn contest() -> Option<ContestId> {
     ContestId::parse("ppwp")
 }
@@ -52,7 +49,6 @@ pub(super) fn person(number: u64) -> Principal {
     sample::signed_in(u8::try_from(number + 1).unwrap_or(u8::MAX))
 }
 
-/// The station of that number.
 pub(super) fn station(number: u64) -> Option<StationCode> {
     let village = VILLAGES.get(usize::try_from(number % 3).ok()?)?;
     StationCode::new(village * 1_000 + number + 1)
@@ -96,7 +92,6 @@ fn votes(number: u64) -> [u64; 3] {
     [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
 }
 
-/// The form of a number.
 fn form(number: u64) -> Form {
     let votes = votes(number).map(|votes| u32::try_from(votes).unwrap_or_default()).to_vec();
     let total: u32 = votes.iter().sum();
@@ -131,7 +126,7 @@ pub(super) fn calm_form(number: u64) -> Form {
 }
 
 /// Report or correction with that form, with a reason or without one.
-pub(super) fn calm_submission(at: u64, seen: u32, (number, reason): (u64, bool)) -> Option<Command> {
+pub(super) fn calm_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
     let (contest, station) = (contest()?, station(at)?);
     let reason = reason.then(|| "sesuai formulir".to_owned());
     let submission = Submission { form: calm_form(number), reason, ..Submission::default() };

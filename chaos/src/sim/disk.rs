@@ -3,16 +3,16 @@
 //! Invariant: flushed writes survive a crash or power loss, unless a fault is planted. Some prefix of the unflushed
 //! writes may survive too.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use store::engine::disk::Space;
 use store::engine::memory_faults::InjectedFault as StorePlant;
 use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options, StateMemory};
 use tokio::sync::Notify;
 
 use super::moment::{sleep_ms, store_us};
-use super::stream::locked;
 use super::trace::{Kind, Trace};
 use crate::chance::Chance;
 
@@ -55,14 +55,13 @@ impl DiskState {
         }
     }
 
-    /// The disk's content.
     pub(super) fn content(&self) -> MemoryDisk {
-        locked(&self.content).clone()
+        self.content.lock().clone()
     }
 
     /// Decides which unflushed writes survive the death of the process.
     pub(super) fn settle(&self) {
-        let mut content = locked(&self.content);
+        let mut content = self.content.lock();
         let left = content.copy_with(&mut |path, count| self.luck(path, count));
         *content = left;
     }
@@ -73,7 +72,7 @@ impl DiskState {
         if path.starts_with("state") || (path == MARKS && self.marks_lie) {
             return 0;
         }
-        let mut chance = locked(&self.chance);
+        let mut chance = self.chance.lock();
         match chance.below(4) {
             0 => 0,
             1 => count,
@@ -99,31 +98,31 @@ impl DiskState {
     /// Sets the free space, in percent.
     pub(super) fn set_free_percent(&self, percent: u64) {
         let free_bytes = ROOM.total_bytes / 100 * percent;
-        locked(&self.content).set_space(Space { free_bytes, ..ROOM });
+        self.content.lock().set_space(Space { free_bytes, ..ROOM });
     }
 
     /// Restores the free space.
     pub(super) fn set_roomy(&self) {
-        locked(&self.content).set_space(ROOM);
+        self.content.lock().set_space(ROOM);
     }
 
     /// Plants a fault into the databases whose names start with `begin`.
     pub(super) fn plant(&mut self, begin: &str, plant: &StorePlant) {
         self.planted = true;
-        locked(&self.content).plant(begin, plant);
+        self.content.lock().plant(begin, plant);
     }
 
     /// Plants a fault: the file that records the flushed position is never flushed again.
     pub(super) fn plant_lying_marks(&mut self) {
         self.marks_lie = true;
-        locked(&self.content).plant_lying_file(MARKS);
+        self.content.lock().plant_lying_file(MARKS);
     }
 
     /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
         // Each start draws other sizes. The states must still be equal.
-        let rows = || match locked(&self.chance).below(4) {
+        let rows = || match self.chance.lock().below(4) {
             _ if self.planted => 0,
             0 => 4,
             1 => 32,
@@ -158,7 +157,7 @@ impl DiskState {
     pub(super) async fn drive(self, log: Log<MemoryEngine>, work: Arc<Notify>) {
         loop {
             work.notified().await;
-            let took_ms = locked(&self.chance).between(1, self.flush_ms.load(Ordering::Relaxed));
+            let took_ms = self.chance.lock().between(1, self.flush_ms.load(Ordering::Relaxed));
             sleep_ms(took_ms).await;
             while self.hangs.load(Ordering::Relaxed) {
                 sleep_ms(HANG_ROUND_MS).await;

@@ -26,7 +26,6 @@ pub(super) struct History {
     pub(super) sheets: BTreeMap<u64, FormSnapshot>,
 }
 
-/// Operation counts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Counts {
     pub(super) acknowledged: u64,
@@ -97,13 +96,7 @@ impl History {
     }
 
     /// Records a finished linearizable read.
-    pub(super) fn read(
-        &mut self,
-        station: u64,
-        called_us: u64,
-        returned_us: u64,
-        (revision, value): (u32, u64),
-    ) {
+    pub(super) fn read(&mut self, station: u64, called_us: u64, returned_us: u64, revision: u32, value: u64) {
         self.counts.reads += 1;
         let action = Action::Read { revision, value };
         let operation = Operation { called: called_us, returned: Some(returned_us), action };

@@ -16,7 +16,6 @@ thread_local! {
 /// The latest virtual time, readable from the watchdog's thread.
 static REACHED_MS: AtomicU64 = AtomicU64::new(0);
 
-/// Starts the clock.
 pub(super) fn begin() {
     BEGUN.set(Some(Instant::now()));
 }

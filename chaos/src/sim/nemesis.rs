@@ -8,7 +8,6 @@ use std::fmt;
 
 use crate::chance::Chance;
 
-/// The target of a fault.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FaultTarget {
     /// The leader at the time of the fault.
@@ -56,7 +55,6 @@ pub enum Fault {
     Full(FaultTarget, u64, u64),
     /// A wall clock jumps and is corrected later: offset, duration.
     Clock(FaultTarget, i64, u64),
-    /// Leadership is transferred.
     HandOver,
     /// A snapshot is built.
     Snapshot(FaultTarget),
@@ -110,7 +108,6 @@ impl Fault {
 pub struct Step {
     /// Milliseconds since the start of the run.
     pub at_ms: u64,
-    /// The fault.
     pub fault: Fault,
 }
 
@@ -123,7 +120,6 @@ impl fmt::Display for Step {
 /// The cluster and faults that a seed determines.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Plan {
-    /// The seed.
     pub seed: u64,
     /// Number of initial nodes.
     pub nodes: u64,

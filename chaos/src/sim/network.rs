@@ -5,15 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 use cluster::{BoxedIo, Dial, PeerIdentity, Purpose};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use super::moment::{now_ms, sleep_ms};
-use super::stream::{Connection, Stream, connect, locked};
+use super::stream::{Connection, Stream, connect};
 use super::trace::Trace;
 use crate::chance::Chance;
 
@@ -52,7 +53,7 @@ impl Network {
     }
 
     fn draw<T>(&self, draw: impl FnOnce(&mut Ways, &mut Chance) -> T) -> T {
-        let mut ways = locked(&self.ways);
+        let mut ways = self.ways.lock();
         let mut chance = ways.chance.take().unwrap_or_else(|| Chance::new(0));
         let drawn = draw(&mut ways, &mut chance);
         ways.chance = Some(chance);
@@ -61,7 +62,7 @@ impl Network {
 
     /// Sets the maximum normal latency and the percentage of lost segments.
     pub(super) fn set_quality(&self, latency_ms: u64, loss_percent: u64) {
-        let mut ways = locked(&self.ways);
+        let mut ways = self.ways.lock();
         (ways.latency_ms, ways.loss_percent) = (latency_ms.max(1), loss_percent);
     }
 
@@ -85,12 +86,12 @@ impl Network {
 
     /// Records that a node received data.
     pub(super) fn note_arrival(&self, at: u64) {
-        locked(&self.ways).heard_ms.insert(at, now_ms());
+        self.ways.lock().heard_ms.insert(at, now_ms());
     }
 
     /// Time since a node last received data; `None` if it never did.
     pub(super) fn silent_ms(&self, at: u64) -> Option<u64> {
-        let heard_ms = locked(&self.ways).heard_ms.get(&at).copied()?;
+        let heard_ms = self.ways.lock().heard_ms.get(&at).copied()?;
         Some(now_ms() - heard_ms)
     }
 
@@ -101,13 +102,13 @@ impl Network {
 
     /// Whether this direction is cut.
     pub(super) fn is_cut(&self, from: u64, to: u64) -> bool {
-        let ways = locked(&self.ways);
+        let ways = self.ways.lock();
         ways.cut.contains_key(&(from, to)) || ways.down.contains(&from) || ways.down.contains(&to)
     }
 
     /// Cuts links, each in one direction. A link that is cut several times must be healed as often.
     pub(super) fn cut(&self, cuts: &BTreeSet<(u64, u64)>) {
-        let mut ways = locked(&self.ways);
+        let mut ways = self.ways.lock();
         for way in cuts {
             *ways.cut.entry(*way).or_default() += 1;
         }
@@ -116,7 +117,7 @@ impl Network {
     /// Undoes these cuts.
     pub(super) fn heal(&self, cuts: &BTreeSet<(u64, u64)>) {
         {
-            let mut ways = locked(&self.ways);
+            let mut ways = self.ways.lock();
             for way in cuts {
                 let left = ways.cut.get(way).copied().unwrap_or_default().saturating_sub(1);
                 if left == 0 {
@@ -129,16 +130,15 @@ impl Network {
         self.reopen();
     }
 
-    /// Heals all links.
     pub(super) fn heal_all(&self) {
-        locked(&self.ways).cut.clear();
+        self.ways.lock().cut.clear();
         self.reopen();
     }
 
     /// Resets all open connections.
     pub(super) fn reset_all(&self) {
         for connection in self.connections() {
-            let mut connection = locked(&connection);
+            let mut connection = connection.lock();
             connection.break_both();
         }
     }
@@ -146,7 +146,7 @@ impl Network {
     /// Lets a node accept connections.
     pub(super) fn open(&self, node: u64, accept: Accept) {
         {
-            let mut ways = locked(&self.ways);
+            let mut ways = self.ways.lock();
             ways.down.remove(&node);
             ways.accepting.insert(node, accept);
         }
@@ -155,23 +155,23 @@ impl Network {
 
     /// Closes a dead node's connections. With `silently`, as after a power loss, peers get no reset.
     pub(super) fn close(&self, node: u64, silently: bool) {
-        locked(&self.ways).accepting.remove(&node);
+        self.ways.lock().accepting.remove(&node);
         for connection in self.connections() {
-            locked(&connection).lose(node, silently, self);
+            connection.lock().lose(node, silently, self);
         }
         if silently {
-            locked(&self.ways).down.insert(node);
+            self.ways.lock().down.insert(node);
         }
     }
 
     fn reopen(&self) {
         for connection in self.connections() {
-            locked(&connection).reopen(self);
+            connection.lock().reopen(self);
         }
     }
 
     fn connections(&self) -> Vec<Arc<Mutex<Connection>>> {
-        let mut ways = locked(&self.ways);
+        let mut ways = self.ways.lock();
         ways.connections.retain(|connection| connection.strong_count() > 0);
         ways.connections.iter().filter_map(Weak::upgrade).collect()
     }
@@ -192,10 +192,10 @@ impl Network {
                 _ => sleep_ms(CONNECT_AGAIN_MS).await,
             }
         }
-        let accept = locked(&self.ways).accepting.get(&to).cloned();
+        let accept = self.ways.lock().accepting.get(&to).cloned();
         let accept = accept.ok_or(io::ErrorKind::ConnectionRefused)?;
         let (ours, theirs, shared) = connect(here, to, &self);
-        locked(&self.ways).connections.push(Arc::downgrade(&shared));
+        self.ways.lock().connections.push(Arc::downgrade(&shared));
         accept(theirs, from);
         let ours: BoxedIo = Box::new(ours);
         Ok(ours)

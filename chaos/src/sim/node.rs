@@ -17,7 +17,6 @@ use super::clock::WallClock;
 use super::disk::DiskState;
 use super::network::Network;
 
-/// The cluster's identifier.
 pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 /// Short log retention, so that nodes that were down need a snapshot.
 const RETENTION: LogRetention =
@@ -27,7 +26,6 @@ const RETENTION: LogRetention =
 pub(super) const LEVEL_OLD: u32 = LEVEL_NEW - 1;
 pub(super) const LEVEL_NEW: u32 = tally::LEVEL_NEWEST;
 
-/// A running node.
 #[derive(Clone)]
 pub(super) struct Node {
     pub(super) cluster: Cluster<MemoryEngine>,
@@ -48,12 +46,10 @@ pub(super) struct Site {
     pub(super) level_newest: Arc<AtomicU32>,
 }
 
-/// The incarnation of a node ID.
 fn incarnation(id: u64) -> [u8; 16] {
     [u8::try_from(id).unwrap_or(u8::MAX); 16]
 }
 
-/// The member with this ID.
 pub(super) fn member(id: u64) -> Member {
     Member {
         id: NodeId(id),

@@ -13,7 +13,6 @@ use super::country;
 use super::moment::{now_us, sleep_ms};
 use super::node::Node;
 use super::plant::Plant;
-use super::stream::locked;
 use super::trace::{Kind, number_of};
 use super::world::World;
 use crate::judges::agreement::{Agreement, EntryDigest};
@@ -177,7 +176,7 @@ pub(super) async fn observe(world: Arc<World>) {
 /// Inspects all running nodes once.
 pub(super) fn look_around(world: &World, thoroughly: bool) {
     for (id, node) in world.nodes() {
-        let mut watch = locked(&world.watch);
+        let mut watch = world.watch.lock();
         let mut found = watch.look(id, &node);
         if found.is_ok() && thoroughly {
             found = watch.look_slowly(id, &node);
@@ -187,9 +186,9 @@ pub(super) fn look_around(world: &World, thoroughly: bool) {
             Some(Plant::ForgottenAge) => node.cluster.leader_age_ms().min(0),
             _ => node.cluster.leader_age_ms(),
         };
-        let shown = (node.cluster.machine().state_hash().index, said_ms);
+        let index = node.cluster.machine().state_hash().index;
         let asked_us = now_us().saturating_sub(GRAIN_MS * 1_000);
-        let young = locked(&world.history).by_time.judge(id, shown, asked_us);
+        let young = world.history.lock().by_time.judge(id, index, said_ms, asked_us);
         found = found.and_then(|()| judged("age", young));
         let silent_ms = world.network.silent_ms(id).unwrap_or_default().saturating_sub(GRAIN_MS);
         found = found.and_then(|()| judged("age", age::judge(id, said_ms, silent_ms)));

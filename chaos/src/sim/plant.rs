@@ -39,24 +39,6 @@ pub enum Plant {
 }
 
 impl Plant {
-    /// All planted faults.
-    pub const ALL: [Self; 14] = [
-        Self::LeaderRestore,
-        Self::UnsyncedAcknowledgement,
-        Self::StaleRead,
-        Self::SkippedDeduplication,
-        Self::DoubleApply,
-        Self::ForgottenVote,
-        Self::SnapshotLacksRequests,
-        Self::SnapshotLacksSums,
-        Self::WrongAggregate,
-        Self::UnevenApply,
-        Self::RetryWithNewKey,
-        Self::ForgottenAge,
-        Self::SlowElection,
-        Self::ForgottenLevel,
-    ];
-
     /// The faults in a node's databases, each with the prefix of the database names.
     pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StorePlant)> {
         const VOTE: [u8; 2] = [0, 3];
@@ -100,7 +82,6 @@ impl Plant {
         }
     }
 
-    /// The nodes' timers.
     pub(super) fn timers(self) -> Timers {
         if self == Self::SlowElection {
             return Timers { election_min_ms: 10_000, election_max_ms: 10_500, ..Timers::LAN };

@@ -15,15 +15,13 @@ use tally::region::Level as StoredLevel;
 use super::country;
 use super::history::ClientOutcome as Fate;
 use super::moment::{now_ms, now_us, sleep_ms};
-use super::stream::locked;
 use super::trace::Kind;
 use super::workload::{next_value, propose};
 use super::world::World;
 use crate::chance::Chance;
 use crate::judges::Complaint;
-use crate::judges::readings::life::{FormAction, FormStepRequest, Level, Role};
+use crate::judges::readings::life::{FormAction, FormStepRequest, Level, Role, may_take};
 use crate::judges::readings::{Entry, NodeForm, Step, StepOutcome, judge};
-use crate::steps::takes;
 
 /// Concurrent steps.
 const WORKERS: u64 = 2;
@@ -50,24 +48,26 @@ async fn work(world: Arc<World>, number: u64, mut chance: Chance) {
     while !world.is_over() {
         sleep_ms(chance.between(PAUSE_MS.0, PAUSE_MS.1)).await;
         let station = country::READ_FIRST + chance.below(country::READ);
-        let sheet = locked(&world.history).sheets.get(&station).cloned().unwrap_or_default();
+        let sheet = world.history.lock().sheets.get(&station).cloned().unwrap_or_default();
         let serial = next_value();
         let deed = sheet.next(country::calm_number(serial), &mut chance);
         let anybody = chance.percent(ANYBODY_PERCENT);
         let people: Vec<(u64, Role)> = (1..)
             .zip(country::STAFF.iter().map(|(_, _, role)| *role))
-            .filter(|(_, role)| anybody || takes(*role, deed))
+            .filter(|(_, role)| anybody || may_take(*role, deed))
             .collect();
         let Some((by, role)) = people.get(chance.place(people.len())).copied() else { return };
         let asked = FormStepRequest { by, role, seen: sheet.revision, deed };
-        take(&world, (number, serial), (station, asked), &mut chance).await;
+        take(&world, number, serial, station, asked, &mut chance).await;
     }
 }
 
 async fn take(
     world: &Arc<World>,
-    (worker, serial): (u64, u64),
-    (station, asked): (u64, FormStepRequest),
+    worker: u64,
+    serial: u64,
+    station: u64,
+    asked: FormStepRequest,
     chance: &mut Chance,
 ) {
     let Some(command) = command(station, &asked) else { return };
@@ -77,7 +77,7 @@ async fn take(
     let ended_us = now_us();
     let index = if let StepOutcome::Done { index, .. } = &told { *index } else { 0 };
     world.trace.add(Kind::Answered, &[worker, serial, index]);
-    let mut history = locked(&world.history);
+    let mut history = world.history.lock();
     let sheet = history.sheets.entry(station).or_default();
     match &told {
         StepOutcome::Done { state, revision, .. } => sheet.learn(&asked, state, *revision),
@@ -138,7 +138,7 @@ fn command(at: u64, asked: &FormStepRequest) -> Option<Command> {
     let (contest, station, revision) = (country::contest()?, country::station(at)?, asked.seen);
     let reason = REASON.to_owned();
     Some(match asked.deed {
-        FormAction::Write { value, reason } => country::calm_submission(at, revision, (value, reason))?,
+        FormAction::Write { value, reason } => country::calm_submission(at, revision, value, reason)?,
         FormAction::Read { value } => {
             FormStep::Review { revision, form: country::calm_form(value) }.on(contest, station)
         }

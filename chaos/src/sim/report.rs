@@ -11,14 +11,11 @@ use super::Summary;
 
 /// Every promise was kept.
 pub(super) const KEPT: u8 = 0;
-/// One was broken.
 pub(super) const BROKEN: u8 = 1;
 /// Too little happened, or a judge could not decide.
 pub(super) const TOO_LITTLE: u8 = 2;
-/// The harness failed.
 pub(super) const HARNESS: u8 = 3;
 
-/// The exit code of a run.
 pub(super) fn code(summary: &Summary) -> u8 {
     if !summary.complaints.is_empty() {
         BROKEN

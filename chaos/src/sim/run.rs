@@ -22,7 +22,6 @@ use super::observe::{self, look_around};
 use super::plant::Plant;
 use super::readings;
 use super::releases::raise_level;
-use super::stream::locked;
 use super::strike::carry_out;
 use super::workload::{self, insist};
 use super::world::World;
@@ -38,7 +37,6 @@ const READS_MIN: u64 = 50;
 /// The same for steps on forms that are read a second time.
 const STEPS_MIN: u64 = 20;
 
-/// The result of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     /// Each judge's complaint.
@@ -195,7 +193,7 @@ fn held(node: &Node) -> Result<Vec<(WriteId, WriteRecord)>, String> {
 
 /// Runs the final checks. Returns the number of stations that stayed undecided.
 fn judge(world: &World) -> usize {
-    let history = locked(&world.history);
+    let history = world.history.lock();
     let asked = members(world);
     if asked.is_none() {
         world.complain("acknowledged", "in the end no leader names members that all run: nobody was asked");
@@ -249,7 +247,7 @@ fn summary(
     healed_ms: (Option<u64>, Option<u64>),
     open: usize,
 ) -> Summary {
-    let history = locked(&world.history);
+    let history = world.history.lock();
     let Counts { acknowledged, stale, unknown, retried, reads, session_reads, failed_reads, steps } =
         history.counts;
     let mut too_little = Vec::new();
@@ -265,7 +263,7 @@ fn summary(
     if open > 0 {
         too_little.push(format!("{open} stations are undecided after {STEPS_MAX} steps"));
     }
-    let watch = locked(&world.watch);
+    let watch = world.watch.lock();
     let (terms, entries, states) = watch.seen();
 
     let numbers = BTreeMap::from([

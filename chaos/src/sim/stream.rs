@@ -5,10 +5,11 @@
 use std::collections::VecDeque;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use bytes::{Buf as _, Bytes};
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
@@ -85,7 +86,6 @@ impl Connection {
         self.pipe(1).wake();
     }
 
-    /// Breaks both sides.
     pub(super) fn break_both(&mut self) {
         self.break_side(0);
         self.break_side(1);
@@ -158,10 +158,6 @@ impl Connection {
 
 type SharedConnection = Arc<Mutex<Connection>>;
 
-pub(super) fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// One end of a connection.
 pub(super) struct Stream {
     shared: SharedConnection,
@@ -189,7 +185,7 @@ fn run_out_of_patience(shared: &SharedConnection, side: usize, since_ms: u64) {
     tokio::spawn(async move {
         sleep_ms(UNACKNOWLEDGED_MS).await;
         let Some(shared) = shared.upgrade() else { return };
-        let mut connection = locked(&shared);
+        let mut connection = shared.lock();
         if connection.pipe(side).stalled_since == Some(since_ms) {
             connection.break_side(side);
         }
@@ -204,7 +200,7 @@ impl AsyncRead for Stream {
     ) -> Poll<io::Result<()>> {
         let shared = Arc::clone(&self.shared);
         loop {
-            let mut connection = locked(&shared);
+            let mut connection = shared.lock();
             if connection.is_broken(self.side) {
                 return Poll::Ready(Err(reset()));
             }
@@ -238,7 +234,7 @@ impl AsyncRead for Stream {
                 return Poll::Ready(Ok(()));
             }
             drop(connection);
-            let mut wait = Box::pin(sleep_ms_handle(due_ms - now_ms));
+            let mut wait = Box::pin(tokio::time::sleep(std::time::Duration::from_millis(due_ms - now_ms)));
             let waited = Future::poll(wait.as_mut(), context);
             self.wait = Some(wait);
             if waited.is_pending() {
@@ -248,14 +244,10 @@ impl AsyncRead for Stream {
     }
 }
 
-fn sleep_ms_handle(duration_ms: u64) -> Sleep {
-    tokio::time::sleep(std::time::Duration::from_millis(duration_ms))
-}
-
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let (side, network) = (self.side, &self.network);
-        let mut connection = locked(&self.shared);
+        let mut connection = self.shared.lock();
         let (from, to) = (connection.end(side), connection.end(other(side)));
         let reachable = !network.is_cut(from, to) && !network.is_cut(to, from);
         if connection.is_broken(side) || (connection.is_broken(other(side)) && reachable) {
@@ -282,7 +274,7 @@ impl AsyncWrite for Stream {
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, _context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let mut connection = locked(&self.shared);
+        let mut connection = self.shared.lock();
         if !connection.is_broken(self.side) {
             connection.send(self.side, Bytes::new(), &self.network);
         }
@@ -292,7 +284,7 @@ impl AsyncWrite for Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        let mut connection = locked(&self.shared);
+        let mut connection = self.shared.lock();
         if !connection.is_broken(self.side) {
             connection.send(self.side, Bytes::new(), &self.network);
             connection.break_side(self.side);

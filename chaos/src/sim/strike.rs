@@ -73,9 +73,9 @@ async fn strike(world: &Arc<World>, fault: Fault, chance: Chance, operator: &tok
         Fault::PowerAll(down_ms) => all_down(world, down_ms, chance).await,
         Fault::PowerDip(hang_ms, down_ms) => power_dip(world, hang_ms, down_ms).await,
         Fault::Pause(who, during_ms) => pause(world, who, during_ms, chance).await,
-        Fault::Isolate(who, during_ms) => surround(world, who, (true, true), during_ms).await,
-        Fault::Mute(who, during_ms) => surround(world, who, (true, false), during_ms).await,
-        Fault::Deafen(who, during_ms) => surround(world, who, (false, true), during_ms).await,
+        Fault::Isolate(who, during_ms) => surround(world, who, true, true, during_ms).await,
+        Fault::Mute(who, during_ms) => surround(world, who, true, false, during_ms).await,
+        Fault::Deafen(who, during_ms) => surround(world, who, false, true, during_ms).await,
         Fault::Bridge(during_ms) => cut(world, bridge(world, chance), during_ms).await,
         Fault::Ring(during_ms) => cut(world, ring(world, chance), during_ms).await,
         Fault::Flap(who, during_ms) => flap(world, who, during_ms).await,
@@ -209,7 +209,7 @@ async fn cut(world: &World, ways: Ways, during_ms: u64) {
 }
 
 /// Cuts a node's outgoing links, incoming links, or both.
-async fn surround(world: &World, who: FaultTarget, (out, into): (bool, bool), during_ms: u64) {
+async fn surround(world: &World, who: FaultTarget, out: bool, into: bool, during_ms: u64) {
     let ways = target(world, who).map(|id| around(world, id, out, into));
     cut(world, ways.unwrap_or_default(), during_ms).await;
 }

@@ -137,7 +137,8 @@ impl Child {
     pub(super) fn first_noticed(
         self,
         judge: &str,
-        (first, seeds): (u64, u64),
+        first: u64,
+        seeds: u64,
         jobs: usize,
     ) -> Option<(u64, String)> {
         let batch = jobs.max(1) as u64;
@@ -171,7 +172,6 @@ pub(super) struct Sweep {
     pub(super) twice: bool,
 }
 
-/// The totals of a sweep.
 #[derive(Debug, Default)]
 pub(super) struct Total {
     by_code: BTreeMap<u8, u64>,

@@ -2,7 +2,9 @@
 //!
 //! Invariant: runs with equal traces are identical. One changed bit in one message changes the trace.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::moment::now_us;
 
@@ -16,11 +18,10 @@ struct State {
     events: u64,
 }
 
-/// The kind of event.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Kind {
     /// Bytes were sent.
-    Sent,
+    Sent = 1,
     /// A disk flushed.
     Flushed,
     /// A fault began or ended.
@@ -31,18 +32,6 @@ pub(super) enum Kind {
     Seen,
 }
 
-impl Kind {
-    const fn number(self) -> u64 {
-        match self {
-            Self::Sent => 1,
-            Self::Flushed => 2,
-            Self::Fault => 3,
-            Self::Answered => 4,
-            Self::Seen => 5,
-        }
-    }
-}
-
 const fn fold(hash: u64, number: u64) -> u64 {
     let mixed = (hash ^ number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     mixed ^ (mixed >> 29)
@@ -51,15 +40,15 @@ const fn fold(hash: u64, number: u64) -> u64 {
 impl Trace {
     /// Adds an event with some numbers about it.
     pub(super) fn add(&self, kind: Kind, numbers: &[u64]) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = fold(fold(state.hash, kind.number()), now_us());
+        let mut state = self.0.lock();
+        let first = fold(fold(state.hash, kind as u64), now_us());
         state.hash = numbers.iter().fold(first, |hash, number| fold(hash, *number));
         state.events += 1;
     }
 
     /// The hash so far and how many events it covers.
     pub(super) fn sum(&self) -> (u64, u64) {
-        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = self.0.lock();
         (state.hash, state.events)
     }
 }

@@ -19,7 +19,6 @@ use super::moment::{now_ms, now_us, sleep_ms};
 use super::node::Node;
 use super::plant::Plant;
 use super::readings;
-use super::stream::locked;
 use super::trace::Kind;
 use super::world::World;
 use crate::chance::Chance;
@@ -33,7 +32,6 @@ const HOT: u64 = 2;
 /// How long a client retries one request.
 const PATIENCE_MS: u64 = 12_000;
 
-/// A client.
 struct Client {
     world: Arc<World>,
     number: u64,
@@ -138,7 +136,7 @@ impl Client {
         if let Some(complaint) = self.session.saw(asked, index, station, revision) {
             self.world.complain("session", &format!("client {}: {complaint}", self.number));
         }
-        let mut history = locked(&self.world.history);
+        let mut history = self.world.history.lock();
         history.counts.session_reads += 1;
     }
 
@@ -170,7 +168,7 @@ impl Client {
             self.session.wrote(station, revision, index);
         }
         self.world.trace.add(Kind::Answered, &[self.number, value, number_of(told)]);
-        let mut history = locked(&self.world.history);
+        let mut history = self.world.history.lock();
         history.counts.retried += attempts - 1;
         history.wrote(write, told, returned_us);
     }
@@ -198,9 +196,9 @@ impl Client {
             });
             let found = tokio::time::timeout(Duration::from_secs(3), view).await.ok().flatten().flatten();
             self.world.trace.add(Kind::Answered, &[self.number, found.map_or(0, |found| found.0)]);
-            let mut history = locked(&self.world.history);
+            let mut history = self.world.history.lock();
             match found {
-                Some((_, revision, value)) => history.read(station, called_us, now_us(), (revision, value)),
+                Some((_, revision, value)) => history.read(station, called_us, now_us(), revision, value),
                 None => history.counts.failed_reads += 1,
             }
             drop(history);

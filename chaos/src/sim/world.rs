@@ -4,11 +4,12 @@
 //! explain it is a complaint.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
-use std::sync::{Arc, Mutex};
 
 use cluster::Timers;
 use cluster::simulation::Process;
+use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use super::clock::WallClock;
@@ -20,7 +21,6 @@ use super::network::Network;
 use super::node::{LEVEL_NEW, Node, Site};
 use super::observe::Watch;
 use super::plant::Plant;
-use super::stream::locked;
 use super::trace::{Kind, Trace};
 use crate::chance::Chance;
 
@@ -85,33 +85,33 @@ impl World {
         let (clock, network) = (WallClock::default(), self.network.clone());
         let level_newest = Arc::new(AtomicU32::new(LEVEL_NEW));
         let timers = self.plant.map_or(Timers::LAN, Plant::timers);
-        locked(&self.sites).insert(id, Site { id, disk, clock, network, timers, level_newest });
+        self.sites.lock().insert(id, Site { id, disk, clock, network, timers, level_newest });
     }
 
     /// Permanently removes the machine of a node that left the cluster.
     pub(super) fn remove_site(&self, id: u64) {
-        locked(&self.sites).remove(&id);
+        self.sites.lock().remove(&id);
         self.take_down(id, false);
     }
 
     pub(super) fn site(&self, id: u64) -> Option<Site> {
-        locked(&self.sites).get(&id).cloned()
+        self.sites.lock().get(&id).cloned()
     }
 
     pub(super) fn sites(&self) -> Vec<Site> {
-        locked(&self.sites).values().cloned().collect()
+        self.sites.lock().values().cloned().collect()
     }
 
     pub(super) fn ids(&self) -> Vec<u64> {
-        locked(&self.sites).keys().copied().collect()
+        self.sites.lock().keys().copied().collect()
     }
 
     pub(super) fn node(&self, id: u64) -> Option<Node> {
-        locked(&self.running).get(&id).cloned()
+        self.running.lock().get(&id).cloned()
     }
 
     pub(super) fn nodes(&self) -> Vec<(u64, Node)> {
-        locked(&self.running).iter().map(|(id, node)| (*id, node.clone())).collect()
+        self.running.lock().iter().map(|(id, node)| (*id, node.clone())).collect()
     }
 
     /// The node that leads the newest term.
@@ -123,45 +123,44 @@ impl World {
         self.nodes().into_iter().filter_map(leads).max().map(|(_, id)| id)
     }
 
-    /// Records a judge's complaint.
     pub(super) fn complain(&self, judge: &'static str, what: &str) {
         self.complaints.add(judge, what);
     }
 
     /// Stops new writes and new faults.
     pub(super) fn finish(&self) {
-        *locked(&self.over) = true;
+        *self.over.lock() = true;
     }
 
     pub(super) fn is_over(&self) -> bool {
-        *locked(&self.over)
+        *self.over.lock()
     }
 
     /// Allows the node to exit by itself.
     pub(super) fn excuse(&self, id: u64) {
-        locked(&self.excused).insert(id);
+        self.excused.lock().insert(id);
     }
 
     /// Records that the next feature level was requested.
     pub(super) fn ask_for_level(&self) {
-        *locked(&self.level_asked) = true;
+        *self.level_asked.lock() = true;
     }
 
     /// Whether `why` is the expected refusal of an old release to run at the new level.
     fn is_outdated(&self, id: u64, why: &str) -> bool {
         let old = self.site(id).is_some_and(|site| site.level_newest() < LEVEL_NEW);
-        old && *locked(&self.level_asked) && why.contains("needs feature level")
+        old && *self.level_asked.lock() && why.contains("needs feature level")
     }
 
     /// Starts a node unless it runs.
     pub(super) async fn start(&self, id: u64) {
         let Some(site) = self.site(id).filter(|_| self.node(id).is_none()) else { return };
-        if !locked(&self.starting).insert(id) {
+        if !self.starting.lock().insert(id) {
             return;
         }
         self.start_site(&site).await;
-        locked(&self.starting).remove(&id);
-        if locked(&self.kept_down).contains_key(&id) || self.site(id).is_none() {
+        self.starting.lock().remove(&id);
+        if self.kept_down.lock().contains_key(&id) || self.site(id).is_none() {
             // A fault struck while it started.
             self.take_down(id, false);
         }
@@ -170,7 +169,7 @@ impl World {
     async fn start_site(&self, site: &Site) {
         let id = site.id;
         let number = {
-            let mut starts = locked(&self.starts);
+            let mut starts = self.starts.lock();
             *starts += 1;
             *starts
         };
@@ -183,13 +182,13 @@ impl World {
         self.trace.add(Kind::Fault, &[1, id]);
         match site.start(&process).await {
             Ok(node) => {
-                locked(&self.watch).restarted(id);
-                locked(&self.running).insert(id, node);
+                self.watch.lock().restarted(id);
+                self.running.lock().insert(id, node);
             }
             Err(error) => {
                 process.kill();
                 site.disk.settle();
-                if !locked(&self.excused).contains(&id) && !self.is_outdated(id, &error) {
+                if !self.excused.lock().contains(&id) && !self.is_outdated(id, &error) {
                     self.complain("start", &format!("node {id} does not start on its own data: {error}"));
                 }
             }
@@ -198,7 +197,7 @@ impl World {
 
     /// Kills a node's process. `silently` simulates a power loss.
     pub(super) fn take_down(&self, id: u64, silently: bool) {
-        let Some(node) = locked(&self.running).remove(&id) else { return };
+        let Some(node) = self.running.lock().remove(&id) else { return };
         self.trace.add(Kind::Fault, &[2, id]);
         node.kill();
         self.network.close(id, silently);
@@ -209,7 +208,7 @@ impl World {
 
     /// Takes a node down until [`World::let_up`].
     pub(super) fn keep_down(&self, id: u64, silently: bool) {
-        let mut kept = locked(&self.kept_down);
+        let mut kept = self.kept_down.lock();
         *kept.entry(id).or_default() += 1;
         drop(kept);
         self.take_down(id, silently);
@@ -218,7 +217,7 @@ impl World {
     /// Starts it again, unless another fault keeps it down.
     pub(super) async fn let_up(&self, id: u64) {
         {
-            let mut kept = locked(&self.kept_down);
+            let mut kept = self.kept_down.lock();
             let left = kept.get(&id).copied().unwrap_or_default().saturating_sub(1);
             if left > 0 {
                 kept.insert(id, left);
@@ -235,7 +234,7 @@ impl World {
             sleep_ms(ROUND_MS).await;
             for (id, node) in self.nodes() {
                 let Some(why) = node.failure() else { continue };
-                if !locked(&self.excused).contains(&id) && !self.is_outdated(id, &why) {
+                if !self.excused.lock().contains(&id) && !self.is_outdated(id, &why) {
                     self.complain("failure", &format!("node {id} ended by itself: {why}"));
                 }
                 self.take_down(id, false);
@@ -246,7 +245,7 @@ impl World {
 
     async fn start_later(self: Arc<Self>, id: u64) {
         sleep_ms(RESTART_MS).await;
-        if !locked(&self.kept_down).contains_key(&id) {
+        if !self.kept_down.lock().contains_key(&id) {
             self.start(id).await;
         }
     }
@@ -255,7 +254,7 @@ impl World {
     pub(super) async fn heal(&self) {
         self.network.set_quality(2, 0);
         self.network.heal_all();
-        locked(&self.kept_down).clear();
+        self.kept_down.lock().clear();
         for site in self.sites() {
             site.disk.set_flush_ms(2);
             site.disk.set_hangs(false);

@@ -18,7 +18,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let below = arguments.ground.dir.clone();
     let played = play(&arguments.ground, |rakit| {

@@ -31,7 +31,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let named = &arguments.fault;
     let faults = if named.is_empty() { Fault::CRASHES.to_vec() } else { named.clone() };

@@ -24,7 +24,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(&Arguments { nodes, level, writes, ref ground }: &Arguments) -> ExitCode {
     let plan = |rakit| Plan { nodes: nodes.into(), level, writes, rakit, below: ground.dir.clone() };
     code_of(&ground.rakit().and_then(|rakit| drill::run(&plan(rakit), &mut complain)))

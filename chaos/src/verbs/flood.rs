@@ -17,7 +17,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(Arguments { seconds, ground }: &Arguments) -> ExitCode {
     let flood = |rakit| chaos::live::flood::run(rakit, ground.dir.clone(), *seconds, &mut complain);
     code_of(&ground.rakit().and_then(flood))

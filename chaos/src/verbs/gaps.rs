@@ -27,7 +27,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let (handovers, kills, beside_etcd) = (arguments.handovers, arguments.kills, arguments.beside_etcd);
     let (below, judged) = (arguments.ground.dir.clone(), !arguments.unjudged);

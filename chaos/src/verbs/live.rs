@@ -50,7 +50,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let rakit = match arguments.ground.rakit() {
         Ok(rakit) => rakit,

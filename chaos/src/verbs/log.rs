@@ -21,7 +21,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let (plants, below) = (arguments.plant.clone(), arguments.ground.dir.clone());
     let hours_offline = arguments.hours_offline;

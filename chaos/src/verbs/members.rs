@@ -21,7 +21,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let (interruptions, short) = (arguments.interruptions, arguments.short);
     let below = arguments.ground.dir.clone();

@@ -29,7 +29,6 @@ pub(crate) struct Arguments {
     unjudged: bool,
 }
 
-/// Runs the scenario and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let megabytes = arguments.megabytes.unwrap_or_else(|| arguments.gigabytes.saturating_mul(1024));
     let bytes = megabytes.saturating_mul(MEBIBYTE);

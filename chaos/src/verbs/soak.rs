@@ -49,7 +49,6 @@ pub(crate) struct Arguments {
     ground: CommonArguments,
 }
 
-/// Runs the soak and returns the exit code.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let or_all = |named: &[Scenario]| if named.is_empty() { Scenario::ALL.to_vec() } else { named.to_vec() };
     let nodes = if arguments.nodes.is_empty() { vec![3, 5] } else { arguments.nodes.clone() };

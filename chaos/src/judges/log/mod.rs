@@ -19,7 +19,6 @@ use super::Complaint;
 /// A checkpoint with its signatures, not yet verified.
 #[derive(Clone, Debug)]
 pub struct SignedCheckpoint {
-    /// Its content.
     pub statement: Statement,
     note: Note,
 }
@@ -47,11 +46,9 @@ impl SignedCheckpoint {
 /// One of a node's two checkpoint files, as one process serves it.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Source {
-    /// The node's ID.
     pub node: u64,
     /// Its process. A restarted node may serve an older checkpoint until it has caught up.
     pub process: u32,
-    /// The file's path.
     pub path: &'static str,
 }
 

@@ -8,7 +8,6 @@ pub type Person = u64;
 /// Whether replacing the first form by the second is a large change (R27).
 pub type LargeChangeRule = fn(u64, u64) -> bool;
 
-/// The role of an account.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Role {
     /// Reports and corrects.
@@ -24,13 +23,10 @@ pub enum Role {
 /// The level of a certification, highest first.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Level {
-    /// The nation.
     Nation,
-    /// A province.
     Province,
     /// A regency or a city.
     Regency,
-    /// A district.
     District,
 }
 
@@ -56,7 +52,6 @@ pub enum FormAction {
     Write {
         /// The form's number.
         value: u64,
-        /// Whether a reason is given.
         reason: bool,
     },
     /// Enters a second reading.
@@ -74,20 +69,16 @@ pub enum FormAction {
     Certify(Level),
 }
 
-/// A requested step.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct FormStepRequest {
     /// The requesting account.
     pub by: Person,
-    /// Its role.
     pub role: Role,
     /// The revision that the requester had seen.
     pub seen: u32,
-    /// The requested action.
     pub deed: FormAction,
 }
 
-/// Why a step is refused.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Refusal {
     /// The role may not take this step.
@@ -124,9 +115,7 @@ enum Readings {
 /// The modelled state of a form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Form {
-    /// Its revision.
     pub revision: u32,
-    /// Its number.
     pub value: u64,
     author: Person,
     readings: Readings,
@@ -136,7 +125,6 @@ pub struct Form {
 }
 
 impl Form {
-    /// The name of its state.
     pub const fn state(&self) -> &'static str {
         match self.readings {
             _ if self.held => "held",
@@ -169,6 +157,17 @@ impl Form {
     }
 }
 
+/// Whether a role may take this kind of step.
+pub(crate) const fn may_take(role: Role, deed: FormAction) -> bool {
+    match deed {
+        FormAction::Write { .. } => matches!(role, Role::Officer | Role::Chief),
+        FormAction::Read { .. } => matches!(role, Role::Reviewer | Role::Chief),
+        FormAction::Hold | FormAction::Release | FormAction::Approve | FormAction::Certify(_) => {
+            matches!(role, Role::Certifier | Role::Chief)
+        }
+    }
+}
+
 /// Applies a step. Returns the new form and the name of its history event.
 ///
 /// # Errors
@@ -178,14 +177,7 @@ pub fn next(
     asked: &FormStepRequest,
     large: LargeChangeRule,
 ) -> Result<(Form, &'static str), Refusal> {
-    let takes = match asked.deed {
-        FormAction::Write { .. } => matches!(asked.role, Role::Officer | Role::Chief),
-        FormAction::Read { .. } => matches!(asked.role, Role::Reviewer | Role::Chief),
-        FormAction::Hold | FormAction::Release | FormAction::Approve | FormAction::Certify(_) => {
-            matches!(asked.role, Role::Certifier | Role::Chief)
-        }
-    };
-    if !takes {
+    if !may_take(asked.role, asked.deed) {
         return Err(Refusal::Forbidden);
     }
     if asked.seen != before.map_or(0, |form| form.revision) {

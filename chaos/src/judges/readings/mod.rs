@@ -11,41 +11,31 @@ use std::collections::BTreeSet;
 use self::life::{Form, FormAction, FormStepRequest, LargeChangeRule, Refusal, next};
 use super::Complaint;
 
-/// The outcome of a step.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum StepOutcome {
-    /// It was accepted.
     Done {
         /// The state of the form afterwards.
         state: String,
-        /// Its revision.
         revision: u32,
-        /// Log index of the step.
         index: u64,
     },
     /// It was refused with this error code.
     Refused(String),
-    /// The outcome is unknown.
     Unknown,
 }
 
 /// A step on the form of a station.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Step {
-    /// The request.
     pub asked: FormStepRequest,
-    /// When it was sent.
     pub called_us: u64,
-    /// When it ended.
     pub ended_us: u64,
-    /// Its outcome.
     pub told: StepOutcome,
 }
 
 /// An event of a form's history, as a node shows it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Entry {
-    /// The kind of event.
     pub kind: String,
     /// The form's revision after it.
     pub revision: u32,
@@ -55,18 +45,14 @@ pub struct Entry {
     pub reading: Option<u64>,
     /// For a certification: its level.
     pub level: Option<String>,
-    /// Log index.
     pub index: u64,
 }
 
 /// The form of a station as a node shows it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct NodeForm {
-    /// Its state.
     pub state: String,
-    /// Its revision.
     pub revision: u32,
-    /// Its number.
     pub value: u64,
     /// Its history, oldest first.
     pub history: Vec<Entry>,

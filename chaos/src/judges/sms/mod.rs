@@ -17,7 +17,6 @@ const RECEIPT_DIGITS: usize = 12;
 /// One revision of a station's form in one contest.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct RevisionId {
-    /// The contest.
     pub contest: String,
     /// The station's code.
     pub station: String,
@@ -43,7 +42,6 @@ pub struct SentForm {
 /// A message that a gateway received.
 #[derive(Clone, Copy, Debug)]
 pub struct Delivery {
-    /// The gateway.
     pub gateway: usize,
     /// The phone.
     pub sender: u64,
@@ -58,11 +56,9 @@ pub struct Delivery {
 /// An SMS from a gateway.
 #[derive(Clone, Debug)]
 pub struct SmsAnswer {
-    /// The gateway.
     pub gateway: usize,
     /// The phone.
     pub recipient: u64,
-    /// Its text.
     pub text: String,
 }
 
@@ -85,9 +81,7 @@ pub struct OnlineWrite {
 /// A revision in the change feed.
 #[derive(Clone, Debug)]
 pub struct StoredForm {
-    /// Which one.
     pub id: RevisionId,
-    /// Its log index.
     pub index: u64,
     /// The digest of its numbers, hexadecimal.
     pub digest: String,
@@ -98,9 +92,7 @@ pub struct StoredForm {
 /// The totals of a region, as one node serves them.
 #[derive(Clone, Debug)]
 pub struct RegionTotals {
-    /// The node.
     pub node: u64,
-    /// The contest.
     pub contest: String,
     /// The prefix of its stations' codes; empty for the nation.
     pub region: String,
@@ -119,7 +111,6 @@ pub struct SmsHistory {
     pub deliveries: Vec<Delivery>,
     /// The writes over HTTP.
     pub online: Vec<OnlineWrite>,
-    /// The answers.
     pub answers: Vec<SmsAnswer>,
     /// The whole change feed.
     pub stored: Vec<StoredForm>,

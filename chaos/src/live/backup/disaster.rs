@@ -10,7 +10,7 @@ use crate::live::fleet::{Fleet, NAME};
 use crate::live::operator;
 use crate::live::record::Record;
 use crate::live::window::progress;
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 /// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
 pub(in crate::live) async fn strike(
@@ -60,7 +60,7 @@ pub(in crate::live) async fn plan_and_apply(
     let number = |key: &str| plan.get(key).and_then(Value::as_u64);
     let kept = number("kept_through").ok_or_else(|| harness(format!("no kept_through in {plan}")))?;
     if number("may_be_lost_after") != Some(kept) {
-        return Err(Trouble::Violation(format!("a majority is gone, and nothing may be lost: {plan}")));
+        return Err(violation(format!("a majority is gone, and nothing may be lost: {plan}")));
     }
     let gone = plan.get("unreachable").and_then(Value::as_array).cloned().unwrap_or_default();
     let config = fleet.directory(survivor)?.join("rakit.toml").display().to_string();

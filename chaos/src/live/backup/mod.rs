@@ -13,13 +13,12 @@ use super::fleet::{Blueprint, Fleet, sign_in};
 use super::record::Record;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Trouble, checks, country, log_checks, on_one_thread};
+use super::{Trouble, checks, country, log_checks, on_one_thread, violation};
 pub use report::Report;
 
 /// Distance between the first indexes of consecutive epochs.
 const LEAP: u64 = 1_000_000_000;
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Writes acknowledged before each of the two disasters.
@@ -43,7 +42,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Troubl
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
-    let disasters = stage.under_load((Load::Abandoned, 0), async |stage| {
+    let disasters = stage.under_load(Load::Abandoned, 0, async |stage| {
         progress(stage.record, plan.writes).await?;
         log_checks::signed(&stage.fleet, stage.record).await?;
         let backup = restored::take(&stage.fleet, report).await?;
@@ -67,15 +66,15 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
 async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, Trouble> {
     let officers = fleet.officers(0);
     sign_in(&officers).await?;
-    let kept = checks::exact_writes(fleet, record, (0, index)).await?;
+    let kept = checks::exact_writes(fleet, record, 0, index).await?;
     // No officer has written to this station.
     let (station, body) = (country::station(0), country::body(record.next_form())?);
     let answer = officers.put_tally((country::CONTEST, &station), 0, uuid::Uuid::new_v4(), &body).await;
-    let answer = answer
-        .map_err(|error| Trouble::Violation(format!("the resulting cluster accepts no forms: {error}")))?;
+    let answer =
+        answer.map_err(|error| violation(format!("the resulting cluster accepts no forms: {error}")))?;
     let at = answer.value.receipt.index;
     if at < LEAP {
-        return Err(Trouble::Violation(format!("a new receipt has index {at}, which an old one may have")));
+        return Err(violation(format!("a new receipt has index {at}, which an old one may have")));
     }
     log_checks::succeeds(fleet, record, index).await?;
     checks::equal_states(fleet).await?;

@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-/// The figures of one run.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// Writes acknowledged in all.

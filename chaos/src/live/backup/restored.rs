@@ -11,7 +11,7 @@ use super::{Report, judge};
 use crate::live::fleet::Fleet;
 use crate::live::operator;
 use crate::live::record::Record;
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 /// A backup that was taken and verified.
 pub(super) struct BackupCopy {
@@ -46,7 +46,7 @@ pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCop
             report.hashes += 1;
             if answer.value.hash != hash {
                 let value = answer.value.hash;
-                return Err(Trouble::Violation(format!(
+                return Err(violation(format!(
                     "at index {index} the backup has state {hash}, a node says {value}"
                 )));
             }
@@ -70,13 +70,13 @@ pub(super) async fn restore(
     let words = ["--json", "restore", &from, "--cluster-dir", &to, "--base-port", &port];
     let printed = operator::json(&mut kit::command::rakit(fleet.rakit(), words), "a restoration").await?;
     if text(&printed, "content_hash")? != backup.content_hash {
-        return Err(Trouble::Violation(format!("the restored data differs from the backup: {printed}")));
+        return Err(violation(format!("the restored data differs from the backup: {printed}")));
     }
     let restored = fleet.beside(&target, &printed.to_string()).await?;
     // Before any sign-in, which would change the account's state.
     let (_, again) = backed_up(&restored, "backups").await?;
     if text(&again, "content_hash")? != backup.content_hash {
-        return Err(Trouble::Violation(format!("the restored cluster differs from the backup: {again}")));
+        return Err(violation(format!("the restored cluster differs from the backup: {again}")));
     }
     report.restored = judge(&restored, record, backup.index).await?;
     say(&format!(

@@ -12,7 +12,7 @@ use crate::live::fleet::{Fleet, NODES};
 use crate::live::nemesis::require_exit_code;
 use crate::live::officers::{OFFICERS, first_own};
 use crate::live::runner::Stage;
-use crate::live::{Trouble, batches, harness};
+use crate::live::{Trouble, batches, harness, violation};
 
 /// Fails a flush of a follower, while no officer writes. Returns with all nodes up.
 pub(super) async fn strike(stage: &mut Stage<'_>) -> Result<usize, Trouble> {
@@ -54,7 +54,7 @@ async fn wait_for_segments(fleet: &Fleet) -> Result<(), Trouble> {
 async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, Trouble> {
     let end = poll(PATIENCE, async || fleet.how_ended(target)).await;
     fleet.disk(target)?.set_failing(false).map_err(harness)?;
-    let end = end.ok_or_else(|| Trouble::Violation("a node runs on after a failed flush".to_owned()))?;
+    let end = end.ok_or_else(|| violation("a node runs on after a failed flush"))?;
     if let Err(trouble) = fleet.start(&[target]).await {
         // ext4 may have lost its journal, or refuse to read the file, until the next mount.
         let refusal = fleet.last_lines(target, 1);

@@ -17,7 +17,7 @@ use super::fleet::{Blueprint, NODES};
 use super::plant::Plant;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Fault, Trouble, checks, officers, on_one_thread};
+use super::{Fault, Trouble, checks, officers, on_one_thread, violation};
 use crate::chance::Chance;
 
 pub use self::report::Report;
@@ -37,14 +37,11 @@ const SNAPSHOT_ROUNDS: u32 = 20;
 /// Log entries that a purge keeps.
 const ENTRIES_KEPT: u64 = 2_000;
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Rounds.
     pub rounds: u32,
     /// Rounds with the log in its database. The feature level is then raised, and the log moves to segments.
     pub database_rounds: u32,
-    /// Random seed.
     pub seed: u64,
     /// Faults, in equal shares.
     pub faults: Vec<Fault>,
@@ -135,10 +132,11 @@ impl Choices {
 
 /// Injects one fault under load, then checks the stations that changed.
 async fn round(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, Trouble> {
-    let (load, first_index) = ((Load::Narrow, choices.load_seed), stage.record.index());
+    let first_index = stage.record.index();
     let failed = if fault == Fault::FailFlush { Some(failed_flush::strike(stage).await?) } else { None };
-    let round = stage.under_load(load, async |stage| conduct(stage, fault, failed, choices).await).await?;
-    checks::exact_writes(&stage.fleet, stage.record, (first_index, stage.record.index())).await?;
+    let script = async |stage: &mut Stage<'_>| conduct(stage, fault, failed, choices).await;
+    let round = stage.under_load(Load::Narrow, choices.load_seed, script).await?;
+    checks::exact_writes(&stage.fleet, stage.record, first_index, stage.record.index()).await?;
     checks::equal_states(&stage.fleet).await?;
     Ok(round)
 }
@@ -182,14 +180,14 @@ async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), Tro
     let mut unanswered = 0_u64;
     for station in officers::first_own(0)..officers::first_own(officers::OFFICERS) {
         let answered =
-            checks::read_linearizably((place, stage.fleet.public(place)?), stage.record, station).await;
+            checks::read_linearizably(place, stage.fleet.public(place)?, stage.record, station).await;
         unanswered += u64::from(!answered);
         if unanswered > UNANSWERED_MAX {
             break;
         }
     }
     if stage.fleet.ended(place) {
-        return Err(Trouble::Violation("a node that was stopped for a while has ended".to_owned()));
+        return Err(violation("a node that was stopped for a while has ended"));
     }
     Ok(())
 }

@@ -26,7 +26,6 @@ pub(super) struct Round {
     pub(super) takeover: Option<Duration>,
 }
 
-/// The figures of one run.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     rounds: Vec<Round>,

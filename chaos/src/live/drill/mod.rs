@@ -17,7 +17,6 @@ use super::fleet::Blueprint;
 use super::runner::{self, Stage};
 use super::{Trouble, harness, on_one_thread, violation};
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Number of voters.

@@ -61,7 +61,6 @@ impl Sheet {
         Ok(Phone { token, key })
     }
 
-    /// A typed form.
     pub(super) fn typed(&self, station: &str) -> String {
         format!("{} TPS {station} 41 60 40 2 143", self.sms_code)
     }

@@ -76,7 +76,7 @@ async fn loaded(
         step(stage).await?;
         progress(stage.record, writes).await
     };
-    stage.under_load((Load::Paced, 0), script).await
+    stage.under_load(Load::Paced, 0, script).await
 }
 
 /// Repeats a command, as the runbooks' `until` does.
@@ -101,7 +101,7 @@ async fn replace_leader(fleet: &mut Fleet) -> Result<(), Trouble> {
 /// lost-majority.md. The survivor has a form but not yet its photo.
 async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), Trouble> {
     let script = async |stage: &mut Stage<'_>| disaster::strike(&mut stage.fleet, stage.record, writes).await;
-    let survivor = stage.under_load((Load::Abandoned, 0), script).await?;
+    let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
     users.lose_newest_photo(&stage.fleet.data_of(survivor)?)?;
     let (kept, plan) = disaster::plan_and_apply(&mut stage.fleet, survivor).await?;
     begin_epoch(stage, users, kept, &plan).await
@@ -118,7 +118,7 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
         stage.fleet.members().into_iter().try_for_each(|place| stage.fleet.destroy(place))?;
         backup.get("index").and_then(Value::as_u64).ok_or_else(|| harness(format!("no index in {backup}")))
     };
-    let kept = stage.under_load((Load::Abandoned, 0), script).await?;
+    let kept = stage.under_load(Load::Abandoned, 0, script).await?;
     users.lose_all_photos();
     let restored = stage.fleet.restore(&backups, plan.nodes).await?;
     begin_epoch(stage, users, kept, &restored).await
@@ -131,7 +131,7 @@ async fn begin_epoch(
     kept: u64,
     printed: &Value,
 ) -> Result<(), Trouble> {
-    checks::exact_writes(&stage.fleet, stage.record, (0, kept)).await?;
+    checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
     // The load must go on even if sessions have ended. The phones of `users` report that.

@@ -8,7 +8,6 @@ use super::NODES;
 use crate::live::country;
 use crate::live::plant::Plant;
 
-/// Options for building a fleet.
 #[derive(Clone, Debug)]
 pub(in crate::live) struct Blueprint {
     /// The program under test.
@@ -28,7 +27,6 @@ pub(in crate::live) struct Blueprint {
     pub(in crate::live) links: bool,
     /// Whether each node runs in its own network namespace.
     pub(in crate::live) hosts: bool,
-    /// Stations of the country.
     pub(in crate::live) stations: u64,
     /// Number of later nodes (guests) whose addresses the officer clients know from the start.
     pub(in crate::live) guests: usize,
@@ -43,7 +41,6 @@ pub(in crate::live) struct Blueprint {
 /// Whether a node's ports stay open while it restarts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(in crate::live) enum Ports {
-    /// They are closed.
     Closed,
     /// They stay open, as with socket activation. New connections wait.
     Held,

@@ -65,7 +65,7 @@ impl Fleet {
         let host = self.host(&format!("invitation-{place}-{count}"), guest.edge).await?;
         let joined = self.joined(place, &host.file, again).await?;
         if !joined.done() {
-            return Err(Trouble::Violation(format!("an invited node cannot join: {}", joined.reason())));
+            return Err(violation(format!("an invited node cannot join: {}", joined.reason())));
         }
         let id = host.guest().await.map_err(violation)?;
         self.set_id(place, id);
@@ -91,7 +91,6 @@ impl Fleet {
         Ok(folder)
     }
 
-    /// A node's data directory.
     pub(in crate::live) fn data_of(&self, place: usize) -> Result<PathBuf, Trouble> {
         Ok(self.directory(place)?.join("data"))
     }

@@ -29,16 +29,15 @@ use self::node::Node;
 use super::disk::PowerDisk;
 use super::hosts::Hosts;
 use super::links::Links;
-use super::operator::{self};
+use super::operator;
 use super::transport::HttpTransport;
-use super::{Trouble, country, harness, plant};
+use super::{Trouble, country, harness, plant, violation};
 
 pub(super) use self::blueprint::{Blueprint, Ports};
 pub(super) use self::node::settings_of;
 
 /// Default number of initial nodes.
 pub(super) const NODES: usize = 3;
-/// Name of the cluster.
 pub(super) const NAME: &str = "chaos";
 
 /// Owns the nodes and their resources. Field order is drop order.
@@ -196,12 +195,10 @@ impl Fleet {
         process.is_none_or(|process| process.is_stopped() || process.ended().is_some())
     }
 
-    /// A node's public client.
     pub(super) fn public(&self, node: usize) -> Result<&Client<HttpTransport>, Trouble> {
         self.node(node).map(|node| &node.public)
     }
 
-    /// Kills a node.
     pub(super) fn kill(&mut self, node: usize) {
         if let Some(node) = self.nodes.get_mut(node) {
             // Dropping the process kills and reaps it.
@@ -209,7 +206,6 @@ impl Fleet {
         }
     }
 
-    /// The disk of a node.
     pub(super) fn disk(&mut self, node: usize) -> Result<&mut PowerDisk, Trouble> {
         let disk = self.nodes.get_mut(node).and_then(|node| node.disk.as_mut());
         disk.ok_or_else(|| harness("a power loss without a disk that can lose power"))
@@ -234,7 +230,7 @@ impl Fleet {
     /// Transfers leadership to any other voter.
     pub(super) async fn transfer_leadership(&self) -> Result<(), Trouble> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
-        let refused = |error| Trouble::Violation(format!("a leadership transfer was refused: {error}"));
+        let refused = |error| violation(format!("a leadership transfer was refused: {error}"));
         operator.transfer(None).await.map(drop).map_err(refused)
     }
 
@@ -275,17 +271,14 @@ impl Fleet {
         plant::set_clock(&self.node(node)?.spec, seconds)
     }
 
-    /// The members' operator clients.
     pub(super) fn operators(&self) -> impl Iterator<Item = &Client<HttpTransport>> + Clone {
         self.nodes.iter().filter(|node| node.member).map(|node| &node.operator)
     }
 
-    /// A node's operator client.
     pub(super) fn operator(&self, place: usize) -> Result<&Client<HttpTransport>, Trouble> {
         self.node(place).map(|node| &node.operator)
     }
 
-    /// A node's ID.
     pub(super) fn id(&self, place: usize) -> u64 {
         self.nodes.get(place).map_or(0, |node| node.spec.id)
     }
@@ -320,7 +313,6 @@ impl Fleet {
         &self.rakit
     }
 
-    /// The fleet's directory.
     pub(super) fn folder(&self) -> &Path {
         self.folder.path()
     }

@@ -11,9 +11,9 @@ use http::Method;
 use kit::process::{Process, last_lines};
 use tokio::time::Instant;
 
-use crate::live::Trouble;
 use crate::live::disk::PowerDisk;
 use crate::live::transport::HttpTransport;
+use crate::live::{Trouble, violation};
 
 /// Longest wait for a node to be ready after its start.
 const READY_MAX: Duration = Duration::from_mins(1);
@@ -36,7 +36,6 @@ pub(super) struct Node {
     pub(super) public: Client<HttpTransport>,
     /// A second public client, for polls that do not wait.
     pub(super) status_client: Client<HttpTransport>,
-    /// The operator client.
     pub(super) operator: Client<HttpTransport>,
     ops: Client<HttpTransport>,
 }
@@ -85,17 +84,14 @@ impl Node {
         loop {
             if let Some(status) = self.process.as_mut().and_then(Process::ended) {
                 let log = last_lines(&self.spec.log, 3);
-                return Err(Trouble::Violation(format!(
-                    "{} does not start ({status}):\n    {log}",
-                    self.name
-                )));
+                return Err(violation(format!("{} does not start ({status}):\n    {log}", self.name)));
             }
             if self.is_ready().await {
                 return Ok(());
             }
             if began.elapsed() > READY_MAX {
                 let (log, answer) = (last_lines(&self.spec.log, 3), self.ops_text("/readyz/officer").await);
-                return Err(Trouble::Violation(format!(
+                return Err(violation(format!(
                     "{} is not ready after {} s: {answer}\n    {log}",
                     self.name,
                     READY_MAX.as_secs()

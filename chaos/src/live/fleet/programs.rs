@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::Fleet;
 use crate::judges::maintenance::RequestFailure;
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 impl Fleet {
     /// Sets the program for a node's next start.
@@ -51,7 +51,7 @@ impl Fleet {
         for step in active + 1..=tally::LEVEL_NEWEST {
             // A raise is refused until every member has reported its release.
             let raised = poll(PATIENCE, async || operator.raise_level(step).await.ok()).await;
-            raised.ok_or_else(|| Trouble::Violation(format!("the level does not rise to {step}")))?;
+            raised.ok_or_else(|| violation(format!("the level does not rise to {step}")))?;
         }
         Ok(())
     }

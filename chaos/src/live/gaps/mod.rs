@@ -14,7 +14,7 @@ use kit::etcd::Timers;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::{Window, percentile, progress};
-use super::{Trouble, on_one_thread};
+use super::{Trouble, on_one_thread, violation};
 
 /// Writes acknowledged before and after each event.
 const AROUND: u64 = 30;
@@ -24,12 +24,9 @@ const HANDOVER_MUST: Duration = Duration::from_millis(250);
 const KILL_MEDIAN_MUST: Duration = Duration::from_millis(800);
 const KILL_SLOWEST_MUST: Duration = Duration::from_millis(1_500);
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Number of leadership transfers.
     pub handovers: u32,
-    /// Kills of the leader.
     pub kills: u32,
     /// The program under test.
     pub rakit: PathBuf,
@@ -44,9 +41,7 @@ pub struct Plan {
 /// Gaps in the order they were measured.
 #[derive(Clone, Debug, Default)]
 pub struct Gaps {
-    /// Gaps of leadership transfers.
     pub handovers: Vec<Duration>,
-    /// Gaps of leader kills.
     pub kills: Vec<Duration>,
     /// Gaps of etcd leader kills, by heartbeat and election timeout in milliseconds.
     pub etcd: Vec<((u32, u32), Vec<Duration>)>,
@@ -68,7 +63,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), Trouble>
 async fn play(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
     let blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
     runner::run(&blueprint, say, async |stage| {
-        stage.under_load((Load::Steady, 0), async |stage| events(stage, plan, gaps).await).await?;
+        stage.under_load(Load::Steady, 0, async |stage| events(stage, plan, gaps).await).await?;
         stage.judge().await
     })
     .await?;
@@ -118,7 +113,7 @@ impl Gaps {
     fn judge(&self) -> Result<(), Trouble> {
         let broken = |what: &str, gap: Duration, limit: Duration| {
             let (gap, limit) = (gap.as_millis(), limit.as_millis());
-            Trouble::Violation(format!("{what}: {gap} ms, must be at most {limit} ms"))
+            violation(format!("{what}: {gap} ms, must be at most {limit} ms"))
         };
         let checks = [
             ("longest gap of a hand-over", percentile(&self.handovers, 100), HANDOVER_MUST),

@@ -93,12 +93,10 @@ impl Hosts {
         Ok(())
     }
 
-    /// The namespace of a node.
     pub(super) fn space(&self, place: usize) -> String {
         format!("{}n{place}", self.tag)
     }
 
-    /// The address of a node.
     pub(super) fn address(place: usize) -> String {
         address(place + 1)
     }
@@ -129,7 +127,6 @@ impl Hosts {
 /// Which packets are dropped.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Drops {
-    /// Everything.
     All,
     /// One packet of five.
     Some,

@@ -4,14 +4,13 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::sync::PoisonError;
 
 use super::Processes;
 
 /// The position of the node that connected from `address`.
 pub(super) fn of(address: SocketAddr, processes: &Processes) -> Option<usize> {
     let inode = inode(address.port())?;
-    let processes = processes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let processes = processes.lock().clone();
     let socket = format!("socket:[{inode}]");
     processes.into_iter().find(|(_, process)| holds(*process, &socket)).map(|(node, _)| node)
 }

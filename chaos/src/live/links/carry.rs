@@ -10,7 +10,6 @@ use tokio::time::{Duration, Instant};
 
 use super::{LinkControls, Pair};
 
-/// Maximum size of one chunk.
 const PIECE_BYTES: usize = 32 * 1024;
 /// Maximum number of chunks in flight.
 const PIECES_MAX: usize = 64;

@@ -8,10 +8,11 @@ mod caller;
 mod carry;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -65,7 +66,6 @@ pub(super) struct Links {
     thread: Option<JoinHandle<()>>,
 }
 
-/// The configuration of one proxy.
 #[derive(Clone, Debug)]
 pub(super) struct LinkProxy {
     /// Position of the node behind it.
@@ -96,7 +96,7 @@ impl Links {
 
     /// Records a node's current PID.
     pub(super) fn is_process(&self, node: usize, process: u32) {
-        self.processes.lock().unwrap_or_else(PoisonError::into_inner).insert(node, process);
+        self.processes.lock().insert(node, process);
     }
 
     /// Sets the condition of these directions.

@@ -21,7 +21,6 @@ const HEAD_BYTES_MAX: u64 = 16 * 1024;
 /// Bodies by path.
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
-/// A running mirror.
 pub(super) struct Mirror {
     pub(super) url: String,
     task: JoinHandle<()>,

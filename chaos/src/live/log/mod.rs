@@ -45,7 +45,6 @@ pub enum LogPlant {
     OfflineWitness,
 }
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The faults to plant. Empty means all.
@@ -131,15 +130,15 @@ async fn prepare(stage: &mut Stage<'_>) -> Result<History, Trouble> {
 
 /// Lets the officers write, and copies the log once its totals are signed.
 async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, Trouble> {
-    stage.under_load((Load::Steady, writes), async |stage| progress(stage.record, writes).await).await?;
+    stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
     copy(&stage.fleet, stage.record).await
 }
 
 /// Copies the first node's log once both checkpoints cover all writes and name the current key list.
 async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, Trouble> {
     let node = first(fleet)?;
-    log_files::covering((&node, CHECKPOINT), record, record.index()).await.map_err(violation)?;
-    let signed = log_files::covering((&node, TOTALS), record, record.index()).await.map_err(violation)?;
+    log_files::covering(&node, CHECKPOINT, record, record.index()).await.map_err(violation)?;
+    let signed = log_files::covering(&node, TOTALS, record, record.index()).await.map_err(violation)?;
     let entries = log_files::entries(&node, signed.statement.head.size).await.map_err(violation)?;
     Ok(LogCopy { statement: signed.statement, entries })
 }

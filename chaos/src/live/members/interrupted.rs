@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use super::sequence::{remove, voter};
 use super::{MembersRun, Plan};
-use crate::live::Trouble;
+use crate::live::{Trouble, violation};
 
 /// When the leader is killed, in percent of a command's duration. Most of that duration is the command's start-up.
 const SHARES: [u32; 8] = [85, 60, 95, 70, 75, 90, 50, 80];
@@ -32,7 +32,7 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), Troubl
             if !ended.done() {
                 (stage.say)(&format!("during another change, {}: {}", words.join(" "), ended.reason()));
                 if ended.reason().is_empty() {
-                    return Err(Trouble::Violation(format!("`rakit {}`: refused silently", words.join(" "))));
+                    return Err(violation(format!("`rakit {}`: refused silently", words.join(" "))));
                 }
                 stage.insist(words).await?;
             }
@@ -44,7 +44,7 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), Troubl
     }
     let roster = stage.roster().await?;
     if roster.contains_key(&one) || roster.contains_key(&two) {
-        return Err(Trouble::Violation(format!("nodes {one} and {two} were removed: {roster:?}")));
+        return Err(violation(format!("nodes {one} and {two} were removed: {roster:?}")));
     }
     Ok(())
 }

@@ -30,7 +30,6 @@ const AROUND: u64 = 20;
 /// Maximum number of guests in a run.
 const GUESTS: usize = 8;
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Changes during which the leader is killed.
@@ -56,7 +55,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Troubl
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
-    let changes = stage.under_load((Load::Strict, 0), async |stage| {
+    let changes = stage.under_load(Load::Strict, 0, async |stage| {
         let mut run = MembersRun { fleet: &mut stage.fleet, record: stage.record, report, say: stage.say };
         sequence::play(&mut run, plan).await
     });
@@ -130,7 +129,7 @@ impl MembersRun<'_> {
             }
             // Retry only on exit code 4 (try again later).
             if ended.code != 4 || began.elapsed() > PATIENCE {
-                return Err(Trouble::Violation(format!(
+                return Err(violation(format!(
                     "`rakit {}`, interrupted and repeated {times} times: exit {}: {}",
                     words.join(" "),
                     ended.code,
@@ -150,14 +149,14 @@ impl MembersRun<'_> {
     ) -> Result<(), Trouble> {
         let line = ended.reason().lines().last().unwrap_or_default().to_owned();
         if ended.done() {
-            return Err(Trouble::Violation(format!("{what}: it was carried out")));
+            return Err(violation(format!("{what}: it was carried out")));
         }
         if !line.contains(why) {
-            return Err(Trouble::Violation(format!("{what}: refused without \"{why}\": {}", ended.reason())));
+            return Err(violation(format!("{what}: refused without \"{why}\": {}", ended.reason())));
         }
         let after = self.roster().await?;
         if after != *before {
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "{what}: refused, but the members were {before:?}, are {after:?}"
             )));
         }

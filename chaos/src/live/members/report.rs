@@ -13,7 +13,6 @@ struct Step {
     figures: WriteFigures,
 }
 
-/// The figures of one run.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     steps: Vec<Step>,

@@ -6,10 +6,10 @@ use kit::node::Guest;
 
 use super::{MembersRun, Plan, interrupted, strangers, wrong};
 use crate::doctor::run as run_tool;
-use crate::live::{Trouble, harness, operator};
+use crate::live::{Trouble, harness, operator, violation};
 
 pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), Trouble> {
-    let guests = grow(stage).await?;
+    grow(stage).await?;
     stage.measured("wrong orders with five", async |stage| wrong::with_five(stage, plan.short).await).await?;
     stage.measured("wrong orders, two of five dead", async |stage| wrong::with_dead(stage).await).await?;
     shrink(stage).await?;
@@ -21,28 +21,24 @@ pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), 
         stage.measured("a node without its data", async |stage| strangers::wiped(stage).await).await?;
         stage.measured("two changes at once", async |stage| interrupted::two_at_once(stage).await).await?;
     }
-    interrupted::play(stage, plan).await?;
-    drop(guests);
-    Ok(())
+    interrupted::play(stage, plan).await
 }
 
 /// Grows the cluster from three nodes to five.
-async fn grow(stage: &mut MembersRun<'_>) -> Result<Vec<usize>, Trouble> {
-    let mut guests = Vec::new();
+async fn grow(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
     for what in ["three to four", "four to five"] {
-        let place = stage.measured(what, async |stage| {
-            let (place, id) = stage.fleet.welcome(&Guest::default()).await?;
+        let step = stage.measured(what, async |stage| {
+            let (_, id) = stage.fleet.welcome(&Guest::default()).await?;
             stage.order(&["node", "promote", &id.to_string()]).await?;
             // Repeating the command changes nothing.
             let before = stage.roster().await?;
             stage.order(&["node", "promote", &id.to_string()]).await?;
             unchanged("a promotion said twice", stage, &before).await?;
-            voter(stage, id).await?;
-            Ok(place)
+            voter(stage, id).await
         });
-        guests.push(place.await?);
+        step.await?;
     }
-    Ok(guests)
+    Ok(())
 }
 
 pub(super) async fn unchanged(
@@ -54,14 +50,14 @@ pub(super) async fn unchanged(
     if after == *before {
         return Ok(());
     }
-    Err(Trouble::Violation(format!("{what}: the members were {before:?}, are {after:?}")))
+    Err(violation(format!("{what}: the members were {before:?}, are {after:?}")))
 }
 
 pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), Trouble> {
     let roster = stage.roster().await?;
     match roster.get(&id).map(String::as_str) {
         Some("voter") => Ok(()),
-        role => Err(Trouble::Violation(format!("node {id} was promoted and is {role:?}: {roster:?}"))),
+        role => Err(violation(format!("node {id} was promoted and is {role:?}: {roster:?}"))),
     }
 }
 
@@ -94,7 +90,7 @@ pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(
     let before = stage.roster().await?;
     stage.order(&["node", "remove", &id.to_string()]).await?;
     if before.contains_key(&id) {
-        return Err(Trouble::Violation(format!("node {id} was removed and is a member: {before:?}")));
+        return Err(violation(format!("node {id} was removed and is a member: {before:?}")));
     }
     unchanged("a removal said twice", stage, &before).await
 }

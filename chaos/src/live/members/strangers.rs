@@ -33,10 +33,10 @@ pub(super) async fn comes_back(stage: &mut MembersRun<'_>, place: usize) -> Resu
     let last_line = stage.fleet.last_lines(place, 1);
     stage.fleet.kill(place);
     if ready {
-        return Err(Trouble::Violation("a removed node says that it is ready".to_owned()));
+        return Err(violation("a removed node says that it is ready"));
     }
     if stage.led_cluster().await?.term != term {
-        return Err(Trouble::Violation("a removed node that came back caused an election".to_owned()));
+        return Err(violation("a removed node that came back caused an election"));
     }
     (stage.say)(&format!("a removed node came back and said: {last_line}"));
     super::sequence::unchanged("a removed node came back", stage, &before).await
@@ -49,7 +49,7 @@ async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<()
     let status = status.ok_or_else(|| violation(format!("{what}: it runs")))?;
     let last_line = stage.fleet.last_lines(place, 1);
     if status != PRECONDITION || last_line.is_empty() {
-        return Err(Trouble::Violation(format!("{what}: it ended with {status}, saying: {last_line}")));
+        return Err(violation(format!("{what}: it ended with {status}, saying: {last_line}")));
     }
     (stage.say)(&format!("refused, {what}: {last_line}"));
     stage.report.refused += 1;
@@ -82,7 +82,7 @@ pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(),
         let ended = stage.fleet.joined(place, &path, false).await?;
         stage.refused(name, &ended, why, &roster).await?;
         if stage.fleet.data_of(place)?.exists() {
-            return Err(Trouble::Violation(format!("{name}: data was made")));
+            return Err(violation(format!("{name}: data was made")));
         }
     }
     let mut command = stage.fleet.order(&["node", "invite", "--minutes", "1"]);
@@ -97,7 +97,7 @@ pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(),
     // Use the invitation once, then again for another node.
     let joined = stage.fleet.joined(place, &file, false).await?;
     if !joined.done() {
-        return Err(Trouble::Violation(format!("an invited node cannot join: {}", joined.reason())));
+        return Err(violation(format!("an invited node cannot join: {}", joined.reason())));
     }
     let id = host.guest().await.map_err(violation)?;
     let second = stage.fleet.add_empty(&Guest::default())?;
@@ -106,10 +106,7 @@ pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(),
     stage.refused("an invitation used twice", &ended, "invalid-state", &roster).await?;
     let ended = stage.fleet.joined(place, &file, false).await?;
     if !ended.done() || stage.roster().await? != roster {
-        return Err(Trouble::Violation(format!(
-            "a repeated join did not end as the first: {}",
-            ended.reason()
-        )));
+        return Err(violation(format!("a repeated join did not end as the first: {}", ended.reason())));
     }
 
     // Certificates of this cluster, data of another.
@@ -144,7 +141,7 @@ pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
     ends(stage, place, "a node whose data is gone").await?;
     let joined = stage.fleet.joined(place, &host.file, true).await?;
     if !joined.done() {
-        return Err(Trouble::Violation(format!("a node without data cannot come back: {}", joined.reason())));
+        return Err(violation(format!("a node without data cannot come back: {}", joined.reason())));
     }
     let id = host.guest().await.map_err(violation)?;
     stage.fleet.set_id(place, id);

@@ -8,7 +8,7 @@ use kit::write_file;
 use tokio::time::{Instant, interval};
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 /// Deadline for another node to become leader.
 const TAKEOVER_MAX: Duration = Duration::from_secs(3);
@@ -40,7 +40,7 @@ async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Durat
         }
         if began.elapsed() > TAKEOVER_MAX {
             let seconds = TAKEOVER_MAX.as_secs();
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "the leader's disk hangs for {seconds} s and no other node leads"
             )));
         }
@@ -50,7 +50,7 @@ async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Durat
         pace.tick().await;
         if began.elapsed() > END_MAX {
             let seconds = END_MAX.as_secs();
-            return Err(Trouble::Violation(format!("a node whose disk hangs for {seconds} s has not ended")));
+            return Err(violation(format!("a node whose disk hangs for {seconds} s has not ended")));
         }
     }
     super::require_exit_code(&fleet.how_ended(target).unwrap_or_default()).map(|()| takeover)

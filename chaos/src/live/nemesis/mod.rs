@@ -10,8 +10,8 @@ mod power;
 
 use std::time::Duration;
 
-use super::Trouble;
 use super::fleet::Fleet;
+use super::{Trouble, violation};
 
 /// Far longer than any election.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -38,7 +38,6 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// All faults.
     pub const ALL: [Self; 8] = [
         Self::KillOne,
         Self::KillAll,
@@ -52,7 +51,6 @@ impl Fault {
     /// The default faults; half of them are power losses.
     pub const CRASHES: [Self; 4] = [Self::KillOne, Self::KillAll, Self::CutOne, Self::CutAll];
 
-    /// Its name in reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::KillOne => "kill one",
@@ -66,7 +64,6 @@ impl Fault {
         }
     }
 
-    /// Whether it is a power loss.
     pub const fn is_power_loss(self) -> bool {
         matches!(self, Self::CutOne | Self::CutAll)
     }
@@ -76,7 +73,6 @@ impl Fault {
         self.is_power_loss() || matches!(self, Self::FillOne | Self::FailFlush)
     }
 
-    /// Whether it targets the leader.
     pub const fn is_for_leader(self) -> bool {
         matches!(self, Self::HangLeader | Self::PauseLeader)
     }
@@ -112,5 +108,5 @@ pub(super) fn require_exit_code(end: &str) -> Result<(), Trouble> {
     if end == "exit status: 5" {
         return Ok(());
     }
-    Err(Trouble::Violation(format!("a node whose disk failed ended with {end}, not with exit code 5")))
+    Err(violation(format!("a node whose disk failed ended with {end}, not with exit code 5")))
 }

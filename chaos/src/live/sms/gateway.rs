@@ -13,7 +13,6 @@ use crate::judges::words;
 use crate::live::fleet::Fleet;
 use crate::live::{Trouble, harness, violation};
 
-/// A running gateway.
 pub(in crate::live) struct Gateway {
     name: &'static str,
     directory: PathBuf,

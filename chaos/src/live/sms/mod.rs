@@ -56,12 +56,10 @@ pub enum SmsPlant {
     StolenSecret,
 }
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The least number of messages that arrive.
     pub messages: usize,
-    /// The seed.
     pub seed: u64,
     /// The faults to plant.
     pub plants: Vec<SmsPlant>,
@@ -90,7 +88,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
     // A station sends more than 5/3 messages on average.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
-    let mut traffic = Traffic::draw(&register, (plan.messages, plan.seed), &plan.plants)?;
+    let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.plants)?;
     let events = traffic.first_round();
     let nemesis = Nemesis::plan(events.len(), Chance::of(plan.seed, 1));
     say(&format!("seed {}: {stations} stations are ready after {} s", plan.seed, began.elapsed().as_secs()));
@@ -114,7 +112,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
     ];
     let sending = Instant::now();
     let strikes =
-        nemesis.run((fleet, &mut gateways), &courier, plan.plants.contains(&SmsPlant::WipedDirectory));
+        nemesis.run(fleet, &mut gateways, &courier, plan.plants.contains(&SmsPlant::WipedDirectory));
     let rounds = Box::pin(async {
         try_join(courier.round(events), strikes).await?;
         say(&format!("the first round is answered after {} s", sending.elapsed().as_secs()));
@@ -128,7 +126,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
 
     let mut history = courier.history.take();
     outcome::read(fleet, &mut history).await?;
-    *report = figures(&traffic, &history, &nemesis, (sending, began.elapsed()));
+    *report = figures(&traffic, &history, &nemesis, sending, began.elapsed());
     let complaints = [sms::judge(&history), judge_logs(fleet, &mut gateways)?].concat();
     if !complaints.is_empty() {
         return Err(violation(format!("one form by SMS counts once (P12):\n  {}", complaints.join("\n  "))));
@@ -178,7 +176,8 @@ fn figures(
     traffic: &Traffic,
     history: &SmsHistory,
     nemesis: &Nemesis,
-    (sending, whole): (Duration, Duration),
+    sending: Duration,
+    whole: Duration,
 ) -> String {
     let SmsHistory { forms, deliveries, online, answers, stored, .. } = history;
     let NetworkFaults { lost, repeated, delayed, damaged } = traffic.faults;

@@ -53,7 +53,8 @@ impl Nemesis {
     /// Strikes in turn. With `wipe`, each kill also removes the gateway's directory.
     pub(super) async fn run(
         &self,
-        (fleet, gateways): (&mut Fleet, &mut [Gateway]),
+        fleet: &mut Fleet,
+        gateways: &mut [Gateway],
         courier: &Courier<'_>,
         wipe: bool,
     ) -> Result<(), Trouble> {

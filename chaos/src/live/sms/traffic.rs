@@ -77,7 +77,8 @@ impl Traffic {
     /// Draws forms until at least `messages` arrive.
     pub(super) fn draw(
         register: &Register,
-        (messages, seed): (usize, u64),
+        messages: usize,
+        seed: u64,
         plants: &[SmsPlant],
     ) -> Result<Self, Trouble> {
         let now_s = u64::try_from(Timestamp::now().as_second()).map_err(harness)?;
@@ -202,7 +203,8 @@ impl Traffic {
         register: &Register,
         station: &Station,
         form: &PhoneForm,
-        (revision, is_forged): (u32, bool),
+        revision: u32,
+        is_forged: bool,
     ) -> Result<Vec<Message>, Trouble> {
         let officer = register.officers.get(station.village).ok_or_else(|| harness("no such officer"))?;
         let is_guessed = is_forged && !self.plants.contains(&SmsPlant::StolenSecret);
@@ -214,8 +216,15 @@ impl Traffic {
             if self.plants.contains(&SmsPlant::SwappedNumbers) && self.chance.percent(20) {
                 paper.votes.reverse();
             }
-            let target = (station.code.as_str(), own.is_some());
-            return Ok(vec![typed(code, target, (&paper, revision > 1), &mut self.chance)]);
+
+            return Ok(vec![typed(
+                code,
+                &station.code,
+                own.is_some(),
+                &paper,
+                revision > 1,
+                &mut self.chance,
+            )]);
         }
         let write = AppWrite {
             key: form.key.into_bytes(),
@@ -240,7 +249,7 @@ impl Traffic {
         mut form: PhoneForm,
         (revision, sender, forged): (u32, u64, bool),
     ) -> Result<bool, Trouble> {
-        form.messages = self.compose(register, station, &form, (revision, forged))?;
+        form.messages = self.compose(register, station, &form, revision, forged)?;
         let kind = match (form.source, form.messages.len()) {
             _ if forged => "forgeries",
             (Source::Typed, _) if revision > 1 => "typed corrections",

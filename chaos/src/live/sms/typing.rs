@@ -53,8 +53,10 @@ fn station_words(station: &str, is_own: bool, chance: &mut Chance) -> String {
 /// The message for a first form, or for the correction of revision 1. `is_own` if the code is the station's own.
 pub(super) fn typed(
     code: &str,
-    (station, is_own): (&str, bool),
-    (paper, is_correction): (&Paper, bool),
+    station: &str,
+    is_own: bool,
+    paper: &Paper,
+    is_correction: bool,
     chance: &mut Chance,
 ) -> Message {
     let separator = one_of(&SEPARATORS, chance);

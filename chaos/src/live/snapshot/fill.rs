@@ -16,7 +16,7 @@ use super::{FILLED, Report, mebibytes, mebibytes_a_second};
 use crate::chance::Chance;
 use crate::live::fleet::Fleet;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, country, harness};
+use crate::live::{Trouble, country, harness, violation};
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
@@ -136,10 +136,10 @@ async fn send(
 async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) -> Result<(), Trouble> {
     for _ in 0..ATTEMPTS_MAX {
         let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
-        let answer = answer.map_err(|error| Trouble::Violation(format!("a batch was not taken: {error}")))?;
+        let answer = answer.map_err(|error| violation(format!("a batch was not taken: {error}")))?;
         let refused = |result: &&BatchResult| result.status >= 300 && result.status != BUSY;
         if let Some(refused) = answer.value.results.iter().find(refused) {
-            return Err(Trouble::Violation(format!("a form of a batch was refused: {refused:?}")));
+            return Err(violation(format!("a form of a batch was refused: {refused:?}")));
         }
         let busy = |item: &BatchItem| {
             answer.value.results.iter().any(|result| result.key == item.key && result.status == BUSY)
@@ -150,7 +150,7 @@ async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) ->
         }
         sleep(BUSY_PAUSE).await;
     }
-    Err(Trouble::Violation("forms of a batch were deferred too often".to_owned()))
+    Err(violation("forms of a batch were deferred too often"))
 }
 
 fn item(number: u64, revision: u32, chance: &mut Chance) -> Result<BatchItem, Trouble> {

@@ -24,7 +24,6 @@ const FILLED: u64 = 4_000;
 /// From this snapshot size on, the nodes use their default log retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Minimum snapshot size.
@@ -63,7 +62,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
     // The proxy must live until the new node has been judged.
     let proxy = Proxy::new(stage.fleet.spare_port(), stage.fleet.next_peer_address())?;
     stage
-        .under_load((Load::Strict, 0), async |stage| transfer::play(stage, &proxy, plan, report).await)
+        .under_load(Load::Strict, 0, async |stage| transfer::play(stage, &proxy, plan, report).await)
         .await?;
     report.acknowledged = stage.record.writes();
     (stage.say)("checking every acknowledged write on every node");

@@ -14,7 +14,6 @@ use tokio::task::JoinSet;
 
 use crate::live::{Trouble, harness};
 
-/// Size of the copy buffer.
 const BUFFER_BYTES: usize = 64 * 1024;
 
 /// The proxy's controls: a reset counter and the byte limit.

@@ -6,8 +6,8 @@ use std::fmt;
 use std::time::Duration;
 
 use super::{mebibytes, mebibytes_a_second};
-use crate::live::Trouble;
 use crate::live::window::WriteFigures;
+use crate::live::{Trouble, violation};
 
 /// Write latency during a transfer may reach this multiple of the baseline, or `SLOW_MAX` if that is larger.
 const SLOWER_MAX: u32 = 5;
@@ -17,7 +17,6 @@ const SLOW_MAX: Duration = Duration::from_millis(500);
 const BESIDE_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
-/// The figures of one run.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// Size of the snapshot, and figures about building it.
@@ -55,25 +54,25 @@ impl Report {
         let most = self.snapshot_bytes * times + lost;
         let most_passed = most + most / 10 + BESIDE_BYTES;
         if self.passed_bytes > most_passed || self.sent_bytes > most {
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "a snapshot of {} bytes, cut {} times: {} were sent and {} passed, so some were sent twice",
                 self.snapshot_bytes, self.cuts, self.sent_bytes, self.passed_bytes
             )));
         }
         if self.planted == 0 && self.cuts > 0 && self.resumed_bytes == 0 {
-            return Err(Trouble::Violation("the receiver says that nothing was resumed".to_owned()));
+            return Err(violation("the receiver says that nothing was resumed"));
         }
         // A leader kill may cause more than one election.
         if judged && self.leader_changes > 0 && self.planted == 0 {
             let age_ms = self.age_during_ms;
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "leadership changed {} times during the transfer; heartbeats were late by {age_ms} ms",
                 self.leader_changes
             )));
         }
         let (before, during) = (self.before.percentile_99, self.during.percentile_99);
         if judged && during > SLOW_MAX && during > before * SLOWER_MAX {
-            return Err(Trouble::Violation(format!(
+            return Err(violation(format!(
                 "99 % of the writes took {} ms before and {} ms during the transfer",
                 before.as_millis(),
                 during.as_millis()

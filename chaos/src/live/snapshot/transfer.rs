@@ -20,7 +20,7 @@ use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::transport::HttpTransport;
 use crate::live::window::{Window, progress};
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 /// Writes before the transfer that set the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
@@ -73,7 +73,7 @@ pub(super) async fn play(
     if promoted.done() {
         return Ok(());
     }
-    Err(Trouble::Violation(format!("the new node cannot vote: {}", promoted.reason())))
+    Err(violation(format!("the new node cannot vote: {}", promoted.reason())))
 }
 
 /// Runs the transfer, from the start of the empty node until it is ready.
@@ -133,14 +133,14 @@ async fn course(
     until("the new node does not become ready", READY_MAX, async || fleet.is_ready(place).await).await?;
     report.ready_in = began.elapsed();
     if fleet.metric(place, "rakit_raft_snapshot_index").await == 0 {
-        return Err(Trouble::Violation("the new node has no snapshot".to_owned()));
+        return Err(violation("the new node has no snapshot"));
     }
     Ok(())
 }
 
 async fn until(what: &str, patience: Duration, holds: impl AsyncFn() -> bool) -> Result<(), Trouble> {
     let held = poll_every(PACE, patience, async || holds().await.then_some(())).await;
-    held.ok_or_else(|| Trouble::Violation(format!("{what} in {} s", patience.as_secs())))
+    held.ok_or_else(|| violation(format!("{what} in {} s", patience.as_secs())))
 }
 
 async fn term(fleet: &Fleet) -> Result<u64, Trouble> {

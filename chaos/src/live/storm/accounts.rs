@@ -18,7 +18,6 @@ use crate::live::record::Record;
 use crate::live::transport::HttpTransport;
 use crate::report::OperationOutcome;
 
-/// An administrator's client.
 #[derive(Clone, Copy)]
 pub(super) struct AdminClient<'r> {
     pub(super) admin: &'r Client<HttpTransport>,
@@ -124,7 +123,8 @@ fn defined(role: &str) -> String {
 pub(super) async fn sign_in(
     node: &Client<HttpTransport>,
     record: &Record,
-    (username, code): (&str, &str),
+    username: &str,
+    code: &str,
     attempt: Uuid,
 ) -> Result<String, Answer> {
     let body =
@@ -139,7 +139,7 @@ pub(super) async fn sign_in(
             // Each earlier try may have opened a session whose answer was lost.
             (1..answer.attempts).for_each(|_| record.acted(line.clone(), called_us, false));
             record.acted(line, called_us, true);
-            record.did(called, "sign-in-code", (OperationOutcome::Done, 0, 0));
+            record.did(called, "sign-in-code", OperationOutcome::Done, 0, 0);
             Ok(answer.value.token)
         }
         Err(error) => {
@@ -148,7 +148,9 @@ pub(super) async fn sign_in(
             record.did(
                 called,
                 "sign-in-code",
-                (if refused { OperationOutcome::Refused } else { OperationOutcome::Unknown }, 0, 0),
+                if refused { OperationOutcome::Refused } else { OperationOutcome::Unknown },
+                0,
+                0,
             );
             if answer == Answer::None {
                 record.acted(line, called_us, false);
@@ -163,7 +165,8 @@ pub(super) async fn sign_in(
 pub(super) async fn sign_out(
     nodes: impl Iterator<Item = &Client<HttpTransport>>,
     record: &Record,
-    (username, token): (&str, &str),
+    username: &str,
+    token: &str,
 ) -> Answer {
     let (key, called_us) = (Uuid::new_v4(), record.now_us());
     let mut perhaps = false;

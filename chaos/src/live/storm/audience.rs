@@ -77,7 +77,6 @@ impl AudienceClients {
     }
 }
 
-/// The context that these workloads share.
 #[derive(Clone, Copy)]
 pub(super) struct AudienceContext<'r> {
     pub(super) public: ReaderContext<'r>,
@@ -86,7 +85,6 @@ pub(super) struct AudienceContext<'r> {
     pub(super) photographs: bool,
     pub(super) planted: PlantSet<'r>,
     pub(super) silence: &'r Silence,
-    /// Random seed.
     pub(super) seed: u64,
 }
 
@@ -185,7 +183,7 @@ impl<'r> AudienceContext<'r> {
         sessions::finish(self.desks(), &seen.sessions).await;
         photographers::finish(desk.nodes, desk.record, &seen.photos).await;
         codes::finish(self.counter(), &seen.codes, chance(113)).await;
-        readings::finish(nodes, (desk.record, self.planted), &seen.book).await;
+        readings::finish(nodes, desk.record, self.planted, &seen.book).await;
         auditors::finish(self.archive(), &seen.audit, chance(114)).await;
     }
 }

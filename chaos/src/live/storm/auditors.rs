@@ -33,7 +33,6 @@ const TOLD_MAX: Duration = Duration::from_secs(10);
 const STRANGER: &str = "orang-asing";
 const SIGHTING: &str = "sign_in_failed";
 
-/// The auditor's context.
 #[derive(Clone, Copy)]
 pub(super) struct AuditorContext<'r> {
     /// A signed-in officer client for each node.
@@ -94,7 +93,7 @@ pub(super) async fn knock(nodes: &[Client<HttpTransport>], record: &Record) {
     for node in nodes {
         for _ in 0..WRONG {
             let code = "0000-0000-0000-0000";
-            drop(accounts::sign_in(node, record, (STRANGER, code), Uuid::new_v4()).await);
+            drop(accounts::sign_in(node, record, STRANGER, code, Uuid::new_v4()).await);
         }
     }
 }
@@ -139,7 +138,7 @@ fn plant(planted: PlantSet<'_>, place: usize, names: &BTreeSet<&str>, lines: &mu
     if planted.has(StormPlant::LostLine) {
         lines.remove(at);
     } else if planted.has(StormPlant::DoubleLine) {
-        lines.extend(lines.get(at).cloned().into_iter().collect::<Vec<_>>());
+        lines.extend(lines.get(at).cloned());
     }
 }
 

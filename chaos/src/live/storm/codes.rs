@@ -108,14 +108,14 @@ pub(super) async fn finish(counter: CodesContext<'_>, left: &CodesState, mut cha
             continue;
         };
         counter.try_open(left, &session).await;
-        if counter.close(left, (&paper, &session), round, &mut chance).await {
+        if counter.close(left, &paper, &session, round, &mut chance).await {
             counter.outlive(left, &session).await;
         }
     }
     for (number, token) in left.closed.take() {
         for place in 0..counter.nodes.len() {
             if let Some(answer) = counter.read(place, &token).await {
-                counter.judged_use(left, (number, place), &answer);
+                counter.judged_use(left, number, place, &answer);
             }
         }
     }
@@ -140,17 +140,17 @@ impl CodesContext<'_> {
                 self.asked_again(left, &paper, one, chance).await
             }
             _ if self.planted.has(StormPlant::SharedAttempt) => {
-                self.then_another(left, &paper, (one, other), chance).await
+                self.then_another(left, &paper, one, other, chance).await
             }
-            0 => self.then_another(left, &paper, (one, other), chance).await,
-            1 => self.two_at_once(left, &paper, (one, other), chance).await,
+            0 => self.then_another(left, &paper, one, other, chance).await,
+            1 => self.two_at_once(left, &paper, one, other, chance).await,
             2 => self.asked_again(left, &paper, one, chance).await,
             _ => self.taken_back(left, &paper, one, chance).await,
         };
         let Some(session) = session else { return };
         self.try_open(left, &session).await;
         let way = chance.below(3);
-        if self.close(left, (&paper, &session), way, chance).await {
+        if self.close(left, &paper, &session, way, chance).await {
             self.try_closed(left, &session).await;
         }
     }
@@ -160,7 +160,8 @@ impl CodesContext<'_> {
         &self,
         left: &CodesState,
         paper: &CodeInUse,
-        (one, other): ((u64, Uuid), (u64, Uuid)),
+        one: (u64, Uuid),
+        other: (u64, Uuid),
         chance: &mut Chance,
     ) -> Option<SessionHandle> {
         let session = self.insist(left, paper, one, chance).await?;
@@ -181,7 +182,8 @@ impl CodesContext<'_> {
         &self,
         left: &CodesState,
         paper: &CodeInUse,
-        (one, other): ((u64, Uuid), (u64, Uuid)),
+        one: (u64, Uuid),
+        other: (u64, Uuid),
         chance: &mut Chance,
     ) -> Option<SessionHandle> {
         if !left.may_fail() {
@@ -269,7 +271,7 @@ impl CodesContext<'_> {
             (self.office.record, paper);
         let node = self.nodes.get(place).ok_or(Answer::None)?;
         left.judges.borrow_mut().0.sent(*number, attempt);
-        let answer = accounts::sign_in(node, record, (username, code), key).await;
+        let answer = accounts::sign_in(node, record, username, code, key).await;
         let (codes, tokens) = &mut *left.judges.borrow_mut();
         if !record.clocks_right_since(*since_us) {
             codes.late(*number);
@@ -291,7 +293,7 @@ impl CodesContext<'_> {
         })
     }
 
-    fn judged_use(&self, left: &CodesState, (token, place): (u64, usize), answer: &Answer) {
+    fn judged_use(&self, left: &CodesState, token: u64, place: usize, answer: &Answer) {
         let node = place as u64;
         self.office.record.judged("revocation", left.judges.borrow().1.used(token, node, answer));
     }
@@ -309,7 +311,7 @@ impl CodesContext<'_> {
     async fn try_open(&self, left: &CodesState, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             let answer = self.me(place, token).await;
-            self.judged_use(left, (*number, place), &answer);
+            self.judged_use(left, *number, place, &answer);
         }
     }
 
@@ -317,7 +319,7 @@ impl CodesContext<'_> {
     async fn try_closed(&self, left: &CodesState, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             if let Some(answer) = self.read(place, token).await {
-                self.judged_use(left, (*number, place), &answer);
+                self.judged_use(left, *number, place, &answer);
             }
         }
     }
@@ -340,7 +342,8 @@ impl CodesContext<'_> {
     async fn close(
         &self,
         left: &CodesState,
-        (paper, (number, token)): (&CodeInUse, &SessionHandle),
+        paper: &CodeInUse,
+        (number, token): &SessionHandle,
         way: u64,
         chance: &mut Chance,
     ) -> bool {
@@ -352,7 +355,7 @@ impl CodesContext<'_> {
                 let mut nodes: Vec<&Client<HttpTransport>> = self.nodes.iter().collect();
                 chance.shuffle(&mut nodes);
                 let asked = nodes.iter().copied().cycle().take(PATIENCE);
-                let answer = accounts::sign_out(asked, self.office.record, (&paper.username, token)).await;
+                let answer = accounts::sign_out(asked, self.office.record, &paper.username, token).await;
                 let wrong = match &answer {
                     Answer::Heard | Answer::None => None,
                     Answer::Unauthenticated if perhaps => None,

@@ -66,7 +66,7 @@ impl Conductor<'_> {
             if wrong {
                 self.record.clocks(true);
             }
-            self.strike(&strike, (beside, run_report.strikes.len()), fleet).await?;
+            self.strike(&strike, beside, run_report.strikes.len(), fleet).await?;
             if wrong {
                 self.record.clocks(false);
             }
@@ -87,7 +87,7 @@ impl Conductor<'_> {
                 }
             }
             run_report.strikes.push(report::Strike { name, nodes, from_us, to_us });
-            self.healed(fleet).await?;
+            self.healed(fleet).await;
         }
         let ran = self.releases.ran();
         if !ran.is_empty() {
@@ -119,7 +119,8 @@ impl Conductor<'_> {
     async fn strike(
         &self,
         strike: &Strike,
-        (beside, number): (Option<Disturbance>, usize),
+        beside: Option<Disturbance>,
+        number: usize,
         fleet: &mut Fleet,
     ) -> Result<(), Trouble> {
         match beside {
@@ -145,30 +146,23 @@ impl Conductor<'_> {
     }
 
     /// After a fault, a write must succeed soon and all nodes must come back.
-    async fn healed(&self, fleet: &mut Fleet) -> Result<(), Trouble> {
+    async fn healed(&self, fleet: &Fleet) {
         let (began, before) = (Instant::now(), self.record.writes());
-        let written = loop {
-            if self.record.writes() > before {
-                break Some(began.elapsed());
-            }
-            if began.elapsed() > REST_MAX {
-                break None;
-            }
-            sleep(LOOK_PACE).await;
-        };
-        let caught_up = loop {
-            if fleet.all_ready().await {
-                break Some(began.elapsed());
-            }
-            if began.elapsed() > REST_MAX {
-                break None;
-            }
-            sleep(LOOK_PACE).await;
-        };
-
-        self.record.judged("liveness", liveness::judge(written.map(millis), caught_up.map(millis)));
-        Ok(())
+        let written = elapsed_when(began, async || self.record.writes() > before).await;
+        let caught_up = elapsed_when(began, async || fleet.all_ready().await).await;
+        self.record.judged("liveness", liveness::judge(written, caught_up));
     }
+}
+
+/// Milliseconds from `began` until the condition holds; `None` after [`REST_MAX`].
+async fn elapsed_when(began: Instant, holds: impl AsyncFn() -> bool) -> Option<u64> {
+    while !holds().await {
+        if began.elapsed() > REST_MAX {
+            return None;
+        }
+        sleep(LOOK_PACE).await;
+    }
+    Some(millis(began.elapsed()))
 }
 
 /// Failed requests, grouped by the command's step at that time; "none" if there are none.

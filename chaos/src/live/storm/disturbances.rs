@@ -51,7 +51,6 @@ impl Disturbance {
         kind.filter(|_| something)
     }
 
-    /// Its name in reports.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Flood => "flood of readers",

@@ -25,7 +25,6 @@ pub(super) struct FlaggedStations {
     pub(super) index: u64,
 }
 
-/// Reports them.
 pub(super) async fn report(
     client: &Client<HttpTransport>,
     record: &Record,

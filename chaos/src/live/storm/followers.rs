@@ -34,7 +34,7 @@ pub(super) async fn follow(desk: ReaderContext<'_>, mut chance: Chance) -> Feed 
     while !desk.stop.get() {
         let (limit, wait_ms) = (chance.between(LIMIT.0, LIMIT.1), chance.below(WAIT_MS_MAX));
         let Some(node) = desk.nodes.get(place) else { break };
-        let answered = ask((place, node), desk.record, &mut feed, (limit, wait_ms)).await;
+        let answered = ask(place, node, desk.record, &mut feed, limit, wait_ms).await;
         if answered.is_err() {
             sleep(PAUSE).await;
         }
@@ -47,10 +47,12 @@ pub(super) async fn follow(desk: ReaderContext<'_>, mut chance: Chance) -> Feed 
 
 /// Requests one page and passes it to the judge.
 async fn ask(
-    (place, node): (usize, &Client<HttpTransport>),
+    place: usize,
+    node: &Client<HttpTransport>,
     record: &Record,
     feed: &mut Feed,
-    (limit, wait_ms): (u64, u64),
+    limit: u64,
+    wait_ms: u64,
 ) -> Result<(), ClientError> {
     let (called_us, after) = (record.now_us(), feed.after());
     let path = format!("/api/v1/changes?after={after}&limit={limit}&wait_ms={wait_ms}");
@@ -61,11 +63,11 @@ async fn ask(
             let complaint = read(feed, &page.value);
             record.judged("feed", complaint.map(|complaint| format!("feed of node {place}: {complaint}")));
             let count = page.value.changes.len() as u64;
-            record.did(call, "read-feed", (OperationOutcome::Done, count, page.value.next_after));
+            record.did(call, "read-feed", OperationOutcome::Done, count, page.value.next_after);
             Ok(())
         }
         Err(error) => {
-            record.did(call, "read-feed", (OperationOutcome::Refused, 0, 0));
+            record.did(call, "read-feed", OperationOutcome::Refused, 0, 0);
             Err(error)
         }
     }
@@ -101,7 +103,7 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, fee
         let mut place: usize = reader;
         while feed.after() < index && began.elapsed() < PATIENCE {
             let Some(node) = nodes.get(place.checked_rem(nodes.len()).unwrap_or(0)) else { break };
-            if ask((place, node), record, feed, (LIMIT.1, 0)).await.is_err() {
+            if ask(place, node, record, feed, LIMIT.1, 0).await.is_err() {
                 place += 1;
             }
         }

@@ -46,23 +46,19 @@ use super::fleet::{Blueprint, Ports};
 use super::hosts::Hosts;
 use super::plant::Plant;
 use super::runner::{self, Load, Stage};
-use super::{Trouble, checks, country, harness, log_checks, on_one_thread};
+use super::{Trouble, checks, country, harness, log_checks, on_one_thread, violation};
 use crate::report::{Operation, OperationOutcome, RunReport, Stretch};
 
 pub use self::plant::StormPlant;
 pub use self::scenarios::Scenario;
 pub(in crate::live) use self::watch::NodeProbe;
 
-/// Parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The scenario to run.
     pub scenario: Scenario,
     /// Nodes: three or five.
     pub nodes: usize,
-    /// Duration of the run.
     pub seconds: u64,
-    /// Random seed.
     pub seed: u64,
     /// The program under test.
     pub rakit: PathBuf,
@@ -125,7 +121,7 @@ fn repeat(plan: &Plan) -> String {
 fn enough(plan: &Plan, report: &RunReport) -> Result<(), Trouble> {
     let broken = report.verdicts.iter().find(|verdict| verdict.kept == Some(false));
     if let Some(verdict) = broken {
-        return Err(Trouble::Violation(format!("{}: {}", verdict.promise, verdict.why)));
+        return Err(violation(format!("{}: {}", verdict.promise, verdict.why)));
     }
     if let Some(verdict) = report.verdicts.iter().find(|verdict| verdict.kept.is_none()) {
         return Err(Trouble::TooLittle(format!("{}: {}", verdict.promise, verdict.why)));
@@ -231,10 +227,11 @@ async fn storm(
         seed: plan.seed,
     };
     let probes = clients.probes.iter().enumerate();
-    let polling =
-        join_all(probes.map(|probe| watch::watch(probe, (record, planted), &silence, &stop_polling)));
+    let polling = join_all(
+        probes.map(|(place, probe)| watch::watch(place, probe, record, planted, &silence, &stop_polling)),
+    );
     let faults = async {
-        let conducting = stage.under_load((Load::Contended, plan.seed), async |stage| {
+        let conducting = stage.under_load(Load::Contended, plan.seed, async |stage| {
             let releases = Releases::new(plan, record).await?;
             let conductor = Conductor { plan, kinds, record, silence: &silence, releases };
             conductor.conduct(&mut stage.fleet, report, stage.say).await
@@ -256,13 +253,14 @@ async fn storm(
     if planted.has(StormPlant::LostPhoto) {
         photographers::lose_one(&stage.fleet, &observations.photos)?;
     }
-    judge(stage, (&audience, observations), report).await
+    judge(stage, &audience, observations, report).await
 }
 
 /// Judges the nodes' final state. Call after writes have stopped.
 async fn judge(
     stage: &mut Stage<'_>,
-    (audience, observations): (&AudienceContext<'_>, AudienceObservations),
+    audience: &AudienceContext<'_>,
+    observations: AudienceObservations,
     report: &mut RunReport,
 ) -> Result<(), Trouble> {
     let (fleet, record) = (&stage.fleet, stage.record);

@@ -33,7 +33,7 @@ pub(super) async fn browse(desk: ReaderContext<'_>, mut chance: Chance) -> Pages
         else {
             break;
         };
-        look((place, node), desk.record, region, &mut pages).await;
+        look(place, node, desk.record, region, &mut pages).await;
     }
     pages
 }
@@ -45,7 +45,7 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pag
         loop {
             let mut versions = Vec::new();
             for (place, node) in nodes.iter().enumerate() {
-                versions.extend(look((place, node), record, &region, pages).await);
+                versions.extend(look(place, node, record, &region, pages).await);
             }
             let all = nodes.len() * 2;
             let same = versions.iter().all(|version| versions.first() == Some(version));
@@ -65,7 +65,8 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pag
 
 /// Reads a region's page and data from one node. Returns the versions shown.
 async fn look(
-    (place, node): (usize, &Client<HttpTransport>),
+    place: usize,
+    node: &Client<HttpTransport>,
     record: &Record,
     region: &str,
     pages: &mut Pages,
@@ -74,11 +75,11 @@ async fn look(
     let mut saw = |kind: &'static str, called_us: u64, answer: Option<Result<(u64, PageNumbers), String>>| {
         let call = (format!("{kind} at node {place}"), region.to_owned(), called_us);
         let (version, shown) = match answer {
-            None => return record.did(call, kind, (OperationOutcome::Refused, 0, 0)),
+            None => return record.did(call, kind, OperationOutcome::Refused, 0, 0),
             Some(Ok(shown)) => shown,
             Some(Err(said)) => return record.judged("pages", Some(said)),
         };
-        record.did(call, kind, (OperationOutcome::Done, version, shown.index));
+        record.did(call, kind, OperationOutcome::Done, version, shown.index);
         versions.push(version);
         match pages.saw(&format!("{kind} at node {place}"), region, version, shown) {
             Ok(true) => record.judged("pages", None),

@@ -40,7 +40,7 @@ pub(super) async fn come_in(
 ) -> Option<String> {
     let (code, attempt) = (office.create(username, role).await?, Uuid::new_v4());
     for _ in 0..PATIENCE {
-        if let Ok(token) = accounts::sign_in(client, office.record, (username, &code), attempt).await {
+        if let Ok(token) = accounts::sign_in(client, office.record, username, &code, attempt).await {
             return Some(token);
         }
     }

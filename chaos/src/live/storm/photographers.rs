@@ -65,9 +65,9 @@ pub(super) async fn work(
         }
         let number = desk.record.next_form();
         if chance.percent(INFECTED_PERCENT) {
-            hand_in_infected(client, desk, &mut photos, (number, &mut chance)).await;
+            hand_in_infected(client, desk, &mut photos, number, &mut chance).await;
         } else {
-            hand_in(client, desk, &mut photos, (number, &mut chance)).await?;
+            hand_in(client, desk, &mut photos, number, &mut chance).await?;
         }
     }
     Ok(photos)
@@ -86,7 +86,8 @@ async fn hand_in_infected(
     client: &Client<HttpTransport>,
     desk: ReaderContext<'_>,
     photos: &mut Photos,
-    (number, chance): (u64, &mut Chance),
+    number: u64,
+    chance: &mut Chance,
 ) {
     let bytes = infected(number);
     let name = name_of(&bytes);
@@ -107,7 +108,8 @@ async fn hand_in(
     client: &Client<HttpTransport>,
     desk: ReaderContext<'_>,
     photos: &mut Photos,
-    (number, chance): (u64, &mut Chance),
+    number: u64,
+    chance: &mut Chance,
 ) -> Result<(), Trouble> {
     let uploaded = match client.upload(MediaType::Jpeg, photo(number)?).await {
         Ok(answer) => answer.value,
@@ -122,8 +124,8 @@ async fn hand_in(
     let seen = desk.record.revision(station);
     let call = Call { client: "photographer".to_owned(), station, called_us: desk.record.now_us() };
     let body = TallyBody { attachments: vec![uploaded.sha256.clone()], ..country::body(number)? };
-    let fate = name(client, desk.record, (station, seen), &body).await;
-    desk.record.wrote_as("photo", &call, (seen, number), fate);
+    let fate = name(client, desk.record, station, seen, &body).await;
+    desk.record.wrote_as("photo", &call, seen, number, fate);
     let Fate::Accepted(revision, index) = fate else { return Ok(()) };
     photos.named(uploaded.sha256.clone(), (station, revision));
     let place = chance.place(desk.nodes.len());
@@ -137,7 +139,8 @@ async fn hand_in(
 async fn name(
     client: &Client<HttpTransport>,
     record: &Record,
-    (station, seen): (u64, u32),
+    station: u64,
+    seen: u32,
     body: &TallyBody,
 ) -> Fate {
     let (key, code) = (Uuid::new_v4(), country::station(station));

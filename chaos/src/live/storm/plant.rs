@@ -53,7 +53,6 @@ pub enum StormPlant {
 pub(super) struct PlantSet<'r>(pub(super) &'r [StormPlant]);
 
 impl PlantSet<'_> {
-    /// Whether `plant` is among them.
     pub(super) fn has(self, plant: StormPlant) -> bool {
         self.0.contains(&plant)
     }

@@ -27,7 +27,6 @@ pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);
 /// A reader with this timeout gets the answer of a node that has just resumed.
 pub(super) const LONG_WAIT: Duration = Duration::from_mins(1);
 
-/// A reader's context.
 #[derive(Clone, Copy)]
 pub(super) struct ReaderContext<'r> {
     pub(super) nodes: &'r [Client<HttpTransport>],
@@ -51,8 +50,8 @@ pub(super) async fn linearizable(context: ReaderContext<'_>, mut chance: Chance)
     while !context.stop.get() {
         tokio::time::sleep(PAUSE).await;
         let station = some_station(&mut chance);
-        let Some(node) = context.pick(&mut chance) else { return };
-        checks::read_linearizably(node, context.record, station).await;
+        let Some((place, node)) = context.pick(&mut chance) else { return };
+        checks::read_linearizably(place, node, context.record, station).await;
     }
 }
 

@@ -20,14 +20,14 @@ use uuid::Uuid;
 use super::people::Person;
 use super::plant::{PlantSet, StormPlant};
 use crate::chance::Chance;
-use crate::judges::readings::life::{FormAction, FormStepRequest, Role};
+use crate::judges::readings::life::{FormAction, FormStepRequest, Role, may_take};
 use crate::judges::readings::{Entry, NodeForm, Step, StepOutcome, judge};
 use crate::live::country;
 use crate::live::officers::{PATIENCE, STATIONS};
 use crate::live::record::Record;
 use crate::live::transport::HttpTransport;
 use crate::report::OperationOutcome;
-use crate::steps::{FormSnapshot, takes};
+use crate::steps::FormSnapshot;
 
 /// The first of the stations whose forms are read a second time.
 pub(super) const READ_FIRST: u64 = STATIONS;
@@ -49,7 +49,6 @@ pub(super) struct StepLog {
     steps: RefCell<BTreeMap<u64, Vec<Step>>>,
 }
 
-/// The context of the second-reading workload.
 #[derive(Clone, Copy)]
 pub(super) struct ReadingsContext<'r> {
     pub(super) people: &'r [Person<'r>],
@@ -79,7 +78,7 @@ impl ReadingsContext<'_> {
             if self.planted.has(StormPlant::BorrowedName) && matches!(deed, FormAction::Read { .. }) {
                 (asked.by, asked.role) = (sheet.author, Role::Chief);
             }
-            self.take(book, (station, person.client), asked).await;
+            self.take(book, station, person.client, asked).await;
         }
     }
 
@@ -87,14 +86,15 @@ impl ReadingsContext<'_> {
     fn somebody(&self, deed: FormAction, chance: &mut Chance) -> Option<Person<'_>> {
         let anybody = chance.percent(ANYBODY_PERCENT);
         let people: Vec<Person<'_>> =
-            self.people.iter().copied().filter(|person| anybody || takes(person.role, deed)).collect();
+            self.people.iter().copied().filter(|person| anybody || may_take(person.role, deed)).collect();
         people.get(chance.place(people.len())).copied()
     }
 
     async fn take(
         &self,
         book: &StepLog,
-        (station, client): (u64, &Client<HttpTransport>),
+        station: u64,
+        client: &Client<HttpTransport>,
         asked: FormStepRequest,
     ) {
         let (key, called_us) = (Uuid::new_v4(), self.record.now_us());
@@ -117,7 +117,7 @@ impl ReadingsContext<'_> {
             StepOutcome::Unknown => (OperationOutcome::Unknown, 0),
         };
         let called = (format!("person {}", asked.by), country::station(station), called_us);
-        self.record.did(called, kind_of(asked.deed), (ended, u64::from(asked.seen), index));
+        self.record.did(called, kind_of(asked.deed), ended, u64::from(asked.seen), index);
         self.record.judged("readings", None);
         let newest = match &told {
             StepOutcome::Done { .. } => book.learn(station, &asked, &told),
@@ -219,7 +219,8 @@ fn moved(answer: Moved) -> (String, api_contract::dto::receipt::Receipt) {
 /// Reads and checks every form on each node. Call after all clients have stopped.
 pub(super) async fn finish(
     nodes: &[(u64, &Client<HttpTransport>)],
-    (record, planted): (&Record, PlantSet<'_>),
+    record: &Record,
+    planted: PlantSet<'_>,
     book: &StepLog,
 ) {
     let steps = book.steps.borrow().clone();

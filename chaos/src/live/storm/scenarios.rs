@@ -44,7 +44,6 @@ pub enum Scenario {
 }
 
 impl Scenario {
-    /// All scenarios.
     pub const ALL: [Self; 13] = [
         Self::Kills,
         Self::Survivors,

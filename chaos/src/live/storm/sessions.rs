@@ -23,7 +23,6 @@ use crate::report::{OperationOutcome, WRITE_ONCE};
 
 /// Pause between sessions. A node verifies passwords slowly, one at a time.
 const PACE: Duration = Duration::from_millis(1_500);
-/// Writes per session.
 const WRITES: u64 = 2;
 /// Tries per sign-out.
 const PATIENCE: usize = 5;
@@ -37,7 +36,6 @@ pub(super) struct SessionsState {
     closed: Vec<(u64, String)>,
 }
 
-/// The context of the session workload.
 #[derive(Clone, Copy)]
 pub(super) struct SessionsContext<'r> {
     /// An officer client for each node.
@@ -98,7 +96,7 @@ impl SessionsContext<'_> {
                 OperationOutcome::Refused
             }
         };
-        self.record.did(called, "sign-in", (ended, 0, 0));
+        self.record.did(called, "sign-in", ended, 0, 0);
         answer.ok().map(|answer| answer.value.token)
     }
 
@@ -107,22 +105,21 @@ impl SessionsContext<'_> {
         let number = left.tokens.opened();
         for _ in 0..WRITES {
             let Some((place, node)) = self.pick(chance) else { return };
-            let (answer, sent) = self.write((place, node), &token, chance).await;
+            let (answer, sent) = self.write(place, node, &token, chance).await;
             sent.end(self.record, &answer);
             self.record.judged("revocation", left.tokens.used(number, place as u64, &answer.0));
         }
-        if !self.sign_out(left, (number, &token), chance).await {
+        if !self.sign_out(left, number, &token, chance).await {
             return;
         }
         left.tokens.closed(number);
-        let (mut uses, mut places) = (Vec::new(), Vec::new());
+        let mut uses = Vec::new();
         for (place, node) in self.nodes.iter().enumerate() {
             let mut chance = Chance::new(chance.next());
             let token = &token;
-            uses.push(async move { self.write((place, node), token, &mut chance).await });
-            places.push(place);
+            uses.push(async move { self.write(place, node, token, &mut chance).await });
         }
-        for (place, (answer, sent)) in places.into_iter().zip(join_all(uses).await) {
+        for (place, (answer, sent)) in join_all(uses).await.into_iter().enumerate() {
             sent.end_closed(self.record, &answer);
             if answer.0 != Answer::None {
                 self.record.judged("revocation", left.tokens.used(number, place as u64, &answer.0));
@@ -138,7 +135,8 @@ impl SessionsContext<'_> {
     async fn sign_out(
         &self,
         left: &mut SessionsState,
-        (number, token): (u64, &str),
+        number: u64,
+        token: &str,
         chance: &mut Chance,
     ) -> bool {
         let (key, first_us) = (Uuid::new_v4(), self.record.now_us());
@@ -157,7 +155,7 @@ impl SessionsContext<'_> {
                 Answer::None => OperationOutcome::Unknown,
                 Answer::Unauthenticated | Answer::Refused(_) => OperationOutcome::Refused,
             };
-            self.record.did(called, "sign-out", (ended, 0, 0));
+            self.record.did(called, "sign-out", ended, 0, 0);
             // Until a sign-out goes unanswered, the session is known to be open.
             self.record.judged("revocation", left.tokens.used(number, place as u64, &answer));
             match answer {
@@ -183,7 +181,8 @@ impl SessionsContext<'_> {
     /// Sends one write with the token to one node.
     async fn write(
         &self,
-        (place, node): (usize, &Client<HttpTransport>),
+        place: usize,
+        node: &Client<HttpTransport>,
         token: &str,
         chance: &mut Chance,
     ) -> ((Answer, Option<Fate>), TokenWrite) {
@@ -221,7 +220,7 @@ struct TokenWrite {
 impl TokenWrite {
     /// Records a write that ended while its session was open.
     fn end(&self, record: &Record, (answer, fate): &(Answer, Option<Fate>)) {
-        let wrote = |fate| record.wrote_as(WRITE_ONCE, &self.call, (self.seen, self.value), fate);
+        let wrote = |fate| record.wrote_as(WRITE_ONCE, &self.call, self.seen, self.value, fate);
         match (answer, fate) {
             (_, Some(fate)) => wrote(*fate),
             (Answer::None, None) => wrote(Fate::Unknown),

@@ -35,7 +35,6 @@ struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 enum MinimumChecks {
     /// Per run, whatever its length.
     Run(u64),
-    /// Per minute.
     Minute(u64),
     /// Faults per minute, scaled down if each fault goes through more than three nodes in turn.
     Faults(u64),

@@ -23,7 +23,6 @@ fn gaps_by_name(report: &RunReport) -> BTreeMap<String, Vec<Gap>> {
     by_name
 }
 
-/// Waits by fault.
 pub(super) fn of(report: &RunReport) -> Vec<Waits> {
     let limits = Scenario::ALL.into_iter().flat_map(Scenario::kinds);
     let limits: BTreeMap<&str, u64> =

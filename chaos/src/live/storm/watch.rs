@@ -113,15 +113,17 @@ async fn hashes(node: &NodeProbe) -> Option<Vec<(u64, u128)>> {
 
 /// Polls one node until stopped. Returns its roles over time.
 pub(super) async fn watch(
-    (place, node): (usize, &NodeProbe),
-    (record, planted): (&Record, PlantSet<'_>),
+    place: usize,
+    node: &NodeProbe,
+    record: &Record,
+    planted: PlantSet<'_>,
     silence: &Silence,
     stop: &Cell<bool>,
 ) -> Vec<Stretch> {
     let mut stretches: Vec<Stretch> = Vec::new();
     let mut looks: u32 = 0;
     while !stop.get() {
-        let role = look((place, node), record, silence).await;
+        let role = look(place, node, record, silence).await;
         let now_us = record.now_us();
         match stretches.last_mut() {
             Some(last) if last.role == role => last.to_us = now_us,
@@ -154,7 +156,7 @@ pub(super) async fn watch(
 }
 
 /// One poll. The age is judged only if the node was unreachable from before the request until after the answer.
-async fn look((place, node): (usize, &NodeProbe), record: &Record, silence: &Silence) -> Role {
+async fn look(place: usize, node: &NodeProbe, record: &Record, silence: &Silence) -> Role {
     let since = silence.since(place);
     let (silent, asked_us) = (since.map(|since| since.elapsed()), record.now_us());
     let Ok((response, _)) = node.public.send(&Call::new(Method::GET, "/api/v1/status")).await else {
@@ -165,7 +167,7 @@ async fn look((place, node): (usize, &NodeProbe), record: &Record, silence: &Sil
     if let (Some(age_ms), Some(index)) =
         (age, header("rakit-index").and_then(|index| u64::try_from(index).ok()))
     {
-        record.age(node.id, (index, age_ms), asked_us);
+        record.age(node.id, index, age_ms, asked_us);
     }
     if let (Some(age_ms), Some(silent)) = (age, silent)
         && silence.since(place) == since

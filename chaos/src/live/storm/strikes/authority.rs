@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::live::fleet::Fleet;
 use crate::live::hosts::Hosts;
-use crate::live::{Trouble, harness, operator};
+use crate::live::{Trouble, harness, operator, violation};
 
 /// Deadline for a reload. Nodes poll their certificate files every five seconds.
 const TAKEN_MAX: Duration = Duration::from_secs(30);
@@ -50,11 +50,7 @@ pub(in crate::live) async fn replace(fleet: &Fleet) -> Result<(), Trouble> {
 async fn order(fleet: &Fleet, words: &[&str], authority: &Path) -> Result<(), Trouble> {
     let mut command = kit::command::rakit(fleet.rakit(), [&["ca"], words].concat());
     command.arg("--dir").arg(authority);
-    let ended = operator::run(&mut command).await?;
-    if ended.done() {
-        return Ok(());
-    }
-    Err(Trouble::Violation(format!("rakit ca {}: {}", words.join(" "), ended.reason())))
+    operator::succeed(&mut command, &format!("rakit ca {}", words.join(" "))).await.map(drop)
 }
 
 /// Makes nodes and clients trust the current content of the authority's file.
@@ -90,9 +86,7 @@ async fn wait(fleet: &Fleet, before: &[(usize, usize)]) -> Result<(), Trouble> {
         let Some(((place, _), _)) = waiting else { return Ok(()) };
         if began.elapsed() > TAKEN_MAX {
             let (id, seconds) = (fleet.id(*place), TAKEN_MAX.as_secs());
-            return Err(Trouble::Violation(format!(
-                "node {id} has not taken new certificates within {seconds} s"
-            )));
+            return Err(violation(format!("node {id} has not taken new certificates within {seconds} s")));
         }
         sleep(LOOK_PACE).await;
     }

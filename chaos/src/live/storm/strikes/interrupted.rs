@@ -14,7 +14,7 @@ use super::{Kind, Strike};
 use crate::chance::Chance;
 use crate::judges::rounds::Round;
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{Trouble, harness, violation};
 
 /// A version that no binary has.
 const NO_RELEASE: &str = "9.9.9";
@@ -28,7 +28,6 @@ const PATIENCE_S: [&str; 2] = ["8", "120"];
 /// Long enough for a node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
 
-/// The kind of failure.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum RolloutFailure {
     /// The command is killed, or gets a Ctrl-C.
@@ -55,12 +54,7 @@ const FAULTS: [(Kind, RolloutFailure); 6] = [
 
 impl RolloutFailure {
     /// Draws the details of a failure from the seed. `fails` says whether the target release can never start.
-    fn drawn(
-        self,
-        strike: &Strike,
-        chance: &mut Chance,
-        (nodes, fails, last): (usize, bool, bool),
-    ) -> Mishap {
+    fn drawn(self, strike: &Strike, chance: &mut Chance, nodes: usize, fails: bool, last: bool) -> Mishap {
         let drawn = chance.place(nodes);
         let turn = if last { nodes - 1 } else { drawn };
         let moment = Moment::of(turn, chance);
@@ -97,7 +91,7 @@ pub(super) async fn interrupted(
     let words = release.map_or(SETTINGS, |release| ["--apply", "--release", release]);
     // The planted loss needs some progress to lose.
     let forgets = releases.planted.has(StormPlant::ForgottenRound);
-    let mishap = wrong.drawn(strike, &mut chance, (all.len(), fails, forgets));
+    let mishap = wrong.drawn(strike, &mut chance, all.len(), fails, forgets);
     let back = fails || (release.is_some() && chance.coin());
 
     let mut stage = RolloutDriver::new(fleet, releases, wrong == RolloutFailure::StateFile)?;
@@ -113,13 +107,13 @@ pub(super) async fn interrupted(
         RolloutFailure::Command | RolloutFailure::Node | RolloutFailure::Disk => true,
     };
     if !stopped {
-        return Err(Trouble::Violation(format!("with {mishap:?} a roll-out ended with {code}: {stderr}")));
+        return Err(violation(format!("with {mishap:?} a roll-out ended with {code}: {stderr}")));
     }
     if !first.ended.done() {
         if forgets {
             stage.forget()?;
         }
-        finish(&mut stage, fleet, (&words, back), course).await?;
+        finish(&mut stage, fleet, &words, back, course).await?;
     }
     // Restart any node that a full disk has just ended.
     fleet.revive(&all).await?;
@@ -135,7 +129,8 @@ pub(super) async fn interrupted(
 async fn finish(
     stage: &mut RolloutDriver<'_>,
     fleet: &mut Fleet,
-    (words, back): (&[&str], bool),
+    words: &[&str],
+    back: bool,
     mut course: Round,
 ) -> Result<(), Trouble> {
     let mut result = Err(harness("nothing was typed"));

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use super::super::watch::Silence;
 use super::{Kind, Strike};
 use crate::live::fleet::Fleet;
-use crate::live::{Fault, Trouble, harness};
+use crate::live::{Fault, Trouble, harness, violation};
 
 /// Deadline for a graceful stop, including leadership transfer and final flush.
 const STOP_MAX: Duration = Duration::from_secs(30);
@@ -74,12 +74,12 @@ pub(super) async fn stop(node: usize, fleet: &mut Fleet) -> Result<(), Trouble> 
         }
         if began.elapsed() > STOP_MAX {
             let seconds = STOP_MAX.as_secs();
-            return Err(Trouble::Violation(format!("node {id} does not end within {seconds} s of SIGTERM")));
+            return Err(violation(format!("node {id} does not end within {seconds} s of SIGTERM")));
         }
         sleep(LOOK_PACE).await;
     };
     if how.contains("exit status: 0") {
         return Ok(());
     }
-    Err(Trouble::Violation(format!("node {id} received SIGTERM and ended with {how}")))
+    Err(violation(format!("node {id} received SIGTERM and ended with {how}")))
 }

@@ -66,18 +66,15 @@ pub(super) enum MishapAction {
 /// How a node behaves when it is restarted.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Start {
-    /// It starts normally.
     Works,
     /// Its process exits at once.
     Crashes,
-    /// Its process hangs.
     Hangs,
 }
 
 /// The failure planned for one rollout.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Mishap {
-    /// No failure.
     Nothing,
     /// This failure at this point, for at most this duration.
     Blow(Moment, MishapAction, Duration),

@@ -63,7 +63,6 @@ pub(super) enum Kind {
     Lossy,
     /// A node's connections are reset, as when a router loses its state.
     Reset,
-    /// Leadership is transferred.
     HandOver,
     /// One node loses power and its unflushed writes.
     PowerOne,
@@ -100,7 +99,6 @@ pub(super) enum Kind {
 /// The capability that a fault needs from the machine or the fleet.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Needs {
-    /// Nothing.
     Nothing,
     /// Links that can be cut.
     Links,
@@ -116,7 +114,6 @@ pub(super) enum Needs {
     Library,
 }
 
-/// The properties of a kind of fault.
 struct Traits {
     name: &'static str,
     needs: Needs,
@@ -125,7 +122,6 @@ struct Traits {
     whom: StrikeScope,
 }
 
-/// The targets of a fault.
 #[derive(Clone, Copy)]
 enum StrikeScope {
     Leader,
@@ -183,7 +179,6 @@ impl Kind {
         Traits { name, needs, gap_max_ms, whom }
     }
 
-    /// Its name in reports.
     pub(super) const fn name(self) -> &'static str {
         self.traits().name
     }
@@ -193,7 +188,6 @@ impl Kind {
         matches!(self, Self::HandOver | Self::RollOut | Self::Upgrade)
     }
 
-    /// The capability that it needs.
     pub(super) const fn needs(self) -> Needs {
         self.traits().needs
     }
@@ -270,16 +264,16 @@ impl Strike {
             Kind::Flap => network::flap(self, fleet).await,
             Kind::Reset => network::reset(self, fleet),
             Kind::CutLeader | Kind::CutOne => {
-                network::spoil(self, fleet, (LinkFault::Cut, Some(silence))).await
+                network::spoil(self, fleet, LinkFault::Cut, Some(silence)).await
             }
-            Kind::CutMinority => network::spoil(self, fleet, (LinkFault::Cut, None)).await,
-            Kind::MuteLeader => network::spoil(self, fleet, (LinkFault::Mute, None)).await,
-            Kind::DeafenLeader => network::spoil(self, fleet, (LinkFault::Deafen, None)).await,
-            Kind::Bridge => network::spoil(self, fleet, (LinkFault::Bridge, None)).await,
-            Kind::Ring => network::spoil(self, fleet, (LinkFault::Ring, None)).await,
-            Kind::Slow => network::spoil(self, fleet, (LinkFault::Slow, None)).await,
-            Kind::Thin => network::spoil(self, fleet, (LinkFault::Thin, None)).await,
-            Kind::Lossy => network::spoil(self, fleet, (LinkFault::Lose, None)).await,
+            Kind::CutMinority => network::spoil(self, fleet, LinkFault::Cut, None).await,
+            Kind::MuteLeader => network::spoil(self, fleet, LinkFault::Mute, None).await,
+            Kind::DeafenLeader => network::spoil(self, fleet, LinkFault::Deafen, None).await,
+            Kind::Bridge => network::spoil(self, fleet, LinkFault::Bridge, None).await,
+            Kind::Ring => network::spoil(self, fleet, LinkFault::Ring, None).await,
+            Kind::Slow => network::spoil(self, fleet, LinkFault::Slow, None).await,
+            Kind::Thin => network::spoil(self, fleet, LinkFault::Thin, None).await,
+            Kind::Lossy => network::spoil(self, fleet, LinkFault::Lose, None).await,
         }
     }
 }

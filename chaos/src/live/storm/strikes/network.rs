@@ -44,7 +44,6 @@ fn links(fleet: &Fleet) -> Result<&Links, Trouble> {
 
 const CUT: LinkCondition = LinkCondition { cut: true, delay: Duration::ZERO, bytes_per_second: None };
 
-/// Cuts these directions.
 fn cut(fleet: &Fleet, pairs: &[Pair]) -> Result<(), Trouble> {
     if let Some(hosts) = fleet.hosts() {
         return hosts.set(pairs, Drops::All).map_err(harness);
@@ -63,7 +62,6 @@ pub(in crate::live::storm) fn slow_down(fleet: &Fleet, node: usize) -> Result<()
     Ok(())
 }
 
-/// Heals all links.
 pub(in crate::live::storm) fn heal(fleet: &Fleet) -> Result<(), Trouble> {
     if let Some(hosts) = fleet.hosts() {
         return hosts.heal().map_err(harness);
@@ -120,7 +118,8 @@ pub(super) enum LinkFault {
 pub(super) async fn spoil(
     strike: &Strike,
     fleet: &Fleet,
-    (how, silence): (LinkFault, Option<&Silence>),
+    how: LinkFault,
+    silence: Option<&Silence>,
 ) -> Result<(), Trouble> {
     let others = others(fleet, &strike.nodes);
     let both = between(&strike.nodes, &others);

@@ -21,7 +21,7 @@ use super::releases::Releases;
 use crate::live::disk::PowerDisk;
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
-use crate::live::{Trouble, harness, operator};
+use crate::live::{Trouble, harness, operator, violation};
 
 const LOOK_PACE: Duration = Duration::from_millis(10);
 /// Deadline for one rollout on a machine that also runs all nodes and clients.
@@ -114,7 +114,7 @@ impl<'r> RolloutDriver<'r> {
                 break;
             }
             if began.elapsed() > ROLL_OUT_MAX {
-                return Err(Trouble::Violation(format!("a roll-out does not end: {words:?}")));
+                return Err(violation(format!("a roll-out does not end: {words:?}")));
             }
             sleep(LOOK_PACE).await;
         }
@@ -206,6 +206,6 @@ impl RolloutOutput {
             return Ok(());
         }
         let (code, output) = (self.ended.code, self.ended.reason());
-        Err(Trouble::Violation(format!("a roll-out ended with {code}: {output}")))
+        Err(violation(format!("a roll-out ended with {code}: {output}")))
     }
 }

@@ -37,19 +37,16 @@ impl CollectorRequest {
         Self { region: some_region(regions, chance), json: chance.coin(), packed: chance.coin() }
     }
 
-    /// The request path.
     pub(super) fn path(&self) -> String {
         let ending = if self.json { "json" } else { "csv" };
         format!("/api/v1/exports/{}/{}.{ending}", country::CONTEST, self.region)
     }
 
-    /// The request headers.
     pub(super) fn headers(&self) -> Vec<(&'static str, String)> {
         let accepted = if self.packed { "gzip" } else { "identity" };
         vec![("accept-encoding", accepted.to_owned())]
     }
 
-    /// Parses the response.
     pub(super) fn read(&self, visit: &Visit, planted: PlantSet<'_>) -> Result<Table, String> {
         let packed = visit.header("content-encoding") == Some("gzip");
         if packed != self.packed {
@@ -74,11 +71,11 @@ pub(super) async fn collect(square: VisitorContext<'_>, mut chance: Chance) -> V
         let visit = visitor.get(&path, &wanted.headers(), PATIENCE).await;
         let call = (format!("collector at node {}", visitor.id), path.clone(), called_us);
         let Some(visit) = visit else {
-            square.record.did(call, "read-file", (OperationOutcome::Refused, 0, 0));
+            square.record.did(call, "read-file", OperationOutcome::Refused, 0, 0);
             continue;
         };
         if visit.status != 200 {
-            square.record.did(call, "read-file", (OperationOutcome::Refused, 0, 0));
+            square.record.did(call, "read-file", OperationOutcome::Refused, 0, 0);
             // The request is valid, so this refusal is a violation.
             let said = format!("node {}: {path} is refused with {}", visitor.id, visit.status);
             square.record.judged("files", (400..500).contains(&visit.status).then_some(said));
@@ -87,7 +84,7 @@ pub(super) async fn collect(square: VisitorContext<'_>, mut chance: Chance) -> V
         let whence = format!("{path} of node {}", visitor.id);
         match wanted.read(&visit, square.planted) {
             Ok((index, mut rows)) => {
-                square.record.did(call, "read-file", (OperationOutcome::Done, 0, index.unwrap_or_default()));
+                square.record.did(call, "read-file", OperationOutcome::Done, 0, index.unwrap_or_default());
                 if square.planted.has(StormPlant::MixedFile) {
                     mix(&mut rows, &mut earlier);
                 }
@@ -96,7 +93,7 @@ pub(super) async fn collect(square: VisitorContext<'_>, mut chance: Chance) -> V
                 files.push(file);
             }
             Err(said) => {
-                square.record.did(call, "read-file", (OperationOutcome::Done, 0, 0));
+                square.record.did(call, "read-file", OperationOutcome::Done, 0, 0);
                 square.record.judged("files", Some(format!("{whence}: {said}")));
             }
         }

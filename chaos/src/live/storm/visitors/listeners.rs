@@ -41,8 +41,6 @@ struct Body {
 pub(super) struct EventListener {
     region: String,
     stream: Stream,
-    /// Connections so far.
-    connections: u64,
 }
 
 impl EventListener {
@@ -79,7 +77,7 @@ pub(super) fn read(message: &Message) -> Option<(u64, EventNumbers)> {
 /// Follows the stream until stopped.
 pub(super) async fn follow(square: VisitorContext<'_>, region: &str, mut chance: Chance) -> EventListener {
     let (region, stream) = (region.to_owned(), Stream::default());
-    let mut followed = EventListener { region, stream, connections: 0 };
+    let mut followed = EventListener { region, stream };
     while !square.stop.get() {
         let stay = Duration::from_millis(chance.between(STAY_MS.0, STAY_MS.1));
         let Some(visitor) = square.pick(&mut chance) else { break };
@@ -95,25 +93,26 @@ impl EventListener {
         let (last, called_us) = (self.stream.last(), square.record.now_us());
         let call = (format!("listener at node {}", visitor.id), self.region.clone(), called_us);
         let Some((visit, heard)) = visitor.listen(&path(&self.region), last, PATIENCE).await else {
-            return square.record.did(call, "read-events", (OperationOutcome::Refused, 0, 0));
+            return square.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
         };
         if visit.status != 200 {
-            return square.record.did(call, "read-events", (OperationOutcome::Refused, 0, 0));
+            return square.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
         }
         let before = self.stream.seen().len();
         self.connects(square);
-        self.listen(square, (visitor.id, heard), stay).await;
+        self.listen(square, visitor.id, heard, stay).await;
         let count = (self.stream.seen().len() - before) as u64;
         square.record.did(
             call,
             "read-events",
-            (OperationOutcome::Done, count, self.stream.last().unwrap_or_default()),
+            OperationOutcome::Done,
+            count,
+            self.stream.last().unwrap_or_default(),
         );
     }
 
     fn connects(&mut self, square: VisitorContext<'_>) {
         self.stream.connects();
-        self.connections += 1;
         if square.planted.has(StormPlant::OldEvent)
             && let [.., before, _] = self.stream.seen()
         {
@@ -125,7 +124,8 @@ impl EventListener {
     async fn listen(
         &mut self,
         square: VisitorContext<'_>,
-        (node, mut heard): (u64, EventReader),
+        node: u64,
+        mut heard: EventReader,
         stay: Duration,
     ) {
         let began = Instant::now();

@@ -38,7 +38,6 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
 
-/// The context that all visitors share.
 #[derive(Clone, Copy)]
 pub(super) struct VisitorContext<'r> {
     pub(super) visitors: &'r [Visitor],
@@ -63,12 +62,10 @@ pub(super) struct VisitorObservations {
     sheets: Vec<sirekap::File>,
 }
 
-/// A random region.
 fn some_region(regions: &[String], chance: &mut Chance) -> String {
     regions.get(chance.place(regions.len())).cloned().unwrap_or_else(|| "0".to_owned())
 }
 
-/// The codes of all stations.
 fn stations() -> BTreeSet<String> {
     (0..country::STATIONS + FLAGGED).map(country::station).collect()
 }

@@ -57,7 +57,6 @@ pub(super) fn path(code: &str) -> String {
     path
 }
 
-/// Parses a file.
 pub(super) fn read(code: &str, bytes: &[u8]) -> Result<SirekapContent, String> {
     let wrong = |error: serde_json::Error| error.to_string();
     let votes = |chart: &BTreeMap<String, Value>| -> Vec<u64> {
@@ -101,10 +100,10 @@ async fn look(square: VisitorContext<'_>, visitor: &Visitor, code: &str) -> Opti
     let visit = visitor.get(&path(code), &[], PATIENCE).await;
     let call = (format!("scraper at node {}", visitor.id), code.to_owned(), called_us);
     let Some(Visit { body, .. }) = visit.filter(|visit| visit.status == 200) else {
-        square.record.did(call, "read-sirekap", (OperationOutcome::Refused, 0, 0));
+        square.record.did(call, "read-sirekap", OperationOutcome::Refused, 0, 0);
         return None;
     };
-    square.record.did(call, "read-sirekap", (OperationOutcome::Done, 0, 0));
+    square.record.did(call, "read-sirekap", OperationOutcome::Done, 0, 0);
     let whence = format!("Sirekap's file of node {}", visitor.id);
     match read(code, &body) {
         Ok(sheet) => {

@@ -24,12 +24,10 @@ const REST_MAX: Duration = Duration::from_secs(20);
 /// Error code of a node that has not loaded the names.
 const NOT_YET: &str = "overloaded";
 
-/// The search path for a query.
 pub(super) fn path(text: &str) -> String {
     format!("/api/v1/search?q={}", text.replace(' ', "%20"))
 }
 
-/// Parses a response.
 pub(super) fn read(visit: &Visit) -> Answer {
     if visit.status == 200
         && let Ok(page) = serde_json::from_slice::<SearchPage>(&visit.body)
@@ -68,16 +66,16 @@ async fn ask(
     let visit = visitor.get(&path(text), &[], PATIENCE).await;
     let call = (format!("searcher at node {}", visitor.id), text.clone(), called_us);
     let Some(visit) = visit else {
-        square.record.did(call, "read-search", (OperationOutcome::Refused, 0, 0));
+        square.record.did(call, "read-search", OperationOutcome::Refused, 0, 0);
         return false;
     };
     let answer = spoil(read(&visit), square.planted);
     let found = matches!(answer, Answer::Found(_));
     let ended = if found { OperationOutcome::Done } else { OperationOutcome::Refused };
-    square.record.did(call, "read-search", (ended, 0, visit.index().unwrap_or_default()));
+    square.record.did(call, "read-search", ended, 0, visit.index().unwrap_or_default());
     // After a restart it is unclear which process answered.
     if visitor.process() == process {
-        let complaint = judge.borrow_mut().saw((visitor.id, process), (text, meant), &answer);
+        let complaint = judge.borrow_mut().saw(visitor.id, process, text, meant, &answer);
         square.record.judged("search", complaint);
     }
     found

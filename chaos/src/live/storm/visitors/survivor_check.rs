@@ -87,10 +87,10 @@ impl SurvivorCheck<'_> {
         let Some((text, meant)) = searches.get(chance.place(searches.len())) else { return };
         let Some(visit) = self.ask(survivor, &searchers::path(text), &[]).await else { return };
         let answer = searchers::read(&visit);
-        let node = (self.visitor.id, self.visitor.process());
+        let (node, process) = (self.visitor.id, self.visitor.process());
         let wrong = !matches!(answer, Found::Found(_));
         self.judged(wrong.then(|| format!("{text:?} is not found: {answer:?}")));
-        self.judged(Search::default().saw(node, (text, meant), &answer));
+        self.judged(Search::default().saw(node, process, text, meant, &answer));
     }
 
     async fn file(&self, survivor: &mut Survivor, wanted: &CollectorRequest) {
@@ -116,9 +116,9 @@ impl SurvivorCheck<'_> {
             sleep(PACE).await;
         };
         let Some((visit, mut heard)) = listened else {
-            return self.tell(survivor, &address, (called_ms, None));
+            return self.tell(survivor, &address, called_ms, None);
         };
-        self.tell(survivor, &address, (called_ms, Some(&visit)));
+        self.tell(survivor, &address, called_ms, Some(&visit));
         let message = timeout(PATIENCE, heard.next()).await.ok().flatten();
         let read = message.as_ref().and_then(listeners::read);
         self.judged(read.is_none().then(|| format!("{address} sends {message:?} and no event")));
@@ -142,14 +142,14 @@ impl SurvivorCheck<'_> {
                 continue;
             }
             let since_ms = if visit.is_some() { called_ms } else { first_ms };
-            self.tell(survivor, address, (since_ms, visit.as_ref()));
+            self.tell(survivor, address, since_ms, visit.as_ref());
             return visit.filter(|visit| visit.status == 200);
         }
         None
     }
 
     /// Passes an answer to the judge if the node is still alone.
-    fn tell(&self, survivor: &mut Survivor, address: &str, (called_ms, visit): (u64, Option<&Visit>)) {
+    fn tell(&self, survivor: &mut Survivor, address: &str, called_ms: u64, visit: Option<&Visit>) {
         let mut answer = Answer {
             status: visit.map(|visit| visit.status),
             index: visit.and_then(Visit::index),
@@ -166,7 +166,7 @@ impl SurvivorCheck<'_> {
         let call = (format!("vigil at node {}", self.visitor.id), address.to_owned(), began_us);
         let ended =
             if answer.status == Some(200) { OperationOutcome::Done } else { OperationOutcome::Refused };
-        record.did(call, "read-survivor", (ended, 0, answer.index.unwrap_or_default()));
+        record.did(call, "read-survivor", ended, 0, answer.index.unwrap_or_default());
         self.judged(survivor.saw(address, answer));
     }
 

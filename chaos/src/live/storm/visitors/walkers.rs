@@ -38,7 +38,7 @@ pub(super) async fn walk(square: VisitorContext<'_>, mut chance: Chance) {
         let call = ("walker".to_owned(), region.clone(), called_us);
         let ended = if walked.is_some() { OperationOutcome::Done } else { OperationOutcome::Refused };
         let met = walked.as_ref().map_or(0, Walk::len);
-        square.record.did(call, "walk-anomalies", (ended, met as u64, 0));
+        square.record.did(call, "walk-anomalies", ended, met as u64, 0);
         let Some(walk) = walked else { continue };
         let within = |station: &&String| region == "0" || station.starts_with(&region);
         let complaint = walk.end(square.flagged.stations.iter().filter(within));
