@@ -44,7 +44,6 @@ impl Role {
         Self::SmsGateway,
     ];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::SuperAdmin => 1,
@@ -57,7 +56,6 @@ impl Role {
         }
     }
 
-    /// The role with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.number() == number)
     }
@@ -75,7 +73,6 @@ impl Role {
         }
     }
 
-    /// The role with that name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
@@ -115,7 +112,6 @@ impl Role {
 pub enum Scope {
     /// A region and all below it.
     Region(RegionCode),
-    /// One station.
     Station(StationCode),
 }
 
@@ -196,14 +192,11 @@ pub struct SecondFactor {
     pub last_step: u64,
 }
 
-/// An account.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Account {
-    /// Its number.
     pub id: AccountId,
     /// Its name: 1 to 64 of `a-z`, `0-9`, `.`, `-`, `_`.
     pub username: String,
-    /// Its role.
     pub role: Role,
     /// Where it may act.
     pub scope: Scope,
@@ -224,7 +217,6 @@ pub struct Account {
 /// The random key from which an officer's SMS secrets are derived. No route returns it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SmsKey {
-    /// The key.
     pub bytes: [u8; 32],
     /// The account's `sessions_after` when the key was set.
     pub sessions_after: LogTime,
@@ -251,7 +243,6 @@ pub fn username_allowed(name: &str) -> bool {
 /// A session. Closing it deletes the row.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Session {
-    /// Its identifier.
     pub id: SessionId,
     /// The account that owns it.
     pub account: AccountId,

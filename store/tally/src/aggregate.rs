@@ -13,9 +13,7 @@ use crate::ids::LogTime;
 pub struct Totals {
     /// Votes by option, in the order of the contest's options.
     pub votes: Vec<u64>,
-    /// Valid votes.
     pub valid: u64,
-    /// Invalid votes.
     pub invalid: u64,
     /// Valid and invalid votes.
     pub total: u64,

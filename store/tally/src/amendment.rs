@@ -26,7 +26,6 @@ pub enum Amendment {
     CorrectContest(Contest),
     /// Closes a contest. Its forms stay with it.
     RetireContest {
-        /// The contest.
         contest: ContestId,
         /// A new contest that replaces it and starts without forms.
         successor: Option<Contest>,
@@ -35,7 +34,6 @@ pub enum Amendment {
     RestoreContest(ContestId),
     /// Takes a station out of the count and sets its forms aside.
     WithdrawStation {
-        /// The station.
         station: StationCode,
         /// Where its voters went, if they did.
         merged_into: Option<StationCode>,
@@ -44,14 +42,12 @@ pub enum Amendment {
     RestoreStation(StationCode),
     /// Gives a station another code. Its forms and their history go with it.
     MoveStation {
-        /// The station.
         station: StationCode,
         /// Its new code.
         to: StationCode,
     },
     /// Closes a region that has no station left.
     DissolveRegion {
-        /// The region.
         region: RegionCode,
         /// The region of the same level that replaces it.
         successor: RegionCode,
@@ -64,7 +60,6 @@ pub enum Amendment {
     EndRehearsal,
     /// Disqualifies an option, or reinstates it. Forms and sums stay as they are.
     SetDisqualified {
-        /// The contest.
         contest: ContestId,
         /// The option's identifier.
         option: String,
@@ -118,7 +113,6 @@ pub enum Withdrawal {
     NotHeld,
     /// Its voters went to this station.
     MergedInto(StationCode),
-    /// It moved to this code.
     MovedTo(StationCode),
 }
 
@@ -154,7 +148,6 @@ pub struct MasterData {
     pub rehearsal_ended_at: Option<LogTime>,
 }
 
-/// A rehearsal.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Rehearsal {
     /// Log index at which it began.
@@ -173,18 +166,14 @@ impl MasterData {
 /// The subject of an amendment.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Subject {
-    /// A contest.
     Contest(ContestId),
-    /// A region.
     Region(RegionCode),
-    /// A station.
     Station(StationCode),
 }
 
 /// One entry of the history of a contest, region or station.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AmendmentRecord {
-    /// Log time.
     pub at: LogTime,
     /// The reason; `None` for a reloaded file.
     pub reason: Option<String>,

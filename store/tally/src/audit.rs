@@ -19,11 +19,9 @@ pub use crate::ids::Address;
 /// The originator of an audit event.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Actor {
-    /// The system itself.
     System,
     /// An operator at the ops listener.
     Operator,
-    /// An account.
     Account(AccountId),
     /// An anonymous member of the public.
     Public,
@@ -46,9 +44,7 @@ impl Actor {
 pub struct AccountChange {
     /// Its name.
     pub username: String,
-    /// Its role.
     pub role: Role,
-    /// Its scope.
     pub scope: Scope,
     /// Whether it may sign in.
     pub active: bool,
@@ -75,7 +71,6 @@ impl RejectionKind {
     /// All kinds, in the order of their stored numbers.
     pub const ALL: [Self; 4] = [Self::SignInFailed, Self::SignInBlocked, Self::Denied, Self::TooMany];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::SignInFailed => 1,
@@ -85,7 +80,6 @@ impl RejectionKind {
         }
     }
 
-    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
@@ -108,42 +102,31 @@ pub struct Observation {
     pub sighting: RejectionKind,
     /// The user name given, truncated to the maximum length of a name.
     pub username: String,
-    /// The client's address.
     pub address: Address,
-    /// Number of occurrences.
     pub count: u32,
 }
 
 /// An event in the audit log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum AuditEvent {
-    /// The cluster was founded.
     Founded,
-    /// The feature level was raised.
     LevelRaised(u32),
     /// A node number was taken.
     NodeAllocated(NodeId),
-    /// Regions were defined.
     RegionsDefined {
-        /// New ones.
         created: u32,
         /// Renamed ones.
         changed: u32,
     },
-    /// Stations were defined.
     StationsDefined {
-        /// New ones.
         created: u32,
-        /// Changed ones.
         changed: u32,
     },
-    /// A contest was defined.
     ContestDefined(ContestId),
     /// An account was created or changed.
     AccountDefined(AccountChange),
     /// An account signed in.
     SignedIn {
-        /// The account.
         account: AccountId,
         /// The client's address, if known.
         address: Option<Address>,
@@ -161,21 +144,18 @@ pub enum AuditEvent {
     },
     /// All sessions of an account were ended.
     SessionsEnded {
-        /// The account.
         account: AccountId,
     },
     /// A node rejected requests.
     Observed(Observation),
     /// A node started with a different release.
     NodeStarted {
-        /// The node.
         node: NodeId,
         /// The release it runs.
         release: String,
     },
     /// The seat plan of an election was replaced.
     SeatsDefined {
-        /// The election.
         election: ContestId,
         /// Seats of all its constituencies; 0 turns the estimate off.
         seats: u32,
@@ -195,7 +175,6 @@ pub enum AuditEvent {
     Amended {
         /// The amended contest, region or station.
         subject: Subject,
-        /// The reason.
         reason: String,
         /// The values, before and after.
         changes: Vec<ValueChange>,
@@ -204,41 +183,29 @@ pub enum AuditEvent {
     Rehearsal {
         /// Whether it runs now.
         running: bool,
-        /// The reason.
         reason: String,
     },
     /// A complaint about a form was filed.
     Complained {
-        /// The contest.
         contest: ContestId,
-        /// The station.
         station: StationCode,
-        /// The complaint's number.
         number: u32,
-        /// Its kind.
         kind: ComplaintKind,
     },
-    /// A complaint was answered.
     ComplaintAnswered {
-        /// The contest.
         contest: ContestId,
-        /// The station.
         station: StationCode,
-        /// The complaint's number.
         number: u32,
-        /// The decision.
         verdict: ComplaintVerdict,
     },
     /// A witness of the transparency log was registered, removed or given another key.
     WitnessChanged {
-        /// Its name.
         name: String,
         /// Its verifier key; `None` if it was removed.
         key: Option<String>,
     },
     /// A voter's key for the transparency log was replaced.
     LogKeyChanged {
-        /// The voter.
         node: NodeId,
         /// The new public key.
         key: [u8; 32],
@@ -255,10 +222,7 @@ pub enum AuditEvent {
 /// A record of the audit log, keyed by its position in the Raft log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AuditRecord {
-    /// Log time.
     pub at: LogTime,
-    /// The originator.
     pub actor: Actor,
-    /// The event.
     pub event: AuditEvent,
 }

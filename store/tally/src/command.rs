@@ -28,7 +28,6 @@ pub use crate::principal::Principal;
 /// Fields shared by all items of a proposal. Only the leader sets `proposed_at` and `node`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Header {
-    /// The sender.
     pub principal: Principal,
     /// The leader that proposed it.
     pub node: NodeId,
@@ -50,7 +49,6 @@ pub struct RequestIdentity {
 pub struct Item {
     /// The request's identity; only housekeeping has none.
     pub request: Option<RequestIdentity>,
-    /// The command.
     pub command: Command,
 }
 
@@ -59,16 +57,13 @@ pub struct Item {
 pub struct Proposal {
     /// Shared by all items.
     pub header: Header,
-    /// The commands.
     pub items: Vec<Item>,
 }
 
 /// A region to define or rename.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RegionDefinition {
-    /// Its code.
     pub code: RegionCode,
-    /// Its name.
     pub name: String,
 }
 
@@ -77,7 +72,6 @@ pub struct RegionDefinition {
 pub struct StationDefinition {
     /// Its code; the village must be defined before.
     pub code: StationCode,
-    /// Its kind.
     pub kind: StationKind,
     /// A name of its own, if any.
     pub name: Option<String>,
@@ -115,17 +109,14 @@ pub enum Proof {
 pub struct AccountDefinition {
     /// Its name.
     pub username: String,
-    /// Its role.
     pub role: Role,
     /// Where it may act.
     pub scope: Scope,
-    /// Its credential.
     pub credential: NewCredential,
     /// Whether it may sign in.
     pub active: bool,
 }
 
-/// The commands.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Command {
     /// Advances log time; no other effect.
@@ -134,7 +125,6 @@ pub enum Command {
     Found {
         /// 128-bit identifier of the cluster.
         cluster: [u8; 16],
-        /// Its name.
         name: String,
         /// Epoch, from 1.
         epoch: u64,
@@ -143,7 +133,6 @@ pub enum Command {
     },
     /// Raises the feature level by one.
     RaiseLevel {
-        /// The new level.
         level: u32,
     },
     /// Takes the next node number.
@@ -154,13 +143,10 @@ pub enum Command {
     DefineStations(Vec<StationDefinition>),
     /// Defines a contest. An identical definition changes nothing; a different one with the same id is refused.
     DefineContest(Contest),
-    /// Defines accounts.
     DefineAccounts(Vec<AccountDefinition>),
     /// Opens a session after the gateway has checked the credential.
     OpenSession {
-        /// The session.
         session: SessionId,
-        /// The account.
         account: AccountId,
         /// The credential offered.
         proof: Proof,
@@ -179,7 +165,6 @@ pub enum Command {
     TouchSession,
     /// Removes expired sessions.
     ExpireSessions(Vec<SessionId>),
-    /// Ends all sessions of an account.
     EndSessions(AccountId),
     /// Changes the caller's password and ends all their sessions.
     SetPassword {
@@ -203,7 +188,6 @@ pub enum Command {
     Observe(Vec<Observation>),
     /// Records in the state and the audit log which release a node started with. From level 2 on.
     NoteStart {
-        /// The node.
         node: NodeId,
         /// The release it runs, at most [`RELEASE_BYTES_MAX`].
         release: String,
@@ -219,20 +203,15 @@ pub enum Command {
     },
     /// Changes stored master data, or begins or ends a rehearsal. From level 4 on.
     Amend {
-        /// The change.
         amendment: Amendment,
-        /// The reason.
         reason: String,
     },
     /// Acts on the transparency log. From level 7 on.
     Log(LogCommand),
     /// Acts on the form of one station in one contest.
     OnForm {
-        /// The contest.
         contest: ContestId,
-        /// The station.
         station: StationCode,
-        /// What happens to the form.
         step: FormStep,
     },
 }
@@ -256,7 +235,6 @@ pub enum FormStep {
     Attach {
         /// The revision the officer saw.
         revision: u32,
-        /// The photos.
         attachments: Vec<AttachmentId>,
         /// See [`Submission::holders`].
         holders: Vec<NodeId>,
@@ -265,14 +243,12 @@ pub enum FormStep {
     Hold {
         /// The revision the caller saw.
         revision: u32,
-        /// The reason.
         reason: String,
     },
     /// Puts a held form back into the sums.
     Release {
         /// The revision the caller saw.
         revision: u32,
-        /// The reason.
         reason: String,
     },
     /// Records an independent second reading of the form.
@@ -288,30 +264,23 @@ pub enum FormStep {
         revision: u32,
         /// The level; the caller's own when none is named.
         level: Option<Level>,
-        /// The reason.
         reason: String,
     },
     /// Approves a correction as the second person (R27).
     Approve {
         /// The revision the caller saw.
         revision: u32,
-        /// The reason.
         reason: String,
     },
     /// Files a public complaint about a form.
     Complain {
         /// The revision the caller saw.
         revision: u32,
-        /// The complaint.
         complaint: NewComplaint,
     },
-    /// Answers a complaint.
     AnswerComplaint {
-        /// The complaint's number.
         number: u32,
-        /// The decision.
         verdict: ComplaintVerdict,
-        /// The explanation.
         text: String,
     },
 }

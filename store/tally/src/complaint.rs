@@ -37,7 +37,6 @@ impl ComplaintKind {
     /// All kinds, in the order of their stored numbers.
     pub const ALL: [Self; 4] = [Self::WrongNumber, Self::UnreadablePhoto, Self::WrongStation, Self::Other];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::WrongNumber => 1,
@@ -47,7 +46,6 @@ impl ComplaintKind {
         }
     }
 
-    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
@@ -62,7 +60,6 @@ impl ComplaintKind {
         }
     }
 
-    /// The kind with that name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
@@ -83,7 +80,6 @@ impl ComplaintVerdict {
     /// All verdicts, in the order of their stored numbers.
     pub const ALL: [Self; 3] = [Self::Accepted, Self::Declined, Self::Duplicate];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Accepted => 1,
@@ -92,7 +88,6 @@ impl ComplaintVerdict {
         }
     }
 
-    /// The verdict with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|verdict| verdict.number() == number)
     }
@@ -106,7 +101,6 @@ impl ComplaintVerdict {
         }
     }
 
-    /// The verdict with that name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|verdict| verdict.name() == name)
     }
@@ -115,7 +109,6 @@ impl ComplaintVerdict {
 /// A complaint as submitted.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NewComplaint {
-    /// Its kind.
     pub kind: ComplaintKind,
     /// The box that is wrong, if one is named.
     pub field: Option<Field>,
@@ -130,7 +123,6 @@ pub struct NewComplaint {
 pub struct Complaint {
     /// Revision of the form that it is about.
     pub revision: u32,
-    /// Its kind.
     pub kind: ComplaintKind,
     /// The box that is wrong, if one is named.
     pub field: Option<Field>,
@@ -149,15 +141,12 @@ pub struct Complaint {
 /// An official's answer to a complaint.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ComplaintAnswer {
-    /// The decision.
     pub verdict: ComplaintVerdict,
-    /// The explanation.
     pub text: String,
     /// The account that answered.
     pub account: AccountId,
     /// Its role at that time.
     pub role: Role,
-    /// Log time.
     pub at: LogTime,
     /// Log index.
     pub index: u64,
@@ -187,9 +176,7 @@ impl Complaints {
 /// Proof that a complaint, or an answer to one, is stored.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ComplaintReceipt {
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// Number of the complaint among those about this form, from 1.
     pub number: u32,
@@ -199,7 +186,6 @@ pub struct ComplaintReceipt {
     pub index: u64,
     /// Term of that index.
     pub term: u64,
-    /// Log time.
     pub at: LogTime,
     /// The leader that proposed it.
     pub node: NodeId,

@@ -60,7 +60,6 @@ pub struct ContestStatus {
 /// A contest as defined.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Contest {
-    /// Its identifier.
     pub id: ContestId,
     /// Its name in Indonesian.
     pub name: String,

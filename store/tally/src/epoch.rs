@@ -25,7 +25,6 @@ impl EpochCause {
         }
     }
 
-    /// The cause with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         [Self::Restored, Self::Recovered].into_iter().find(|cause| cause.number() == number)
     }
@@ -42,7 +41,6 @@ impl EpochCause {
 /// The origin of an epoch.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct EpochRecord {
-    /// Its cause.
     pub cause: EpochCause,
     /// Wall-clock time on the machine that ran the recovery.
     pub at: LogTime,
@@ -54,7 +52,6 @@ pub struct EpochRecord {
     pub node: NodeId,
     /// Index of the last entry kept.
     pub index: u64,
-    /// Its term.
     pub term: u64,
     /// Last index that the node knew to be committed. Entries from there to `index` were kept as well.
     pub committed: u64,

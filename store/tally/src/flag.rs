@@ -15,7 +15,6 @@ impl RuleId {
         if number >= 1 && number <= 63 { Some(Self(number)) } else { None }
     }
 
-    /// The number.
     pub const fn number(self) -> u8 {
         self.0
     }
@@ -37,34 +36,19 @@ impl fmt::Display for RuleId {
 }
 
 /// R16: the voter list total on the form differs from the register.
-pub const VOTER_LIST_DIFFERS: RuleId = match RuleId::new(16) {
-    Some(id) => id,
-    None => panic!("a rule's number is 1 to 63"),
-};
+pub const VOTER_LIST_DIFFERS: RuleId = RuleId(16);
 
 /// R18: two readings of the form differ. Only a note: the state `disputed` is what blocks the form.
-pub const READINGS_DIFFER: RuleId = match RuleId::new(18) {
-    Some(id) => id,
-    None => panic!("a rule's number is 1 to 63"),
-};
+pub const READINGS_DIFFER: RuleId = RuleId(18);
 
 /// R26: another station submitted the same photo or numbers.
-pub const SAME_ELSEWHERE: RuleId = match RuleId::new(26) {
-    Some(id) => id,
-    None => panic!("a rule's number is 1 to 63"),
-};
+pub const SAME_ELSEWHERE: RuleId = RuleId(26);
 
 /// R27: the correction needs a second person's approval.
-pub const LARGE_CHANGE: RuleId = match RuleId::new(27) {
-    Some(id) => id,
-    None => panic!("a rule's number is 1 to 63"),
-};
+pub const LARGE_CHANGE: RuleId = RuleId(27);
 
 /// R31: the form was sent ahead of its photos. An officer announces that by confirming this rule.
-pub const PHOTOS_FOLLOW: RuleId = match RuleId::new(31) {
-    Some(id) => id,
-    None => panic!("a rule's number is 1 to 63"),
-};
+pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 
 /// A set of rules, as bits.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -104,7 +88,6 @@ impl Severity {
     /// All severities, in the order of their stored numbers.
     pub const ALL: [Self; 3] = [Self::Note, Self::Confirm, Self::Hold];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Note => 1,
@@ -113,7 +96,6 @@ impl Severity {
         }
     }
 
-    /// The severity with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|severity| severity.number() == number)
     }
@@ -131,9 +113,7 @@ impl Severity {
 /// One broken rule, at its highest severity, with all the boxes it concerns.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Flag {
-    /// The rule.
     pub rule: RuleId,
-    /// Its severity.
     pub severity: Severity,
     /// The boxes, in ascending order, each once.
     pub fields: Vec<Field>,

@@ -78,9 +78,7 @@ impl Form {
             || self.invalid.is_none()
             || self.total.is_none()
     }
-}
 
-impl Form {
     /// Parts that are not known, each named by its first box, in the order of the form.
     pub fn parts_missing(&self) -> impl Iterator<Item = Field> + use<> {
         [

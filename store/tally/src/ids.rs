@@ -100,7 +100,6 @@ impl ContestId {
         Self::parse(text).filter(|id| id.0 == bytes)
     }
 
-    /// The identifier as text.
     pub fn as_str(&self) -> &str {
         let length = self.0.iter().position(|byte| *byte == 0).unwrap_or(CONTEST_ID_BYTES_MAX);
         self.0.get(..length).and_then(|bytes| core::str::from_utf8(bytes).ok()).unwrap_or("")

@@ -23,7 +23,6 @@ impl LogState {
 }
 
 impl Entry {
-    /// The entry of an event.
     pub fn of(change: Change, event: &Event) -> Self {
         Self {
             kind: event.kind,

@@ -51,7 +51,6 @@ impl NeighbourForm {
 }
 
 impl Neighbourhood {
-    /// The forms of the other stations.
     pub fn others(&self, station: StationCode) -> impl Iterator<Item = &NeighbourForm> {
         let number = station.station_number();
         self.forms.iter().filter(move |form| form.station != number)

@@ -24,7 +24,6 @@ pub struct Answer {
 pub enum Outcome {
     /// A form was accepted, held or released.
     Tallied {
-        /// Proof of it.
         receipt: Receipt,
         /// State of the form now.
         state: TallyState,
@@ -37,16 +36,12 @@ pub enum Outcome {
     },
     /// Master data was defined.
     Defined {
-        /// Rows created.
         created: u32,
-        /// Rows changed.
         changed: u32,
         /// Rows that already had these values.
         unchanged: u32,
     },
-    /// A session was opened.
     SessionOpened {
-        /// The account.
         account: AccountId,
         /// When it ends, in log time.
         expires_at: LogTime,
@@ -88,12 +83,7 @@ pub enum Refusal {
         digest: Option<FormDigest>,
     },
     /// The state of the form does not allow it.
-    InvalidState {
-        /// The state it is in.
-        state: TallyState,
-        /// Current revision.
-        current_revision: u32,
-    },
+    InvalidState { state: TallyState, current_revision: u32 },
     /// The form is impossible: a missing part, a number out of bounds, or a wrong number of options.
     InvalidForm(Vec<FormProblem>),
     /// A rule with severity `confirm` is broken and not confirmed, or confirmed without reason or photo.
@@ -147,7 +137,6 @@ pub enum ComplaintProblem {
 pub enum FormProblem {
     /// A box holds more than the station's kind allows (R03).
     CountTooLarge {
-        /// The box.
         field: Field,
         /// The largest count allowed.
         count_max: u32,
@@ -156,9 +145,7 @@ pub enum FormProblem {
     PartMissing(Field),
     /// The number of votes is not the number of options.
     OptionsDiffer,
-    /// The reason is too long.
     ReasonTooLong,
-    /// Too many attachments are named.
     TooManyAttachments,
 }
 
@@ -166,15 +153,9 @@ pub enum FormProblem {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum DefinitionProblem {
     /// The parent of item `position` is not defined.
-    ParentUnknown {
-        /// Position in the list.
-        position: u32,
-    },
+    ParentUnknown { position: u32 },
     /// Item `position` is malformed: name too long or empty, wrong kind for its code, bad user name.
-    Malformed {
-        /// Position in the list.
-        position: u32,
-    },
+    Malformed { position: u32 },
     /// A contest with this id and another definition exists.
     ContestDiffers,
     /// A region of the contest is not defined.

@@ -10,17 +10,11 @@ pub enum Principal {
     /// An operator at the ops listener (loopback or a client certificate of this cluster).
     Operator,
     /// An account, through one of its sessions.
-    Session {
-        /// The account.
-        account: AccountId,
-        /// The session.
-        session: SessionId,
-    },
+    Session { account: AccountId, session: SessionId },
     /// An anonymous member of the public. Nothing distinguishes one from another.
     Public,
     /// An officer whose SMS a node has verified. It can only report and correct.
     Sms {
-        /// The account.
         account: AccountId,
         /// The account's `sessions_after` at that check. A reset in between changes it.
         sessions_after: LogTime,

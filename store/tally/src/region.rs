@@ -27,12 +27,10 @@ impl Level {
     /// All levels, from the nation down.
     pub const ALL: [Self; 5] = [Self::Nation, Self::Province, Self::Regency, Self::District, Self::Village];
 
-    /// The level with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|level| level.number() == number)
     }
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Nation => 0,
@@ -223,7 +221,6 @@ impl fmt::Display for StationCode {
 /// A region as the register has it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Region {
-    /// Its code.
     pub code: RegionCode,
     /// Its name in Indonesian.
     pub name: String,

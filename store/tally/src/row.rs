@@ -25,17 +25,12 @@ use crate::storage::StorageChoice;
 pub enum RowKey {
     /// The ledger, the one row that every decision reads.
     Ledger,
-    /// A region.
     Region(RegionCode),
-    /// A station.
     Station(StationCode),
-    /// A contest.
     Contest(ContestId),
-    /// An account by number.
     Account(AccountId),
     /// An account's number by name.
     Username(String),
-    /// A session.
     Session(SessionId),
     /// The current form of a station in a contest.
     Tally(ContestId, StationCode),
@@ -92,68 +87,42 @@ pub fn row_map<V>(rows: usize) -> RowMap<V> {
 /// A row. Each variant goes with the [`RowKey`] of the same name.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Row {
-    /// See [`Ledger`].
     Ledger(Ledger),
-    /// See [`Region`].
     Region(Region),
-    /// See [`Station`].
     Station(Station),
-    /// See [`Contest`].
     Contest(Arc<Contest>),
-    /// See [`Account`].
     Account(Account),
     /// The account that has the name.
     Username(AccountId),
-    /// See [`Session`].
     Session(Session),
-    /// See [`Tally`].
     Tally(Tally),
-    /// See [`Event`].
     Event(Event),
-    /// See [`Aggregate`].
     Aggregate(Aggregate),
-    /// See [`Change`].
     Change(Change),
-    /// See [`RequestRecord`].
     Request(RequestRecord),
-    /// See [`QueuedRequest`].
     RequestQueue(QueuedRequest),
     /// The event that named the attachment first.
     Attachment(Change),
-    /// See [`Neighbourhood`].
     Neighbourhood(Neighbourhood),
-    /// See [`AuditRecord`].
     Audit(AuditRecord),
-    /// See [`EpochRecord`].
     Epoch(EpochRecord),
-    /// See [`Complaint`].
     Complaint(Complaint),
-    /// See [`Complaints`].
     Complaints(Complaints),
-    /// See [`NodeRelease`].
     Node(NodeRelease),
-    /// See [`SeatPlan`].
     SeatPlan(SeatPlan),
-    /// See [`AmendmentRecord`].
     Amendment(AmendmentRecord),
     /// The form as it would count.
     SetAside(Tally),
-    /// See [`EarlierResult`].
     EarlierResult(EarlierResult),
-    /// See [`LogState`].
     Log(LogState),
-    /// See [`LogNode`].
     LogNode(LogNode),
-    /// See [`Signatures`].
     Signatures(Arc<Signatures>),
-    /// See [`StorageChoice`].
     Storage(StorageChoice),
 }
 
 /// The release that a node runs, recorded when it first started with that release.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeRelease {
-    /// The release.
     pub release: String,
     /// Log time of that start.
     pub since: LogTime,
@@ -184,16 +153,13 @@ pub struct Ledger {
     pub requests_first: u64,
     /// Sequence the next request will get.
     pub requests_next: u64,
-    /// See [`MasterData`].
     pub master_data: MasterData,
 }
 
 /// Points to one event of a form's history.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Change {
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// The event's sequence in the station's history.
     pub event: u32,
@@ -217,7 +183,6 @@ pub struct RequestRecord {
     pub fingerprint: Fingerprint,
     /// Position in the queue.
     pub sequence: u64,
-    /// The answer.
     pub answer: RememberedAnswer,
 }
 
@@ -235,7 +200,6 @@ pub enum RememberedAnswer {
 pub struct QueuedRequest {
     /// The account that owns the key.
     pub account: AccountId,
-    /// The key.
     pub key: RequestKey,
     /// Log time it was decided at.
     pub at: LogTime,

@@ -18,7 +18,6 @@ pub const WHOLE_BASIS_POINTS: u32 = 10_000;
 /// The seats of an election. Estimates are shown only while it has constituencies.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SeatPlan {
-    /// The election.
     pub election: ContestId,
     /// The share of a council's valid votes that a party needs, in hundredths of a percent.
     pub threshold_basis_points: u32,
@@ -26,10 +25,8 @@ pub struct SeatPlan {
     pub constituencies: Vec<ConstituencySeats>,
 }
 
-/// The seats of one constituency.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ConstituencySeats {
-    /// Its contest.
     pub contest: ContestId,
     /// From 1 to [`SEATS_MAX`].
     pub seats: u32,

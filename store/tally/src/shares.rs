@@ -9,11 +9,8 @@ use crate::form::Form;
 /// A part and its whole, summed over the same forms.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Ratio {
-    /// The number of those forms.
     pub forms: u64,
-    /// The numerator.
     pub part: u64,
-    /// The denominator.
     pub whole: u64,
 }
 

@@ -19,13 +19,11 @@ pub struct RowError(pub RowKey);
 
 /// The state, with the changes of all earlier items.
 pub trait State {
-    /// One row.
     fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, RowError>;
 
     /// One row, to change it. Setting it to `None` deletes it.
     fn row_mut(&mut self, key: RowKey) -> Result<&mut Option<Arc<Row>>, RowError>;
 
-    /// All contests.
     fn contests(&self) -> Contests;
 
     /// The first `limit` entries of the change feed from a position on.

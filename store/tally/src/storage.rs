@@ -31,7 +31,6 @@ impl Storage {
 /// The cluster's choice of storage.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct StorageChoice {
-    /// The storage.
     pub storage: Storage,
     /// The `s3://` address of the current or last bucket; empty if there never was one.
     pub url: String,

@@ -17,7 +17,6 @@ use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
 use super::tallying::{Target, find_including_closed};
 
-/// The command's arguments.
 pub(super) struct AnswerArguments<'a> {
     pub(super) number: u32,
     pub(super) verdict: ComplaintVerdict,

@@ -44,7 +44,6 @@ pub(super) struct Case<'a> {
     pub(super) now: LogTime,
 }
 
-/// The pending changes.
 pub(super) struct Draft {
     pub(super) ledger: Ledger,
     rows: RowMap<Option<Arc<Row>>>,

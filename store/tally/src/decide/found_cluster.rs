@@ -14,7 +14,6 @@ use super::rights::Caller;
 /// The feature level every history begins with.
 const LEVEL_FIRST: u32 = 1;
 
-/// The command's arguments.
 pub(super) struct FoundArguments<'a> {
     pub(super) cluster: [u8; 16],
     pub(super) name: &'a str,

@@ -220,13 +220,13 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::ExpireSessions(sessions) => expire_sessions::decide(case, &caller, draft, sessions),
         Command::EndSessions(account) => end_sessions::decide(case, &caller, draft, *account),
         Command::SetPassword { before, after } => {
-            set_password::decide(case, &caller, draft, (before.as_deref(), after))
+            set_password::decide(case, &caller, draft, before.as_deref(), after)
         }
         Command::SetSecondFactor(factor) => set_second_factor::decide(&caller, draft, factor.as_ref()),
         Command::SetSmsKey(key) => set_sms_key::decide(&caller, draft, *key),
-        Command::SetStorage { storage, url } => set_storage::decide(case, &caller, draft, (*storage, url)),
+        Command::SetStorage { storage, url } => set_storage::decide(case, &caller, draft, *storage, url),
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
-        Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, (*node, release)),
+        Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, *node, release),
         Command::Log(command) => log::decide(case, &caller, draft, command),
         Command::OnForm { contest, station, step } => {
             form_step::decide(case, &caller, draft, Target { contest: *contest, station: *station }, step)

@@ -19,7 +19,8 @@ pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,
     draft: &mut Draft,
-    (node, release): (NodeId, &str),
+    node: NodeId,
+    release: &str,
 ) -> CommandResult {
     caller.housekeeping()?;
     if release.len() > RELEASE_BYTES_MAX {

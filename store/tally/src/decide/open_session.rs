@@ -18,7 +18,6 @@ use super::rights::Caller;
 /// How long after its first use a code can be used again by the same attempt, in milliseconds.
 const CODE_RETRY_MS: u64 = 10 * 60 * 1_000;
 
-/// The command's arguments.
 pub(super) struct OpenArguments<'a> {
     pub(super) session: SessionId,
     pub(super) account: AccountId,

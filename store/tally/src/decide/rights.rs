@@ -13,12 +13,14 @@ use super::error::Stop;
 
 /// An authenticated caller.
 pub(super) enum Caller<'a> {
-    /// The system itself.
     System,
     /// An operator at the ops listener.
     Operator,
     /// An active account with a valid session. An SMS has none.
-    Account { account: &'a Account, session: Option<SessionId> },
+    Account {
+        account: &'a Account,
+        session: Option<SessionId>,
+    },
     /// An anonymous member of the public.
     Public,
 }

@@ -15,7 +15,8 @@ pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,
     draft: &mut Draft,
-    (before, after): (Option<&str>, &str),
+    before: Option<&str>,
+    after: &str,
 ) -> CommandResult {
     let Caller::Account { account, session: Some(session) } = caller else {
         return Err(Refusal::Forbidden.into());

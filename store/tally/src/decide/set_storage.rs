@@ -16,7 +16,8 @@ pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,
     draft: &mut Draft,
-    (storage, url): (Storage, &str),
+    storage: Storage,
+    url: &str,
 ) -> CommandResult {
     caller.housekeeping()?;
     let before = case.rows.storage()?.cloned().unwrap_or_default();

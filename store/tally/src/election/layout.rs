@@ -17,7 +17,6 @@ use crate::region::RegionCode;
 /// A contest as part of an election.
 #[derive(Debug, Eq, PartialEq)]
 pub struct Constituency {
-    /// The contest.
     pub contest: Arc<Contest>,
     parties: Vec<usize>,
     /// Parties of the election once this contest had joined.

@@ -1,12 +1,13 @@
 //! One election: its stations and its sums by party, region by region.
 
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
 use crate::aggregate::{Aggregate, Totals};
 use crate::contest::Contest;
 use crate::ids::ContestId;
 use crate::region::{Level, Region, RegionCode};
-use alloc::collections::BTreeMap;
-use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use super::kind::Kind;
 use super::layout::{Constituency, Layout};
@@ -17,7 +18,6 @@ pub(super) const SUMMED_LEVEL: Level = Level::Regency;
 /// The stations of a region that take part in a contest or an election.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Coverage {
-    /// Number of stations.
     pub stations: u64,
     /// Their registered voters, as far as known.
     pub registered: u64,
@@ -66,7 +66,6 @@ pub(super) fn province_of(region: RegionCode) -> RegionCode {
 }
 
 impl Election {
-    /// Its kind.
     pub fn kind(&self) -> &'static Kind {
         self.layout.kind
     }

@@ -14,14 +14,12 @@ impl<'a> Script<'a> {
         Self(bytes)
     }
 
-    /// The next byte.
     pub(super) fn byte(&mut self) -> Option<u8> {
         let (first, rest) = self.0.split_first()?;
         self.0 = rest;
         Some(*first)
     }
 
-    /// One of these.
     pub(super) fn choose<T: Clone>(&mut self, all: &[T]) -> Option<T> {
         let byte = usize::from(self.byte()?);
         all.get(byte.checked_rem(all.len())?).cloned()

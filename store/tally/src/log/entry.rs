@@ -18,13 +18,10 @@ const BYTES_MAX: usize = 132;
 /// One leaf of the log.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Entry {
-    /// What happened.
     pub kind: EventKind,
     /// The form's state afterwards.
     pub state: TallyState,
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// The event's number in the form's history, from 1.
     pub event: u32,
@@ -34,9 +31,7 @@ pub struct Entry {
     pub leaf_index: u64,
     /// The log index.
     pub index: u64,
-    /// The log time.
     pub at: LogTime,
-    /// The form's digest.
     pub digest: FormDigest,
     /// See [`Self::photos_hash`].
     pub photos: Option<Hash>,

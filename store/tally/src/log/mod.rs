@@ -71,24 +71,20 @@ impl LogName {
 /// The log that a restored or recovered one continues.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct PreviousLog {
-    /// Its name.
     pub name: LogName,
     /// The entries that were kept.
     pub size: u64,
-    /// Their root.
     pub root: Hash,
 }
 
 /// The current log.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
-    /// Its name.
     pub name: LogName,
     /// The cluster that it belongs to.
     pub cluster: [u8; 16],
     /// The epoch that it belongs to.
     pub epoch: u64,
-    /// See [`PreviousLog`].
     pub previous: Option<PreviousLog>,
     /// The number of leaves.
     pub size: u64,

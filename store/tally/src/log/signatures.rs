@@ -20,7 +20,6 @@ pub enum CheckpointKind {
 /// A voter and its public key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Signer {
-    /// The voter.
     pub node: NodeId,
     /// Its Ed25519 key, once it has announced one.
     pub key: Option<[u8; 32]>,
@@ -29,7 +28,6 @@ pub struct Signer {
 /// A voter's signature.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeSignature {
-    /// The voter.
     pub node: NodeId,
     /// Its line of the note, without a line feed.
     pub line: String,
@@ -49,7 +47,6 @@ pub struct SignedText {
 }
 
 impl SignedText {
-    /// The signed note.
     pub fn note(&self) -> String {
         let lines = self.signatures.iter().flat_map(|signature| [signature.line.as_str(), "\n"]);
         [self.text.as_str(), "\n"].into_iter().chain(lines).collect()
@@ -115,7 +112,6 @@ impl Signatures {
         self.signers.len() / 2 + 1
     }
 
-    /// The checkpoints of a kind.
     pub const fn of(&self, kind: CheckpointKind) -> &Checkpoints {
         match kind {
             CheckpointKind::Tree => &self.tree,
@@ -132,17 +128,11 @@ pub enum LogCommand {
     /// Names the voters.
     SetSigners(Vec<NodeId>),
     /// Announces or replaces a voter's key.
-    SetKey {
-        /// The voter.
-        node: NodeId,
-        /// Its public key.
-        key: [u8; 32],
-    },
+    SetKey { node: NodeId, key: [u8; 32] },
     /// Adds signatures to a checkpoint.
     Sign {
         /// See [`Signatures::generation`].
         generation: u64,
-        /// The kind of checkpoint.
         kind: CheckpointKind,
         /// Whether an unknown checkpoint becomes the draft. Only the leader opens drafts.
         opens: bool,
@@ -151,7 +141,6 @@ pub enum LogCommand {
     },
     /// Registers a witness, replaces its key, or removes it.
     SetWitness {
-        /// Its name.
         name: String,
         /// Its verifier key; `None` removes it.
         key: Option<String>,

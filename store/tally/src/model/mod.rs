@@ -83,7 +83,6 @@ impl Model {
         Self { rows }
     }
 
-    /// All rows.
     pub const fn rows(&self) -> &Rows {
         &self.rows
     }

@@ -19,7 +19,6 @@ use super::source::Rows;
 /// The counts in a region's row.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RegionCounts {
-    /// Stations in it.
     pub stations: u64,
     /// Voters in the register.
     pub registered: u64,

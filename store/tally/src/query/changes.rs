@@ -17,13 +17,10 @@ use crate::station::Event;
 /// One event of the change feed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ChangeEntry {
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// The event's number in the history of its form, from 1.
     pub sequence: u32,
-    /// The event.
     pub event: Event,
     /// The form at the event's revision.
     pub form: Form,

@@ -20,9 +20,7 @@ const FORMS_MAX: usize = 10_000;
 /// A form that complaints are about.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct ComplaintPosition {
-    /// The station.
     pub station: StationCode,
-    /// The contest.
     pub contest: ContestId,
 }
 

@@ -49,7 +49,6 @@ pub trait StateQueries {
 
     /// The log index of this state.
     fn index(&self) -> u64;
-    /// One row.
     fn row(&self, key: &RowKey) -> Result<Option<Row>, Self::Error>;
     /// Visits the rows from one key to another, both included.
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), Self::Error>;
@@ -57,7 +56,6 @@ pub trait StateQueries {
     fn missing_event(&self, change: Change) -> Self::Error;
     /// All contests that are not retired, by id.
     fn contests(&self) -> Result<Vec<Arc<Contest>>, Self::Error>;
-    /// One contest.
     fn contest(&self, contest: &ContestId) -> Result<Option<Arc<Contest>>, Self::Error>;
     /// The contests by place, and the sums of elections.
     fn catalog(&self) -> &Catalog;
@@ -76,12 +74,10 @@ pub trait StateQueries {
         })
     }
 
-    /// The seats of an election.
     fn seat_plan(&self, election: &ContestId) -> Result<Option<SeatPlan>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::SeatPlan(*election))?, SeatPlan))
     }
 
-    /// One region.
     fn region(&self, region: RegionCode) -> Result<Option<Region>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Region(region))?, Region))
     }
@@ -97,7 +93,6 @@ pub trait StateQueries {
         Ok(found)
     }
 
-    /// One station.
     fn station(&self, station: StationCode) -> Result<Option<Station>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Station(station))?, Station))
     }
@@ -264,12 +259,10 @@ pub trait StateQueries {
         Ok(found)
     }
 
-    /// An account by number.
     fn account(&self, account: AccountId) -> Result<Option<Account>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Account(account))?, Account))
     }
 
-    /// An account by name.
     fn account_named(&self, username: &str) -> Result<Option<Account>, Self::Error> {
         match of_kind!(self.row(&RowKey::Username(username.to_owned()))?, Username) {
             Some(account) => self.account(account),
@@ -316,7 +309,6 @@ pub trait StateQueries {
         Ok(found)
     }
 
-    /// A session.
     fn session(&self, session: SessionId) -> Result<Option<Session>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Session(session))?, Session))
     }

@@ -1,12 +1,13 @@
 //! The input and the result of a single rule.
 
+use alloc::vec::Vec;
+
 use crate::contest::Contest;
 use crate::flag::Severity;
 use crate::form::{Field, Form};
 use crate::ids::LogTime;
 use crate::neighbourhood::Neighbourhood;
 use crate::station::{Station, Tally};
-use alloc::vec::Vec;
 
 /// The context of a form, all from earlier in the log. A rule that needs a missing value is skipped.
 #[derive(Clone, Copy, Debug, Default)]
@@ -27,7 +28,6 @@ pub struct Circumstances<'a> {
     pub level: u32,
 }
 
-/// The input of a rule.
 pub(super) struct RuleInput<'a> {
     pub(super) form: &'a Form,
     pub(super) contest: &'a Contest,

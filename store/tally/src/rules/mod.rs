@@ -29,7 +29,6 @@ pub use crate::flag::{
 
 /// A rule that leads to a flag.
 pub struct Rule {
-    /// Its number.
     pub id: RuleId,
     /// A short name for documents and metrics; never shown to officers.
     pub name: &'static str,

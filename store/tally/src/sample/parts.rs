@@ -1,5 +1,9 @@
 //! The codes, definitions and commands that the sample country is built from.
 
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
 use crate::account::{Role, Scope};
 use crate::command::{
     AccountDefinition, Command, Header, Item, NewCredential, Proof, Proposal, RegionDefinition,
@@ -10,9 +14,6 @@ use crate::ids::{AccountId, ContestId, LogTime, NodeId, SessionId};
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::station::{SPECIAL_NUMBER_MIN, StationKind};
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
 
 /// Log time of the founding: 14 February 2024, 13.00 WIB.
 pub const FOUNDED_AT: u64 = 1_707_890_400_000;
@@ -34,12 +35,10 @@ pub fn ppwp() -> ContestId {
     literal(ContestId::parse, "ppwp")
 }
 
-/// Parses a region code.
 pub fn region(code: &str) -> RegionCode {
     literal(RegionCode::parse, code)
 }
 
-/// Parses a station code.
 pub fn station(code: &str) -> StationCode {
     literal(StationCode::parse, code)
 }

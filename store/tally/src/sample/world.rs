@@ -14,7 +14,6 @@ use super::parts::{FOUNDED_AT, item};
 /// A model with a log index and a clock.
 #[derive(Clone, Debug)]
 pub struct World {
-    /// The state.
     pub model: Model,
     /// Index of the last entry.
     pub index: u64,

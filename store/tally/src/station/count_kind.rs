@@ -40,7 +40,6 @@ impl CountKind {
         Self::Unmarked,
     ];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Regular => 0,
@@ -54,7 +53,6 @@ impl CountKind {
         }
     }
 
-    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }

@@ -59,7 +59,6 @@ impl EventKind {
         Self::Photos,
     ];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Report => 1,
@@ -77,7 +76,6 @@ impl EventKind {
         }
     }
 
-    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
@@ -104,7 +102,6 @@ impl EventKind {
 /// One event of a form's history. Never changed once written.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
-    /// Its kind.
     pub kind: EventKind,
     /// Revision of the form after it.
     pub revision: u32,
@@ -114,7 +111,6 @@ pub struct Event {
     pub account: AccountId,
     /// Its role at that time.
     pub role: Role,
-    /// Log time.
     pub at: LogTime,
     /// Raft log index.
     pub index: u64,
@@ -134,7 +130,6 @@ pub struct Event {
     pub flags: Vec<Flag>,
     /// Rules the officer confirmed.
     pub confirm: RuleSet,
-    /// The reason.
     pub reason: Option<String>,
     /// Photos named with it.
     pub attachments: Vec<AttachmentId>,
@@ -151,7 +146,6 @@ pub struct Event {
 }
 
 impl Event {
-    /// Its receipt.
     pub const fn receipt(&self, contest: ContestId, station: StationCode) -> Receipt {
         let &Self { revision, index, term, at, digest, leaf_index, node, .. } = self;
         Receipt { contest, station, revision, index, term, at, digest, leaf_index, node }
@@ -161,9 +155,7 @@ impl Event {
 /// The officer's proof that a form is stored: the `receipt` of the HTTP API.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Receipt {
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// Revision of the form.
     pub revision: u32,
@@ -171,9 +163,7 @@ pub struct Receipt {
     pub index: u64,
     /// Raft term.
     pub term: u64,
-    /// Log time.
     pub at: LogTime,
-    /// Digest of the form.
     pub digest: FormDigest,
     /// Position among all accepted revisions.
     pub leaf_index: u64,

@@ -42,7 +42,6 @@ impl StationKind {
     /// All kinds, in the order of their stored numbers.
     pub const ALL: [Self; 5] = [Self::Home, Self::Special, Self::Tpsln, Self::Ksk, Self::Pos];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Home => 0,
@@ -53,7 +52,6 @@ impl StationKind {
         }
     }
 
-    /// The kind with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
@@ -92,9 +90,7 @@ impl StationKind {
 /// A station as the register has it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Station {
-    /// Its code.
     pub code: StationCode,
-    /// Its kind.
     pub kind: StationKind,
     /// Its own name, if any. Otherwise the API shows one such as `TPS 001`.
     pub name: Option<String>,
@@ -109,7 +105,6 @@ pub struct Station {
 /// An officer's submission: a form with its confirmations, reason and photos.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Submission {
-    /// The form.
     pub form: Form,
     /// Rules whose violation the officer confirms as being so on paper.
     pub confirm: RuleSet,
@@ -133,7 +128,6 @@ pub struct Reading {
     pub account: AccountId,
     /// The form as they read it.
     pub form: Form,
-    /// Its digest.
     pub digest: FormDigest,
 }
 
@@ -181,7 +175,6 @@ pub struct Tally {
     pub events: u32,
     /// The form at this revision.
     pub form: Form,
-    /// Its digest.
     pub digest: FormDigest,
     /// The rules that were broken when it was accepted.
     pub flags: Vec<Flag>,

@@ -19,7 +19,6 @@ impl TallyState {
     /// All states, in the order of their stored numbers.
     pub const ALL: [Self; 5] = [Self::Reported, Self::Reviewed, Self::Disputed, Self::Held, Self::Certified];
 
-    /// The stored number.
     pub const fn number(self) -> u8 {
         match self {
             Self::Reported => 1,
@@ -30,7 +29,6 @@ impl TallyState {
         }
     }
 
-    /// The state with that stored number.
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|state| state.number() == number)
     }

@@ -150,7 +150,8 @@ fn set_status(
 pub(super) fn set_disqualified(
     edit: Edit<'_>,
     draft: &mut Draft,
-    (id, option): (ContestId, &str),
+    id: ContestId,
+    option: &str,
     disqualified: bool,
 ) -> CommandResult {
     let before = stored(edit, id)?;

@@ -1,13 +1,14 @@
 //! Shared by all changes of master data: their input, their outcomes and their history.
 
+use alloc::string::String;
+use alloc::vec::Vec;
+
 use crate::amendment::{AMENDMENTS_LEVEL, AmendmentRecord, Subject, ValueChange};
 use crate::audit::AuditEvent;
 use crate::decide::draft::{Case, Draft};
 use crate::decide::rights::Caller;
 use crate::outcome::Outcome;
 use crate::row::{Row, RowKey};
-use alloc::string::String;
-use alloc::vec::Vec;
 
 pub(super) const CHANGED: Outcome = Outcome::Defined { created: 0, changed: 1, unchanged: 0 };
 pub(super) const UNCHANGED: Outcome = Outcome::Defined { created: 0, changed: 0, unchanged: 1 };

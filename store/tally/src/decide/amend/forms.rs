@@ -128,7 +128,8 @@ pub(super) fn set_aside(
 fn add_to_count(
     edit: Edit<'_>,
     draft: &mut Draft,
-    (contest, station): (&Contest, &Station),
+    contest: &Contest,
+    station: &Station,
     kind: EventKind,
     tally: &Tally,
 ) -> Result<(), Stop> {
@@ -154,7 +155,7 @@ pub(super) fn restore(
     station: &Station,
 ) -> Result<(), Stop> {
     let Some(tally) = edit.case.rows.set_aside(contest.id, station.code)? else { return Ok(()) };
-    add_to_count(edit, draft, (contest, station), EventKind::Restoration, tally)
+    add_to_count(edit, draft, contest, station, EventKind::Restoration, tally)
 }
 
 /// Moves a form to the station's new code, with a copy of its history.
@@ -181,5 +182,5 @@ pub(super) fn relocate(
         }
         draft.put(RowKey::Event(contest.id, to.code, sequence), Row::Event(event));
     }
-    add_to_count(edit, draft, (contest, to), EventKind::Move, &tally)
+    add_to_count(edit, draft, contest, to, EventKind::Move, &tally)
 }

@@ -28,7 +28,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
         }
         Amendment::RestoreContest(contest) => contests::restore(edit, draft, *contest),
         Amendment::SetDisqualified { contest, option, disqualified } => {
-            contests::set_disqualified(edit, draft, (*contest, option), *disqualified)
+            contests::set_disqualified(edit, draft, *contest, option, *disqualified)
         }
         Amendment::WithdrawStation { station, merged_into } => {
             stations::withdraw(edit, draft, *station, *merged_into)
