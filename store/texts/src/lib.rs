@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_languages_use_exactly_the_values_of_a_message() {
+    fn both_languages_use_exactly_the_declared_values() {
         for template in templates() {
             for text in [template.indonesian, template.english] {
                 let used: BTreeSet<&str> = text.split(['{', '}']).skip(1).step_by(2).collect();
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_rebuilt_from_its_code_and_values() {
+    fn message_round_trips_through_code_and_values() {
         let sent = not_in_range(1, "{least}");
         let values: BTreeMap<_, _> = sent.clone().into_values().collect();
         let value = |name: &str| values.get(name).cloned();

@@ -72,7 +72,7 @@ mod tests {
     use super::replay::replay;
 
     #[test]
-    fn kept_files_and_their_variants_break_nothing() {
+    fn fuzz_corpus_and_mutations_replay_cleanly() {
         replay("log_formats", |data| {
             for place in 0..data.len() {
                 formats(&data[..=place]);

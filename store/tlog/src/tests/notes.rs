@@ -32,7 +32,7 @@ fn verifications(note: &Note) -> [Verification; 2] {
 }
 
 #[test]
-fn keys_and_signatures_equal_those_of_go() {
+fn keys_and_signatures_match_go_implementation() {
     let golden = [TEXT, "\n", SIGNATURES].concat();
     assert_eq!(keys()[0].verifier().to_string(), LOG_KEY);
     assert_eq!(note().to_string(), golden);
@@ -42,7 +42,7 @@ fn keys_and_signatures_equal_those_of_go() {
 }
 
 #[test]
-fn another_text_time_key_or_role_does_not_verify() {
+fn changed_text_time_key_or_role_fails_verification() {
     let smaller = Note { text: TEXT.replace("70000", "69999"), ..note() };
     assert_eq!(verifications(&smaller), [Verification::Invalid; 2]);
     let mut later = note();
@@ -61,7 +61,7 @@ fn another_text_time_key_or_role_does_not_verify() {
 }
 
 #[test]
-fn no_changed_byte_leaves_both_signatures_valid() {
+fn any_changed_byte_invalidates_a_signature() {
     let golden = note().to_string().into_bytes();
     for place in 0..golden.len() {
         let mut bytes = golden.clone();
@@ -75,7 +75,7 @@ fn no_changed_byte_leaves_both_signatures_valid() {
 }
 
 #[test]
-fn malformed_notes_name_their_fault() {
+fn malformed_notes_return_specific_errors() {
     let golden = note().to_string();
     assert_eq!(Note::parse(&golden.replace('\n', "\r\n")), Err(NoteError::ControlCharacter));
     assert_eq!(Note::parse(golden.trim_end()), Err(NoteError::Incomplete));
@@ -85,7 +85,7 @@ fn malformed_notes_name_their_fault() {
 }
 
 #[test]
-fn a_checkpoint_has_one_text() {
+fn checkpoint_rejects_non_canonical_text() {
     assert_eq!(Checkpoint::parse(&[TEXT, "more\n"].concat()).unwrap().extensions, ["more"]);
     for (from, to) in
         [("70000", "070000"), ("70000", "+70000"), ("=\n", "="), ("=\n", "\n"), ("=\n", "=\n\n")]

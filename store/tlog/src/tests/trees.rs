@@ -68,7 +68,7 @@ fn damaged(proof: &[Hash]) -> Vec<Vec<Hash>> {
 }
 
 #[test]
-fn root_tiles_and_proofs_equal_those_of_go() {
+fn root_tiles_and_proofs_match_go_implementation() {
     const SIZE: u64 = 70_000;
     let log = Log::of(SIZE);
     let (mut files, mut proofs) = (Sha256::new(), Sha256::new());
@@ -86,7 +86,7 @@ fn root_tiles_and_proofs_equal_those_of_go() {
 }
 
 #[test]
-fn every_proof_of_a_small_tree_passes_and_no_damaged_one() {
+fn small_trees_accept_only_undamaged_proofs() {
     for size in 0..=20 {
         let log = Log::of(size);
         let new = log.head(size);
@@ -109,7 +109,7 @@ fn every_proof_of_a_small_tree_passes_and_no_damaged_one() {
 }
 
 #[test]
-fn a_missing_or_cut_tile_gives_no_hash() {
+fn missing_or_truncated_tile_gives_no_hash() {
     let mut log = Log::of(300);
     assert_eq!([log.hash(1..3), log.hash(256..301)], [None; 2], "no subtrees");
     log.files.get_mut("tile/0/001.p/44").unwrap().pop();
@@ -119,7 +119,7 @@ fn a_missing_or_cut_tile_gives_no_hash() {
 }
 
 #[test]
-fn a_tile_has_one_path() {
+fn tile_rejects_non_canonical_paths() {
     let tile = Tile { kind: TileKind::Entries, index: 4_000_019, width: 5 };
     assert_eq!(Tile::parse("tile/entries/x004/x000/019.p/5"), Some(tile));
     let others =
@@ -130,7 +130,7 @@ fn a_tile_has_one_path() {
 }
 
 #[test]
-fn a_bundle_holds_exactly_its_entries() {
+fn bundle_round_trips_only_at_exact_width() {
     let (mut bundle, written) = (Vec::new(), [b"ab".as_slice(), b"", b"c"]);
     for entry in written {
         append_entry(&mut bundle, entry).unwrap();
@@ -145,7 +145,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_replaced_entry_breaks_consistency(replaced in 0..300_u64, later in 1..300_u64, added in 0..300_u64) {
+    fn replaced_entry_breaks_consistency_proof(replaced in 0..300_u64, later in 1..300_u64, added in 0..300_u64) {
         let (old_size, size) = (replaced + later, replaced + later + added);
         let log = Log::of(size);
         let proof = log.proof(consistency_ranges(old_size, size));

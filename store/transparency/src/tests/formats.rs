@@ -36,7 +36,7 @@ fn entry() -> Entry {
 }
 
 #[test]
-fn the_bytes_of_an_entry_do_not_change() {
+fn entry_matches_golden_bytes() {
     let numbers =
         "010204 0000010070000001 00000003 00000002 0000000000000102 00000000000003e8 0000000000000005";
     let golden = [&numbers.replace(' ', ""), &"dd".repeat(32), "0470707770", &"ee".repeat(32)].concat();
@@ -47,7 +47,7 @@ fn the_bytes_of_an_entry_do_not_change() {
 }
 
 #[test]
-fn the_bytes_of_a_form_do_not_change() {
+fn form_matches_golden_bytes() {
     let people = |male| People { male, female: male + 1, total: male + 2 };
     let whole = Form {
         registered: Some(people(1)),
@@ -70,7 +70,7 @@ fn the_bytes_of_a_form_do_not_change() {
 }
 
 #[test]
-fn the_totals_root_is_that_of_the_reference() {
+fn totals_root_matches_reference_computation() {
     let (options, form) = (Options::parse(ppwp(), "a\nb\nc\n").unwrap(), submission([1, 2, 3]).form);
     let digest = options.digest(&form).unwrap();
     let entry = Entry { event: 1, state: TallyState::Reported, station: station(0), digest, ..entry() };
@@ -97,7 +97,7 @@ fn the_totals_root_is_that_of_the_reference() {
 }
 
 #[test]
-fn no_number_of_a_totals_proof_can_be_changed() {
+fn totals_proof_rejects_changed_numbers() {
     let mut world = World::new(16);
     world.raise();
     world.complete();
@@ -126,7 +126,7 @@ fn no_number_of_a_totals_proof_can_be_changed() {
 }
 
 #[test]
-fn a_saved_tree_keeps_its_bytes_and_no_damage_to_it_passes() {
+fn saved_tree_matches_golden_bytes_and_detects_damage() {
     let mut world = World::new(16);
     world.report(0..16);
     let tree = Advance::new(&world, (&TotalsTree::default(), 0), world.index())
@@ -152,7 +152,7 @@ fn a_saved_tree_keeps_its_bytes_and_no_damage_to_it_passes() {
 
 proptest! {
     #[test]
-    fn any_bytes_that_are_a_form_have_one_spelling(bytes in vec(any::<u8>(), 0..60)) {
+    fn decoded_form_encodes_to_same_bytes(bytes in vec(any::<u8>(), 0..60)) {
         assert!(forms::decode(&bytes).is_none_or(|form| forms::encode(&form) == bytes));
     }
 }

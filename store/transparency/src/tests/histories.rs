@@ -95,7 +95,7 @@ proptest! {
 }
 
 #[test]
-fn forms_from_before_the_level_enter_in_log_order() {
+fn backfill_adds_older_forms_in_log_order() {
     let mut world = World::new(1_400);
     // A step of the backfill ends inside this entry.
     world.report(0..1_200);
@@ -129,7 +129,7 @@ fn forms_from_before_the_level_enter_in_log_order() {
 }
 
 #[test]
-fn a_node_confirms_only_its_own_history() {
+fn has_history_accepts_only_own_statements() {
     let mut world = World::new(4);
     world.raise();
     world.complete();
@@ -151,7 +151,7 @@ fn a_node_confirms_only_its_own_history() {
 }
 
 #[test]
-fn an_event_that_is_changed_in_place_breaks_its_proof_and_the_check_of_the_state() {
+fn tampered_event_fails_proof_and_state_check() {
     let mut world = World::new(2);
     world.raise();
     world.complete();
@@ -170,7 +170,7 @@ fn an_event_that_is_changed_in_place_breaks_its_proof_and_the_check_of_the_state
 }
 
 #[test]
-fn a_new_epoch_starts_a_log_that_names_the_old_one() {
+fn new_epoch_starts_log_naming_its_predecessor() {
     let mut world = World::new(4);
     world.raise();
     world.complete();
@@ -190,7 +190,7 @@ fn a_new_epoch_starts_a_log_that_names_the_old_one() {
 }
 
 #[test]
-fn a_rehearsal_has_a_log_of_its_own() {
+fn rehearsal_gets_separate_log() {
     let mut world = World::new(600);
     world.raise();
     world.complete();

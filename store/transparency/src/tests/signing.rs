@@ -29,7 +29,7 @@ fn published(world: &World) -> Option<(u64, Vec<u64>)> {
 }
 
 #[test]
-fn a_checkpoint_needs_a_majority_and_never_goes_back() {
+fn checkpoint_needs_majority_and_never_regresses() {
     let mut world = started();
     let first = world.statement();
     world.sign(&first, &[1, 1, 4]);
@@ -45,7 +45,7 @@ fn a_checkpoint_needs_a_majority_and_never_goes_back() {
 }
 
 #[test]
-fn a_replaced_key_stops_counting() {
+fn replaced_key_does_not_count_towards_quorum() {
     let mut world = started();
     let (statement, old_keys) = (world.statement(), world.keys());
     let delayed = [1, 2].map(|node| world.signature(&statement, node));
@@ -72,7 +72,7 @@ fn a_replaced_key_stops_counting() {
 }
 
 #[test]
-fn a_key_list_without_a_majority_is_refused() {
+fn key_list_rejects_bad_quorum_or_duplicate_key() {
     let keys = started().keys();
     let text = keys.to_string();
     assert_eq!(KeyList::parse(&text).as_ref(), Some(&keys));
@@ -85,7 +85,7 @@ fn a_key_list_without_a_majority_is_refused() {
 }
 
 #[test]
-fn only_nodes_and_operators_act_on_the_log() {
+fn log_commands_need_system_rights_and_level_7() {
     let mut world = started();
     for principal in [ADMIN, Principal::Public] {
         assert_eq!(
@@ -98,7 +98,7 @@ fn only_nodes_and_operators_act_on_the_log() {
 }
 
 #[test]
-fn a_witness_that_is_offline_does_not_hold_the_others_back() {
+fn offline_witness_does_not_delay_agreement() {
     let mut world = started();
     let register =
         |number: usize| LogCommand::SetWitness { name: format!("{number}"), key: Some(format!("k{number}")) };
@@ -118,7 +118,7 @@ fn a_witness_that_is_offline_does_not_hold_the_others_back() {
 }
 
 #[test]
-fn a_receipt_takes_the_checkpoint_with_the_most_cosignatures() {
+fn receipt_uses_checkpoint_with_most_cosignatures() {
     let witness = |(name, index): (&str, u64)| {
         let note = format!("at {index}\n\n\u{2014} node AAAAAAAA\n\u{2014} {name} AAAAAAAA\n");
         let cosigned = Some(Cosigned { index, at: LogTime(0), size: index, note });
