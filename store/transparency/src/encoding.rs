@@ -1,4 +1,4 @@
-//! Varints and base64, each with exactly one spelling for a value.
+//! Varints and base64, each with exactly one encoding of a value.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

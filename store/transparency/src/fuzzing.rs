@@ -18,7 +18,7 @@ use crate::keys::KeyList;
 use crate::receipt::ReceiptProof;
 use crate::totals::{SavedTree, TotalsProof};
 
-fn one_spelling(parsed: Option<impl Display>, text: &str) {
+fn assert_canonical(parsed: Option<impl Display>, text: &str) {
     if let Some(parsed) = parsed {
         assert_eq!(parsed.to_string(), text);
     }
@@ -33,22 +33,25 @@ fn item(bytes: &[u8]) {
     }
 }
 
-/// Gives the input to every parser. Signed and hashed formats have one spelling, and proofs survive a round trip.
+/// Gives the input to every parser. Signed and hashed formats have one encoding, and proofs survive a round trip.
 pub fn formats(data: &[u8]) {
     item(data);
     drop(SavedTree::decode(data));
     (1..=3).filter_map(|width| tile::entries(data, width)).flatten().for_each(item);
     let Ok(text) = str::from_utf8(data) else { return };
-    one_spelling(Tile::parse(text).map(|tile| tile.path()), text);
-    one_spelling(forms::parse_path(text).map(forms::path), text);
-    one_spelling(VerifierKey::parse(text), text);
-    one_spelling(KeyList::parse(text), text);
+    assert_canonical(Tile::parse(text).map(|tile| tile.path()), text);
+    assert_canonical(forms::parse_path(text).map(forms::path), text);
+    assert_canonical(VerifierKey::parse(text), text);
+    assert_canonical(KeyList::parse(text), text);
     let options = Options::parse(ContestId::FIRST, text);
-    one_spelling(options.map(|options| options.ids().flat_map(|id| [id, "\n"]).collect::<String>()), text);
+    assert_canonical(
+        options.map(|options| options.ids().flat_map(|id| [id, "\n"]).collect::<String>()),
+        text,
+    );
     if let Ok(note) = Note::parse(text) {
         assert_eq!(note.to_string(), text);
-        one_spelling(Checkpoint::parse(&note.text), &note.text);
-        one_spelling(Statement::parse(&note.text), &note.text);
+        assert_canonical(Checkpoint::parse(&note.text), &note.text);
+        assert_canonical(Statement::parse(&note.text), &note.text);
     }
     if let Ok(proof) = ReceiptProof::parse(text) {
         let again = ReceiptProof::parse(&proof.to_string());

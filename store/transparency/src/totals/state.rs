@@ -54,10 +54,10 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
         Ok(Self { forms, changed, tree: tree.clone() })
     }
 
-    /// Takes steps while `go_on` returns true. Returns `None` if it has paused; a later call resumes.
-    pub fn run(&mut self, go_on: &mut dyn FnMut() -> bool) -> Result<Option<TotalsTree>, Q::Error> {
+    /// Takes steps while `should_continue` returns true. Returns `None` if it has paused; a later call resumes.
+    pub fn run(&mut self, should_continue: &mut dyn FnMut() -> bool) -> Result<Option<TotalsTree>, Q::Error> {
         while !self.changed.is_empty() {
-            if !go_on() {
+            if !should_continue() {
                 return Ok(None);
             }
             self.step()?;

@@ -51,16 +51,16 @@ pub struct TotalsTree {
 }
 
 impl TotalsTree {
-    /// Recomputes districts, given in order, and all above them. `renewed` turns a district's old table into its new
+    /// Recomputes districts, given in order, and all above them. `new_table` turns a district's old table into its new
     /// one. After an error the tree is unusable.
     pub(crate) fn update<E>(
         &mut self,
         districts: &[Place],
-        renewed: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
+        new_table: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
     ) -> Result<(), E> {
         for below in districts.chunk_by(|left, right| left.0 == right.0) {
             let Some(&(contest, _)) = below.first() else { continue };
-            match self.renew((contest, RegionCode::NATION), below, renewed)? {
+            match self.recompute((contest, RegionCode::NATION), below, new_table)? {
                 Some(nation) => self.leaves.insert(contest, contest_leaf(contest, &nation.hash)),
                 None => self.leaves.remove(&contest),
             };
@@ -69,21 +69,21 @@ impl TotalsTree {
     }
 
     /// Returns the region's new row; `None` if it has no form.
-    fn renew<E>(
+    fn recompute<E>(
         &mut self,
         (contest, region): Place,
         districts: &[Place],
-        renewed: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
+        new_table: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
     ) -> Result<Option<TableRow>, E> {
         let mut table = self.table(contest, region);
         if region.level() == Level::District {
-            table = renewed((contest, region), table)?;
+            table = new_table((contest, region), table)?;
         } else {
             let child =
                 |(_, district): &Place| district.ancestry().find(|above| above.parent() == Some(region));
             for below in districts.chunk_by(|left, right| child(left) == child(right)) {
                 let Some(child) = below.first().and_then(child) else { continue };
-                let row = self.renew((contest, child), below, renewed)?;
+                let row = self.recompute((contest, child), below, new_table)?;
                 replace(&mut table, child.number(), row);
             }
         }
