@@ -4,7 +4,7 @@
 //! Invariant: this crate knows no election, clock, disk or network, and no input makes it panic.
 #![no_std]
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
+#![warn(clippy::as_conversions)]
 
 extern crate alloc;
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //!
 //! A proof is a list of hashes, each of one range of leaves. The prover and the verifier derive the ranges from the
 //! sizes alone, so a proof of another length never passes.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::vec::Vec;
 use core::ops::Range;

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a tile has exactly one path. Hashes read from tiles are not authenticated: verify the proof that they
 //! form against a signed checkpoint.
+#![warn(clippy::arithmetic_side_effects)]
 
 use alloc::format;
 use alloc::string::{String, ToString as _};

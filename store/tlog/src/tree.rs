@@ -52,7 +52,7 @@ impl Frontier {
             hash = self.subtrees.pop().map_or(hash, |left| node_hash(&left, &hash));
         }
         self.subtrees.push(hash);
-        self.size = self.size.saturating_add(1);
+        self.size += 1;
     }
 
     /// The number of leaves.

@@ -1,4 +1,5 @@
 //! Varints and base64, each with exactly one encoding of a value.
+#![warn(clippy::arithmetic_side_effects)]
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -34,7 +34,7 @@ pub fn encode(form: &Form) -> Vec<u8> {
         invalid.is_some(),
         total.is_some(),
     ];
-    let mut bytes = Vec::with_capacity(votes.len().saturating_add(64));
+    let mut bytes = Vec::with_capacity(votes.len() + 64);
     bytes.push(parts.into_iter().rev().fold(0, |known, part| known << 1 | u8::from(part)));
     // The boxes are in the order of the parts, and the votes come last.
     form.boxes().for_each(|(_, number)| put_varint(&mut bytes, number.into()));
@@ -95,7 +95,7 @@ pub struct Options(Contest);
 impl Options {
     /// Parses [`options_text`]. Refuses repeats, and characters with which two forms could share a digest.
     pub fn parse(contest: ContestId, text: &str) -> Option<Self> {
-        let ids: Vec<&str> = text.strip_suffix('\n')?.splitn(OPTIONS_MAX.saturating_add(1), '\n').collect();
+        let ids: Vec<&str> = text.strip_suffix('\n')?.splitn(OPTIONS_MAX + 1, '\n').collect();
         let plain =
             |id: &&str| !id.is_empty() && !id.contains(|c: char| c.is_control() || c == '"' || c == '\\');
         let distinct = ids.iter().collect::<BTreeSet<_>>().len() == ids.len();

@@ -3,7 +3,7 @@
 //! Invariant: this crate knows no clock, disk or network, and no input makes it panic. `docs/reference/log.md` has the
 //! formats.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
+#![warn(clippy::as_conversions)]
 
 pub mod checkpoint;
 pub mod encoding;

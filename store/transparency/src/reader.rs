@@ -107,7 +107,8 @@ pub fn tile<Q: StateQueries + ?Sized>(state: &Q, tile: Tile) -> Result<Option<Ve
         }),
         TileKind::Hashes(level) => {
             let key = |position| RowKey::LogNode(u8::try_from(level).unwrap_or(u8::MAX), position);
-            let first = key(tile.index.saturating_mul(WIDTH));
+            // `exists` has checked that the tile begins inside the log.
+            let first = key(tile.index * WIDTH);
             let rows = state.range(&first, &key(u64::MAX), tile.width.into())?;
             let hash = |(_, row)| if let Row::LogNode(node) = row { Some(node.hash) } else { None };
             Ok(Some(rows.into_iter().filter_map(hash).flatten().collect()))
@@ -156,13 +157,13 @@ fn entries_before<Q: StateQueries + ?Sized>(
     while low < high {
         let middle = low.midpoint(high);
         if bundle_node(state, middle)?.is_some_and(|node| node.last < position) {
-            low = middle.saturating_add(1);
+            low = middle + 1;
         } else {
             high = middle;
         }
     }
     let within = feed(state, low, FULL_WIDTH)?.partition_point(|(other, _)| *other < position);
-    Ok(low.saturating_mul(WIDTH).saturating_add(to_u64(within)))
+    Ok(low * WIDTH + to_u64(within))
 }
 
 /// Whether a statement's origin, tree and index are those of this state's history. Says nothing of keys and totals.

@@ -27,7 +27,7 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
     let cosigned =
         signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()).filter(|_| current);
     let newest = cosigned.clone().map(|cosigned| cosigned.at.0).max().unwrap_or(0);
-    let recent = cosigned.filter(|cosigned| newest.saturating_sub(cosigned.at.0) <= BEHIND_MS_MAX);
+    let recent = cosigned.filter(|cosigned| newest - cosigned.at.0 <= BEHIND_MS_MAX);
     let oldest = recent.clone().min_by_key(|cosigned| cosigned.index);
     Ok(Agreement {
         registered: signatures.witnesses.len(),

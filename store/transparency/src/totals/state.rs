@@ -39,7 +39,7 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
     pub fn new(state: &'a Q, (tree, from): (&TotalsTree, u64), to: u64) -> Result<Self, Q::Error> {
         let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
         if from != to {
-            let first = RowKey::Change(from.min(to).saturating_add(1), 0);
+            let first = RowKey::Change(from.min(to) + 1, 0);
             state.rows(&first, &RowKey::Change(from.max(to), u16::MAX), &mut |key, row| {
                 if let Some((_, Change { contest, station, .. })) = Change::in_feed(&key, &row) {
                     changed.entry((contest, district_of(station))).or_default().insert(station.village());

@@ -1,4 +1,5 @@
 //! The table of a region: one row for each child, with the child's sums and commitment.
+#![warn(clippy::arithmetic_side_effects)]
 
 use sha2::{Digest as _, Sha256};
 use tally::aggregate::{Aggregate, Totals};
@@ -94,7 +95,8 @@ impl TableRow {
 }
 
 pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
-    let row_bytes = |row: &TableRow| row.sums.totals.votes.len().saturating_mul(2).saturating_add(64);
+    #[expect(clippy::arithmetic_side_effects, reason = "a length in memory")]
+    let row_bytes = |row: &TableRow| 2 * row.sums.totals.votes.len() + 64;
     let mut bytes = Vec::with_capacity(table.iter().map(row_bytes).sum());
     for TableRow { code, hash, sums } in table {
         bytes.extend(code.to_be_bytes());
