@@ -65,7 +65,6 @@ impl VerifierKey {
         is_key_name(name).then(|| Self { name: name.into(), role, public })
     }
 
-    /// The key's name.
     pub fn name(&self) -> &str {
         &self.name
     }

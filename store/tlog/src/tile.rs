@@ -30,7 +30,6 @@ pub enum TileKind {
 /// The address of a tile or an entry bundle.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Tile {
-    /// Its content.
     pub kind: TileKind,
     /// Its position within its level, from 0.
     pub index: u64,

@@ -7,7 +7,6 @@ use sha2::{Digest as _, Sha256};
 /// The SHA-256 of a leaf or a subtree.
 pub type Hash = [u8; 32];
 
-/// The hash of one entry.
 pub fn leaf_hash(entry: &[u8]) -> Hash {
     Sha256::new().chain_update([0]).chain_update(entry).finalize().into()
 }
@@ -32,7 +31,6 @@ pub fn root_of(subtrees: &[Hash]) -> Hash {
 pub struct TreeHead {
     /// The number of leaves.
     pub size: u64,
-    /// The root hash.
     pub root: Hash,
 }
 

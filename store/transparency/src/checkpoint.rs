@@ -17,7 +17,6 @@ use crate::keys::KeyList;
 /// The old log that a restored or recovered one continues.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Previous {
-    /// Its origin.
     pub origin: String,
     /// The entries that the new log kept.
     pub head: TreeHead,
@@ -38,7 +37,6 @@ pub struct Statement {
     pub keys: Hash,
     /// The root of the totals, in a checkpoint of totals.
     pub totals: Option<Hash>,
-    /// See [`Previous`].
     pub previous: Option<Previous>,
 }
 

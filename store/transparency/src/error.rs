@@ -22,10 +22,7 @@ pub enum ProofError {
     },
     /// A signature names a known key and does not verify.
     #[error("the signature of node {node} does not match the checkpoint")]
-    InvalidSignature {
-        /// The key's node.
-        node: u64,
-    },
+    InvalidSignature { node: u64 },
     /// Too few known keys have signed.
     #[error("{signers} known keys have signed the checkpoint, and {quorum} must")]
     NoQuorum {

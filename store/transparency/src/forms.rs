@@ -124,7 +124,6 @@ impl Options {
         })
     }
 
-    /// The identifiers.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         self.0.options.iter().map(|option| option.id.as_str())
     }

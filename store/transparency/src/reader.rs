@@ -28,7 +28,6 @@ const WIDTH: u64 = 256;
 /// The answer to a request for a proof.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Lookup<T> {
-    /// The proof.
     Found(T),
     /// The event exists, but no checkpoint covers it yet.
     Pending,
@@ -188,7 +187,6 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
 /// The checkpoint under which a receipt is proven.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Under<'a> {
-    /// The newest one.
     Newest,
     /// The one with the most cosignatures, or the last one of a named witness.
     Cosigned(Option<&'a str>),

@@ -17,7 +17,6 @@ pub const HEADER: &str = "c2sp.org/tlog-proof@v1";
 /// An entry, its inclusion proof and a checkpoint.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ReceiptProof {
-    /// The entry.
     pub entry: Entry,
     /// Its position in the log, from 0.
     pub position: u64,

@@ -52,12 +52,10 @@ impl CheckedEntry {
         Ok(Self { entry, leaf: leaf_hash(&entry.encode()), form: entry.has_form().then(|| form.into()) })
     }
 
-    /// The entry.
     pub const fn entry(&self) -> &Entry {
         &self.entry
     }
 
-    /// Its leaf hash.
     pub const fn leaf(&self) -> Hash {
         self.leaf
     }

@@ -20,13 +20,11 @@ pub const HEADER: &str = "rakit/totals-proof@v1";
 /// The tables above a station, and a checkpoint that commits to them.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct TotalsProof {
-    /// The contest.
     pub contest: ContestId,
     /// Its position among the contests that have a form.
     pub position: u64,
     /// The number of these contests.
     pub contests: u64,
-    /// The station.
     pub station: StationCode,
     /// The contest's inclusion proof.
     pub path: Vec<Hash>,

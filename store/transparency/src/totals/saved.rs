@@ -22,7 +22,6 @@ pub struct SavedTree {
     pub log: [u8; 16],
     /// The log index.
     pub index: u64,
-    /// The tree.
     pub tree: TotalsTree,
 }
 

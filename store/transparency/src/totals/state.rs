@@ -23,7 +23,6 @@ use crate::witnesses::with_cosignatures;
 /// A step ends with the district that reaches this number of changed villages. The histories of tests have only eight.
 const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
-/// A village in a contest.
 type Village = (ContestId, RegionCode);
 
 /// Moves a tree from one log index to another, in either direction. The empty tree is that of index 0.
@@ -183,7 +182,6 @@ fn earlier_row<Q: StateQueries + ?Sized>(
 pub struct SignedTotals {
     /// The checkpoint, without cosignatures.
     pub note: Note,
-    /// Its statement.
     pub statement: Statement,
     /// The tree at the statement's index.
     pub tree: TotalsTree,

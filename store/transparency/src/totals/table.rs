@@ -68,7 +68,6 @@ pub struct TableRow {
     pub code: u64,
     /// A region's commitment, or the digest of a station's form.
     pub hash: Hash,
-    /// Its sums.
     pub sums: Sums,
 }
 

@@ -14,7 +14,6 @@ use tlog::tree::{Frontier, Hash, leaf_hash};
 
 use super::table::{self, Sums, TableRow};
 
-/// The district of a station.
 pub(crate) fn district_of(station: StationCode) -> RegionCode {
     station.village().parent().unwrap_or(RegionCode::NATION)
 }
@@ -39,7 +38,6 @@ pub(super) fn replace(table: &mut Vec<TableRow>, code: u64, row: Option<TableRow
     table.splice(first..end, row);
 }
 
-/// A region in a contest.
 type Place = (ContestId, RegionCode);
 
 /// The tables of all districts and the regions above them. A clone shares them.
