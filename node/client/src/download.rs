@@ -139,7 +139,8 @@ impl Downloads {
                     return Err(missed);
                 }
                 Err(AttemptError::Unable(missed)) => {
-                    (answered, unable) = (Instant::now(), unable.saturating_add(1));
+                    answered = Instant::now();
+                    unable += 1;
                     if unable >= self.endpoints.len() {
                         return Err(missed);
                     }
@@ -147,8 +148,7 @@ impl Downloads {
                 }
                 Err(AttemptError::Lost(said)) => {
                     // The node may hang, so later downloads start at the next one.
-                    let next = position.checked_add(1).filter(|next| *next < self.endpoints.len());
-                    self.preferred.store(next.unwrap_or(0), Ordering::Relaxed);
+                    self.preferred.store((position + 1) % self.endpoints.len(), Ordering::Relaxed);
                     why = format!("{base}: {said}");
                     PAUSE
                 }
@@ -163,7 +163,7 @@ impl Downloads {
                 // A hung or overloaded node must not prevent trying the others.
                 continue;
             }
-            let over = |since: Instant, most| since.elapsed().saturating_add(longest) >= most;
+            let over = |since: Instant, most| since.elapsed() + longest >= most;
             if over(answered, self.silence_max) || over(began, wanted.patience) {
                 break;
             }
@@ -279,7 +279,7 @@ mod tests {
                 let mut request = [0; 4_096];
                 let length = stream.read(&mut request).await.expect("a request");
                 assert!(length > 0 && !request.starts_with(b"GET //"), "another address");
-                let place = usize::try_from(before).expect("small").min(answers.len().saturating_sub(1));
+                let place = usize::try_from(before).expect("small").min(answers.len() - 1);
                 let answer = format!("HTTP/1.1 {}", answers[place]);
                 stream.write_all(answer.as_bytes()).await.expect("it reads the answer");
             }

@@ -70,13 +70,13 @@ impl Operator {
 /// Client settings with a timeout of `attempt` per attempt and twice that in total.
 pub fn settings(endpoints: Vec<String>, attempt: Duration) -> ClientSettings {
     let attempt_ms = units::millis(attempt);
-    ClientSettings { attempt_ms, deadline_ms: attempt_ms.saturating_mul(2), ..ClientSettings::new(endpoints) }
+    ClientSettings { attempt_ms, deadline_ms: attempt_ms * 2, ..ClientSettings::new(endpoints) }
 }
 
 /// Client settings for a single attempt at one node, with a timeout of `within`.
 pub fn once(endpoint: String, within: Duration) -> ClientSettings {
     let within_ms = units::millis(within);
-    let pause_ms = within_ms.saturating_mul(2);
+    let pause_ms = within_ms * 2;
     ClientSettings {
         attempt_ms: within_ms,
         deadline_ms: within_ms,

@@ -32,7 +32,7 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
         ));
     }
     let mut line = String::new();
-    let mut bounded = input.lock().take(BYTES_MAX.saturating_add(2));
+    let mut bounded = input.lock().take(BYTES_MAX + 2);
     bounded
         .read_line(&mut line)
         .map_err(|error| Failure::usage(text!("masukan standar: {error}", "standard input: {error}")))?;

@@ -88,7 +88,7 @@ impl HttpTransport {
         *answer.headers_mut() = response.headers().clone();
         let mut body = BytesMut::new();
         while let Some(piece) = response.chunk().await.map_err(|error| broken(&error))? {
-            if body.len().saturating_add(piece.len()) > self.body_bytes_max {
+            if body.len() + piece.len() > self.body_bytes_max {
                 return Err(TransportError::new(format!(
                     "an answer of more than {} bytes",
                     self.body_bytes_max

@@ -12,7 +12,7 @@ use super::processes::{command, running};
 
 /// The id of the node at a position.
 fn number(place: u16) -> u64 {
-    u64::from(place).saturating_add(1)
+    u64::from(place) + 1
 }
 
 /// Builds the file's contents from the directory and the running processes.

@@ -28,7 +28,7 @@ const LEAN_LIMITS: (u64, u64) = (700, 1300);
 /// The purpose of a random draw. Each draw of a station has its own.
 #[derive(Clone, Copy)]
 enum Purpose {
-    Size,
+    Size = 1,
     Lean,
     Invalid,
     Turnout,
@@ -41,26 +41,6 @@ enum Purpose {
     Disabled,
     DisabledMale,
     Start,
-}
-
-impl Purpose {
-    const fn number(self) -> u64 {
-        match self {
-            Self::Size => 1,
-            Self::Lean => 2,
-            Self::Invalid => 3,
-            Self::Turnout => 4,
-            Self::Moved => 5,
-            Self::MovedMale => 6,
-            Self::Special => 7,
-            Self::SpecialMale => 8,
-            Self::Men => 9,
-            Self::Returned => 10,
-            Self::Disabled => 11,
-            Self::DisabledMale => 12,
-            Self::Start => 13,
-        }
-    }
 }
 
 /// A station and its form.
@@ -106,12 +86,7 @@ impl<'register> ProvinceCount<'register> {
             totals,
             rest,
             step: golden_step(province.stations),
-            start: draw_between(
-                seed,
-                province.code,
-                Purpose::Start.number(),
-                (0, province.stations.saturating_sub(1)),
-            ),
+            start: draw_between(seed, province.code, Purpose::Start as u64, (0, province.stations - 1)),
             spread: room.min(SIZE_SPREAD_MAX),
             size_whole: 0,
             lean_whole: [0; OPTIONS],
@@ -120,11 +95,8 @@ impl<'register> ProvinceCount<'register> {
             lean_before: [0; OPTIONS],
         };
         // Two passes: the vote weights need each station's valid votes, which need the sum of all sizes.
-        let mut sizes = 0_u64;
-        for position in 0..province.stations {
-            sizes = count.place(position).map_or(sizes, |place| sizes.saturating_add(count.size(place)));
-        }
-        count.size_whole = sizes;
+        let places = (0..province.stations).filter_map(|position| count.place(position));
+        count.size_whole = places.map(|place| count.size(place)).sum();
         let mut weights = [0; OPTIONS];
         while let Some((place, valid)) = count.advance() {
             count.add_leans(&mut weights, place, valid);
@@ -142,7 +114,7 @@ impl<'register> ProvinceCount<'register> {
     }
 
     fn draw(&self, place: RegisterStation, purpose: Purpose, limits: (u64, u64)) -> u64 {
-        draw_between(self.seed, place.code.number(), purpose.number(), limits)
+        draw_between(self.seed, place.code.number(), purpose as u64, limits)
     }
 
     fn size(&self, place: RegisterStation) -> u64 {
@@ -151,8 +123,8 @@ impl<'register> ProvinceCount<'register> {
 
     /// An option's popularity at a station, per mille of its popularity in the province.
     fn lean(&self, place: RegisterStation, option: usize) -> u64 {
-        let option = u64::try_from(option).unwrap_or(0);
-        let purpose = Purpose::Lean.number().saturating_add(option.saturating_mul(100));
+        let option = tally::units::to_u64(option);
+        let purpose = Purpose::Lean as u64 + option * 100;
         let village = place.code.village().number();
         [(village / 1_000_000, LEAN_REGENCY), (village, LEAN_VILLAGE), (place.code.number(), LEAN_STATION)]
             .into_iter()
@@ -164,7 +136,7 @@ impl<'register> ProvinceCount<'register> {
 
     fn add_leans(&self, weights: &mut Votes, place: RegisterStation, valid: u64) {
         for (option, weight) in weights.iter_mut().enumerate() {
-            *weight = weight.saturating_add(valid.saturating_mul(self.lean(place, option)));
+            *weight += valid * self.lean(place, option);
         }
     }
 
@@ -176,14 +148,11 @@ impl<'register> ProvinceCount<'register> {
         }
         let place = self.place(position)?;
         let whole = sum(&self.totals);
-        let size_after = self.size_before.saturating_add(self.size(place));
-        let valid = share(whole, size_after, self.size_whole).saturating_sub(share(
-            whole,
-            self.size_before,
-            self.size_whole,
-        ));
+        let size_after = self.size_before + self.size(place);
+        let valid =
+            share(whole, size_after, self.size_whole) - share(whole, self.size_before, self.size_whole);
         self.size_before = size_after;
-        self.position = position.saturating_add(1);
+        self.position = position + 1;
         Some((place, valid))
     }
 
@@ -199,8 +168,8 @@ impl<'register> ProvinceCount<'register> {
             figures.zip(self.lean_before.iter().zip(&after)).enumerate()
         {
             if option != self.rest {
-                *vote = share(*total, *after, *whole).saturating_sub(share(*total, *before, *whole));
-                left = left.saturating_sub(*vote);
+                *vote = share(*total, *after, *whole) - share(*total, *before, *whole);
+                left -= *vote;
             }
         }
         if let Some(vote) = votes.get_mut(self.rest) {
@@ -215,22 +184,22 @@ impl<'register> ProvinceCount<'register> {
         let valid = sum(votes);
         let per_mille = self.draw(place, Purpose::Invalid, (5, 35));
         let invalid = share(valid, per_mille, 1000).min((REGISTERED_MAX - 2).saturating_sub(valid));
-        let total = valid.saturating_add(invalid);
+        let total = valid + invalid;
         let moved = self.draw(place, Purpose::Moved, (0, (total / 50).min(4)));
         let special = self.draw(place, Purpose::Special, (0, (total / 40).min(5)));
-        let on_roll = total.saturating_sub(moved).saturating_sub(special);
+        let on_roll = total - moved - special;
         let rate = self.draw(place, Purpose::Turnout, (72, 94));
-        let registered = share(on_roll, 100, rate).max(total).saturating_add(1).min(REGISTERED_MAX);
+        let registered = (share(on_roll, 100, rate).max(total) + 1).min(REGISTERED_MAX);
         let men = share(registered, self.draw(place, Purpose::Men, (470, 530)), 1000);
         let on_roll_men = share(men, on_roll, registered);
         let moved_men = self.draw(place, Purpose::MovedMale, (0, moved));
         let special_men = self.draw(place, Purpose::SpecialMale, (0, special));
-        let men_voted = on_roll_men.saturating_add(moved_men).saturating_add(special_men);
-        let women_voted = total.saturating_sub(men_voted);
+        let men_voted = on_roll_men + moved_men + special_men;
+        let women_voted = total - men_voted;
         let disabled = self.draw(place, Purpose::Disabled, (0, 3)).min(men_voted).min(women_voted);
         let disabled_men = self.draw(place, Purpose::DisabledMale, (0, disabled));
-        let received = registered.saturating_add(registered.saturating_mul(2).div_ceil(100));
-        let unspent = received.saturating_sub(total);
+        let received = registered + (registered * 2).div_ceil(100);
+        let unspent = received - total;
         let returned = self.draw(place, Purpose::Returned, (0, 2)).min(unspent);
         Form {
             registered: Some(people(registered, men)),
@@ -244,7 +213,7 @@ impl<'register> ProvinceCount<'register> {
                 received: count(received),
                 used: count(total),
                 returned: count(returned),
-                unused: count(unspent.saturating_sub(returned)),
+                unused: count(unspent - returned),
             }),
             disabled: Some(people(disabled, disabled_men)),
             votes: votes.iter().map(|figure| count(*figure)).collect(),
@@ -266,15 +235,15 @@ impl Iterator for ProvinceCount<'_> {
 }
 
 fn around(spread: u64) -> (u64, u64) {
-    (1000_u64.saturating_sub(spread), 1000_u64.saturating_add(spread))
+    (1000 - spread, 1000 + spread)
 }
 
 fn sum(votes: &Votes) -> u64 {
-    votes.iter().fold(0, |sum, figure| sum.saturating_add(*figure))
+    votes.iter().sum()
 }
 
 fn people(total: u64, male: u64) -> People {
-    People { male: count(male), female: count(total.saturating_sub(male)), total: count(total) }
+    People { male: count(male), female: count(total - male), total: count(total) }
 }
 
 fn count(figure: u64) -> u32 {

@@ -25,7 +25,7 @@ impl Curve {
         for line in ARRIVAL.lines().skip(1) {
             let broken = || BrokenAsset { file: "arrival.csv", what: line.to_owned() };
             let figure = line.split(',').nth(1).and_then(|cell| cell.parse::<u64>().ok());
-            sum = sum.saturating_add(figure.ok_or_else(broken)?);
+            sum += figure.ok_or_else(broken)?;
             arrived.push(sum);
         }
         Ok(Self { arrived })
@@ -33,19 +33,19 @@ impl Curve {
 
     /// Length of the night in milliseconds.
     pub(super) fn length_ms(&self) -> u64 {
-        units::to_u64(self.arrived.len()).saturating_mul(STEP_S).saturating_mul(1000)
+        units::to_u64(self.arrived.len()) * STEP_S * 1000
     }
 
     /// How many of `stations` have arrived at a time of the night, in milliseconds since noon.
     pub(super) fn arrived(&self, stations: u64, night_ms: u64) -> u64 {
-        let step_ms = STEP_S.saturating_mul(1000);
-        let step = usize::try_from(night_ms.checked_div(step_ms).unwrap_or(0)).unwrap_or(usize::MAX);
+        let step_ms = STEP_S * 1000;
+        let step = usize::try_from(night_ms / step_ms).unwrap_or(usize::MAX);
         let Some(after) = self.arrived.get(step).copied() else {
             return stations;
         };
         let before = step.checked_sub(1).and_then(|step| self.arrived.get(step)).copied().unwrap_or(0);
-        let within = night_ms.checked_rem(step_ms).unwrap_or(0);
-        let now = before.saturating_add(share(after.saturating_sub(before), within, step_ms));
+        let within = night_ms % step_ms;
+        let now = before + share(after - before, within, step_ms);
         share(stations, now, self.arrived.last().copied().unwrap_or(0))
     }
 
@@ -58,7 +58,7 @@ impl Curve {
             if self.arrived(stations, middle) > place {
                 late = middle;
             } else {
-                early = middle.saturating_add(1);
+                early = middle + 1;
             }
         }
         early

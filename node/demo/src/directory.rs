@@ -139,10 +139,7 @@ impl Directory {
 
     /// The name of the node at a position, counted from 0.
     pub(super) fn name(&self, place: impl TryInto<u64>) -> String {
-        format!(
-            "node-{}",
-            place.try_into().unwrap_or_default().saturating_add(u64::from(!self.names_from_zero))
-        )
+        format!("node-{}", place.try_into().unwrap_or_default() + u64::from(!self.names_from_zero))
     }
 
     /// The name of the node with this id.
@@ -237,7 +234,7 @@ fn read_mark(path: &Path, nodes: Option<u16>, base_port: Option<u16>) -> Result<
 }
 
 fn write_mark(path: &Path, nodes: u16, base_port: u16) -> Result<Mark, Failure> {
-    ports(base_port, nodes.saturating_sub(1))?;
+    ports(base_port, nodes - 1)?;
     let mut random = [0; PASSWORD_BYTES];
     getrandom::fill(&mut random).map_err(|error| Failure::failed(error.to_string()))?;
     let mark = Mark { format: 1, nodes, base_port, password: tally::ids::hex(&random), made: false };

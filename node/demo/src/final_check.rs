@@ -54,7 +54,7 @@ impl FinalComparison {
         };
         let same = answered.iter().all(|witness| witness.votes == first.votes && witness.hash == first.hash);
         let right = expected.is_none_or(|expected| first.votes.as_ref() == Some(expected));
-        same && right && answered.len().saturating_mul(2) > self.witnesses.len()
+        same && right && answered.len() * 2 > self.witnesses.len()
     }
 }
 
@@ -105,8 +105,7 @@ async fn once(remote: &Remote, heard: &mut [BTreeMap<u64, String>]) -> FinalComp
 fn common_index(heard: &[BTreeMap<u64, String>]) -> u64 {
     let mut reported: BTreeMap<u64, usize> = BTreeMap::new();
     for index in heard.iter().flat_map(BTreeMap::keys) {
-        let nodes = reported.entry(*index).or_default();
-        *nodes = nodes.saturating_add(1);
+        *reported.entry(*index).or_default() += 1;
     }
     reported.into_iter().max_by_key(|(index, nodes)| (*nodes, *index)).map_or(0, |(index, _)| index)
 }

@@ -39,9 +39,9 @@ pub(super) fn plan(stations: impl Iterator<Item = StationForm>) -> Vec<(StationC
     let incident = |(StationForm { place, form: mut paper }, is_misread): (StationForm, bool)| {
         let mut misread = is_misread.then(|| paper.clone());
         if let Some(votes) = misread.as_mut().and_then(|form| form.votes.iter_mut().min()) {
-            *votes = votes.saturating_add(MISREAD_VOTES);
+            *votes += MISREAD_VOTES;
         } else if let Some(registered) = &mut paper.registered {
-            registered.male = registered.male.saturating_add(1);
+            registered.male += 1;
         }
         (place.code, Incident { paper, misread, picture: None })
     };

@@ -95,11 +95,11 @@ fn weights(code: u64, contest: &Contest) -> Vec<u64> {
         if option.is_party() {
             let national = PARTY_VOTES.iter().find(|(number, _)| *number == order);
             let national = national.map_or(LOCAL_PARTY_VOTES, |(_, votes)| *votes);
-            party = national.saturating_mul(if national < VARYING_VOTES_MIN { 10 } else { local });
+            party = national * if national < VARYING_VOTES_MIN { 10 } else { local };
         }
         let local = if option.is_party() { 10 } else { local };
         let rank = if option.is_party() { 1 } else { order };
-        sum = sum.saturating_add(party.saturating_mul(local).checked_div(rank).unwrap_or(0));
+        sum += (party * local).checked_div(rank).unwrap_or(0);
         sums.push(sum);
     }
     sums
@@ -138,8 +138,7 @@ impl Legislature {
             let mut votes = vec![0_u32; weights.len()];
             for voter in 0..station.form.valid? {
                 let point = draw_between(seed, code.number(), voter.into(), (1, whole));
-                let count = votes.get_mut(weights.partition_point(|sum| *sum < point))?;
-                *count = count.saturating_add(1);
+                *votes.get_mut(weights.partition_point(|sum| *sum < point))? += 1;
             }
             Some((contest, Form { votes, ..station.form.clone() }))
         })

@@ -54,12 +54,12 @@ impl Loader {
             self.one_done().await?;
         }
         let turn = self.calls;
-        self.calls = turn.wrapping_add(1);
+        self.calls = turn + 1;
         let remote = Arc::clone(&self.remote);
         drop(self.on_their_way.spawn(async move {
-            let rows = body.regions.len().saturating_add(body.stations.len());
+            let rows = body.regions.len() + body.stations.len();
             remote.define(turn, "regions", &body).await?;
-            Ok(u64::try_from(rows).unwrap_or(0))
+            Ok(units::to_u64(rows))
         }));
         Ok(())
     }
@@ -76,8 +76,8 @@ impl Loader {
             None => Ok(()),
             Some(Ok(rows)) => {
                 let before = self.done;
-                self.done = before.saturating_add(rows?);
-                let tenth = |done: u64| done.saturating_mul(10).checked_div(self.whole);
+                self.done = before + rows?;
+                let tenth = |done: u64| (done * 10).checked_div(self.whole);
                 if tenth(before) != tenth(self.done) || self.screen.moving() {
                     let (done, whole, what) = (figure(self.done), figure(self.whole), &self.what);
                     self.screen.progress(self.done, self.whole, &format!("{what}: {done}/{whole}"));
@@ -171,7 +171,7 @@ pub(super) async fn stations(
         .collect();
     // Sort by code, so that a call touches the rows of few regions.
     entries.sort_by(|left, right| left.code.cmp(&right.code));
-    let mut loader = Loader::new(remote, screen, text!("TPS", "stations"), until.saturating_sub(from));
+    let mut loader = Loader::new(remote, screen, text!("TPS", "stations"), until - from);
     for chunk in entries.chunks(CHUNK) {
         loader.send(RegionsBody { regions: Vec::new(), stations: chunk.to_vec() }).await?;
     }

@@ -59,7 +59,7 @@ fn rows() -> Result<Vec<(Vec<u64>, Votes)>, BrokenAsset> {
 /// Adds votes to a sum.
 pub(super) fn add(sum: &mut Votes, votes: &[u32]) {
     for (total, vote) in sum.iter_mut().zip(votes) {
-        *total = total.saturating_add(u64::from(*vote));
+        *total += u64::from(*vote);
     }
 }
 

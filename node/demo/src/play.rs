@@ -43,10 +43,10 @@ struct Lane<'register> {
 impl Lane<'_> {
     /// When the next form is due, as a fraction of the whole play.
     fn due(&self) -> Option<u64> {
-        let half_steps = self.played.saturating_mul(2).saturating_add(1);
-        let within = half_steps.saturating_mul(UNIT).checked_div(self.stations.saturating_mul(2))?;
+        let half_steps = self.played * 2 + 1;
+        let within = (half_steps * UNIT).checked_div(self.stations * 2)?;
         let (begin, end) = self.period;
-        let due = begin.saturating_mul(UNIT).saturating_add(within.saturating_mul(end.saturating_sub(begin)));
+        let due = begin * UNIT + within * (end - begin);
         (self.played < self.stations).then_some(due)
     }
 }
@@ -90,7 +90,7 @@ impl<'register> Play<'register> {
     fn advance(&mut self) -> Option<&mut Lane<'register>> {
         let Reverse((_, lane)) = self.due.pop()?;
         let province = self.provinces.get_mut(lane)?;
-        province.played = province.played.saturating_add(1);
+        province.played += 1;
         self.due.extend(province.due().map(|time| Reverse((time, lane))));
         Some(province)
     }

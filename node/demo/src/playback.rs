@@ -142,7 +142,7 @@ impl Playback<'_> {
             if !arguments.faults {
                 return Ok(());
             }
-            drop(playing.wait_for(|count| count.saturating_mul(20) >= whole).await);
+            drop(playing.wait_for(|count| count * 20 >= whole).await);
             faults::cause(directory, screen, remote, leader.clone()).await
         };
         Ok(tokio::try_join!(forms, corrections, faults)?.0)
@@ -225,7 +225,7 @@ fn report_receipts(screen: &Screen, balance: &Balance) -> Result<(), Failure> {
 
 fn pace_line(standing: &PlayProgress, leader: &str) -> String {
     let (played, whole) = (figure(standing.played), figure(standing.whole));
-    let percent = standing.played.saturating_mul(100).checked_div(standing.whole).unwrap_or(100);
+    let percent = (standing.played * 100).checked_div(standing.whole).unwrap_or(100);
     let (clock, rate) = (night_clock(standing.night_ms), figure(standing.per_second));
     text!(
         "{clock} | {played}/{whole} TPS masuk ({percent}%) | {rate} TPS/dtk | pemimpin {leader}",
@@ -235,8 +235,8 @@ fn pace_line(standing: &PlayProgress, leader: &str) -> String {
 
 /// The time of election night that a play has come to.
 fn night_clock(night_ms: u64) -> String {
-    let minutes = (night_ms / 60_000).saturating_add(12 * 60);
-    let (day, hour, minute) = (14_u64.saturating_add(minutes / 1440), minutes / 60 % 24, minutes % 60);
+    let minutes = night_ms / 60_000 + 12 * 60;
+    let (day, hour, minute) = (14 + minutes / 1440, minutes / 60 % 24, minutes % 60);
     format!("{day} Feb {hour:02}.{minute:02} WIB")
 }
 

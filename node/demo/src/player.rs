@@ -126,7 +126,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
     fn take(&mut self) -> Option<StationForm> {
         let form = self.forms.next()?;
         official::add(&mut self.standing.votes, &form.form.votes);
-        self.next = self.next.saturating_add(1);
+        self.next += 1;
         Some(form)
     }
 
@@ -151,15 +151,14 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
                 _ = ticks.tick() => {}
             }
             let elapsed = units::millis(began.elapsed());
-            self.standing.night_ms = night_began
-                .saturating_add(elapsed.saturating_mul(self.pace.speed))
-                .min(self.pace.curve.length_ms());
+            self.standing.night_ms =
+                (night_began + elapsed * self.pace.speed).min(self.pace.curve.length_ms());
             self.send_what_is_due();
             let since = reported.elapsed();
             if since >= REPORT_EVERY {
-                let fresh = self.standing.played.saturating_sub(played_then).saturating_mul(1000);
+                let fresh = (self.standing.played - played_then) * 1000;
                 let millis = units::millis(since);
-                self.standing.per_second = fresh.checked_div(millis).unwrap_or(0);
+                self.standing.per_second = fresh / millis;
                 (reported, played_then) = (Instant::now(), self.standing.played);
                 report(&self.standing)?;
             }
@@ -195,20 +194,20 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
                 break;
             }
             let turn = self.batches;
-            self.batches = turn.wrapping_add(1);
+            self.batches += 1;
             drop(self.on_their_way.spawn(deliver(Arc::clone(&self.counter), turn, self.next, batch)));
         }
     }
 
     fn note(&mut self, delivered: &BatchDelivery) {
         let standing = &mut self.standing;
-        standing.refused = standing.refused.saturating_add(delivered.refused);
+        standing.refused += delivered.refused;
         if standing.refusal.is_none() {
             standing.refusal.clone_from(&delivered.refusal);
         }
-        standing.played = standing.played.saturating_add(delivered.forms.saturating_sub(delivered.refused));
+        standing.played += delivered.forms - delivered.refused;
         if let Some(left) = self.unfinished.get_mut(&delivered.stretch_end) {
-            *left = left.saturating_sub(delivered.forms);
+            *left -= delivered.forms;
         }
         while let Some(stretch) = self.unfinished.first_entry().filter(|stretch| *stretch.get() == 0) {
             standing.frontier = stretch.remove_entry().0;
@@ -237,7 +236,7 @@ async fn deliver<C: FormSink>(
                     Ending::Played => {}
                     Ending::Later => later.push(form),
                     Ending::Refused(why) => {
-                        delivered.refused = delivered.refused.saturating_add(1);
+                        delivered.refused += 1;
                         delivered.refusal.get_or_insert(format!("{}: {why}", form.place.code));
                     }
                 }
@@ -250,9 +249,9 @@ async fn deliver<C: FormSink>(
                 wait = RETRY_MIN;
             }
         }
-        turn = turn.wrapping_add(1);
+        turn += 1;
         sleep(wait).await;
-        wait = wait.saturating_mul(2).min(RETRY_MAX);
+        wait = (wait * 2).min(RETRY_MAX);
     }
 }
 

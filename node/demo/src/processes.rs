@@ -129,7 +129,7 @@ fn write_pid(directory: &Directory, node: u16, pid: u32) -> Result<(), Failure> 
 
 /// Signals all running nodes, waits, and kills the remaining ones at a deadline. Returns how many it had to kill.
 pub(super) async fn stop(directory: &Directory) -> usize {
-    let deadline = Instant::now().checked_add(STOP_MAX);
+    let deadline = Instant::now() + STOP_MAX;
     let mut asked: Vec<(u16, u32)> = Vec::new();
     let mut ticks = interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -147,7 +147,7 @@ pub(super) async fn stop(directory: &Directory) -> usize {
             // A suspended process handles no signal until it continues.
             send(*pid, Signal::CONT);
         }
-        if deadline.is_none_or(|deadline| Instant::now() >= deadline) {
+        if Instant::now() >= deadline {
             for (_, pid) in &alive {
                 send(*pid, Signal::KILL);
             }
@@ -208,7 +208,7 @@ impl Watch {
         }
         let (alive, all) = (self.alive(), self.seen.len());
         if alive != before {
-            lines.push(if alive.saturating_mul(2) > all {
+            lines.push(if alive * 2 > all {
                 text!("{alive} dari {all} simpul berjalan", "{alive} of {all} nodes run")
             } else {
                 text!(
@@ -329,8 +329,7 @@ mod tests {
         // Any free port will do as the peer port of the second node.
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = taken.local_addr().unwrap().port();
-        let directory =
-            Directory::open(&parent.path().join("demo"), Some(3), Some(port.saturating_sub(12))).unwrap();
+        let directory = Directory::open(&parent.path().join("demo"), Some(3), Some(port - 12)).unwrap();
         let failure = check_ports(&directory).unwrap_err();
         assert_eq!(failure.exit, node_setup::failure::Exit::Precondition);
     }

@@ -68,19 +68,17 @@ impl Province {
         let village = self.villages.get(after.checked_sub(1)?)?;
         let within = place.checked_sub(village.before)?;
         let (number, kind) = match within.checked_sub(village.ordinary) {
-            None => (within.saturating_add(1), village.kind),
-            Some(special) if special < village.special => {
-                (special.saturating_add(SPECIAL_FIRST), StationKind::Special)
-            }
+            None => (within + 1, village.kind),
+            Some(special) if special < village.special => (special + SPECIAL_FIRST, StationKind::Special),
             Some(_) => return None,
         };
-        let code = village.code.number().checked_mul(1000)?.checked_add(number)?;
+        let code = village.code.number() * 1000 + number;
         Some(RegisterStation { code: StationCode::new(code)?, kind })
     }
 
     fn push(&mut self, mut village: Village) {
         village.before = self.stations;
-        self.stations = self.stations.saturating_add(village.ordinary).saturating_add(village.special);
+        self.stations += village.ordinary + village.special;
         if village.ordinary > 0 || village.special > 0 {
             self.villages.push(village);
         }
@@ -122,7 +120,7 @@ impl Register {
 
     /// All stations.
     pub(super) fn stations(&self) -> u64 {
-        self.provinces.iter().fold(0, |sum, province| sum.saturating_add(province.stations))
+        self.provinces.iter().map(|province| province.stations).sum()
     }
 }
 
@@ -156,7 +154,7 @@ fn read_tree(text: &str, regions: &mut Vec<NamedRegion>) -> Result<(), BrokenAss
             above = [province, regency, number];
             (Level::District, number)
         } else {
-            village = if mark.is_empty() { village.saturating_add(1) } else { own(mark)? };
+            village = if mark.is_empty() { village + 1 } else { own(mark)? };
             (Level::Village, below(district, 10_000, village))
         };
         let code = RegionCode::new(level, number).ok_or_else(broken)?;
@@ -166,7 +164,7 @@ fn read_tree(text: &str, regions: &mut Vec<NamedRegion>) -> Result<(), BrokenAss
 }
 
 fn below(parent: u64, fan: u64, own: u64) -> u64 {
-    parent.saturating_mul(fan).saturating_add(own)
+    parent * fan + own
 }
 
 /// The provinces at home: each regency's stations spread over its villages.
@@ -197,9 +195,7 @@ fn home(regions: &[NamedRegion]) -> Result<Vec<Province>, BrokenAsset> {
         }
         let province = provinces.last_mut().ok_or_else(broken)?;
         for (place, village) in (0_u64..).zip(own) {
-            let part = |total| {
-                share(total, place.saturating_add(1), count).saturating_sub(share(total, place, count))
-            };
+            let part = |total| share(total, place + 1, count) - share(total, place, count);
             province.push(Village {
                 code: RegionCode::new(Level::Village, *village).ok_or_else(broken)?,
                 kind: StationKind::Home,

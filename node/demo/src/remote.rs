@@ -199,7 +199,7 @@ impl Remote {
     pub(super) async fn raise_level(&self) -> Result<(), CallError> {
         let Some(Node { ops, .. }) = self.nodes.first() else { return Ok(()) };
         let active = ops.get::<Cluster>("/api/v1/cluster").await?.value.level;
-        for level in active.saturating_add(1)..=tally::LEVEL_NEWEST {
+        for level in (active..tally::LEVEL_NEWEST).map(|level| level + 1) {
             ops.post::<_, Level>("/api/v1/cluster/level", &Level { level }, None).await?;
         }
         Ok(())

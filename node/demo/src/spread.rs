@@ -6,29 +6,29 @@
 /// The part of `total` that falls to the first `part` of `whole`. The parts of consecutive stretches, each the
 /// difference of two such figures, add up to `total` and are within one of their exact share.
 pub(super) fn share(total: u64, part: u64, whole: u64) -> u64 {
-    let product = u128::from(total).saturating_mul(u128::from(part));
+    let product = u128::from(total) * u128::from(part);
     product.checked_div(u128::from(whole)).and_then(|figure| u64::try_from(figure).ok()).unwrap_or(0)
 }
 
 /// Divides `total` by weights: whole shares first, what is left by the largest remainders, the earlier of
 /// equal ones first. Adds up to `total` when any weight is above zero.
 pub(super) fn by_largest_remainder(total: u64, weights: &[u64]) -> Vec<u64> {
-    let whole = weights.iter().fold(0_u64, |sum, weight| sum.saturating_add(*weight));
+    let whole: u64 = weights.iter().sum();
     let mut shares: Vec<u64> = weights.iter().map(|weight| share(total, *weight, whole)).collect();
-    let given = shares.iter().fold(0_u64, |sum, part| sum.saturating_add(*part));
+    let given: u64 = shares.iter().sum();
     let mut remainders: Vec<(u128, usize)> = weights
         .iter()
         .enumerate()
         .map(|(place, weight)| {
-            let product = u128::from(total).saturating_mul(u128::from(*weight));
+            let product = u128::from(total) * u128::from(*weight);
             (product.checked_rem(u128::from(whole)).unwrap_or(0), place)
         })
         .collect();
     remainders.sort_by(|left, right| right.0.cmp(&left.0).then(left.1.cmp(&right.1)));
-    let left = usize::try_from(total.saturating_sub(given)).unwrap_or(usize::MAX);
+    let left = usize::try_from(total - given).unwrap_or(usize::MAX);
     for (_, place) in remainders.iter().take(left) {
         if let Some(part) = shares.get_mut(*place) {
-            *part = part.saturating_add(1);
+            *part += 1;
         }
     }
     shares
@@ -45,8 +45,7 @@ pub(super) fn draw(seed: u64, name: u64, purpose: u64) -> u64 {
 
 /// A number from `low` to `high`, both included.
 pub(super) fn draw_between(seed: u64, name: u64, purpose: u64, (low, high): (u64, u64)) -> u64 {
-    let width = high.saturating_sub(low).saturating_add(1);
-    low.saturating_add(draw(seed, name, purpose).checked_rem(width).unwrap_or(0))
+    low + draw(seed, name, purpose) % (high - low + 1)
 }
 
 fn mix(value: u64) -> u64 {
@@ -59,9 +58,7 @@ fn mix(value: u64) -> u64 {
 /// once, and every stretch of the walk is spread over the whole length.
 pub(super) fn golden_step(length: u64) -> u64 {
     let start = share(length, 618, 1000).max(1);
-    (start..start.saturating_add(length).saturating_add(1))
-        .find(|step| greatest_common_divisor(*step, length) == 1)
-        .unwrap_or(1)
+    (start..=start + length).find(|step| greatest_common_divisor(*step, length) == 1).unwrap_or(1)
 }
 
 fn greatest_common_divisor(left: u64, right: u64) -> u64 {

@@ -68,7 +68,7 @@ pub async fn preview(
         next = page.next.map(|name| format!("&next={name}"));
     }
     let rows = units::to_u64(list.rows.len());
-    Ok(Defined { created: rows.saturating_sub(defined.changed).saturating_sub(defined.unchanged), ..defined })
+    Ok(Defined { created: rows.saturating_sub(defined.changed + defined.unchanged), ..defined })
 }
 
 /// Splits the rows into requests. A new account without a password gets a code; with `reset` an existing one does too.

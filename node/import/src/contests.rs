@@ -136,7 +136,7 @@ impl Spool {
             let (mut part, mut bytes) = (Vec::new(), 0_usize);
             while let Some((line, _)) = lines.next() {
                 let line = line.map_err(io_failure)?;
-                bytes = bytes.saturating_add(line.len());
+                bytes += line.len();
                 part.push(serde_json::from_str(&line).map_err(io_failure)?);
                 progress.inc(1);
                 if bytes >= PART_BYTES || lines.peek().is_none() {

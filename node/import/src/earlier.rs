@@ -1,4 +1,5 @@
 //! Reads the totals of an earlier election: one row for each region and contestant.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,17 +104,17 @@ pub fn read(
     Ok((totals, lines.into_iter().rev().map(|((region, _), line)| (region, line)).collect()))
 }
 
-/// The sum of a region's children.
-fn sum_below(totals: &Totals, region: RegionCode) -> Vec<EarlierContestant> {
+/// The sum of a region's children; `None` if a contestant's votes overflow.
+fn sum_below(totals: &Totals, region: RegionCode) -> Option<Vec<EarlierContestant>> {
     let mut sum: Vec<EarlierContestant> = Vec::new();
     let children = region.children().into_iter().flat_map(|(first, last)| totals.range(first..=last));
     for contestant in children.flat_map(|(_, contestants)| contestants) {
         match sum.iter_mut().find(|other| same_name(&other.name, &contestant.name)) {
-            Some(other) => other.votes = other.votes.saturating_add(contestant.votes),
+            Some(other) => other.votes = other.votes.checked_add(contestant.votes)?,
             None => sum.push(contestant.clone()),
         }
     }
-    sum
+    Some(sum)
 }
 
 /// The regions that the file lacks and that lie above some that it has.
@@ -132,11 +133,16 @@ pub fn sum_upwards(
     all.extend(totals.clone());
     // Codes are ordered by level, so children come first.
     for region in regions_above(totals).into_iter().rev() {
-        if stored.get(&region).is_some_and(|own| *own != sum_below(stored, region)) {
+        if stored.get(&region).is_some_and(|own| Some(own) != sum_below(stored, region).as_ref()) {
             kept.push(region);
             continue;
         }
-        let sum = sum_below(&all, region);
+        let sum = sum_below(&all, region).ok_or_else(|| {
+            file.failure(&Fault::of_file(cause!(
+                "jumlah suara wilayah {region} terlalu besar; periksa kolom suara",
+                "the sum of votes in region {region} is too large; check the column suara"
+            )))
+        })?;
         if sum.len() > CONTESTANTS_MAX {
             return Err(file.failure(&Fault::of_file(too_many(region))));
         }
@@ -179,6 +185,12 @@ mod tests {
         }
         let votes = ["0", "31", "32"].map(|code| stored[&RegionCode::parse(code).unwrap()][0].votes);
         assert_eq!(votes, [113, 13, 100]);
+    }
+
+    #[test]
+    fn overflowing_sum_of_votes_is_refused() {
+        let rows = [11, 12, 13, 14, 15].map(|code| format!("{code},A,{VOTES_MAX}\n")).concat();
+        assert!(votes(&format!("kode,peserta,suara\n{rows}")).unwrap_err().text.contains("too large"));
     }
 
     #[test]

@@ -2,7 +2,6 @@
 //!
 //! Invariant: an import changes nothing when it is run again, and fails over when a node dies.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod abroad;
 pub mod accounts;

@@ -82,7 +82,7 @@ pub async fn send(
     defined.unchanged = comparison.counts.unchanged;
     for body in comparison.bodies() {
         defined.add(client.post("/api/v1/master/regions", &body, None).await?.value);
-        progress.inc(u64::try_from(body.regions.len().saturating_add(body.stations.len())).unwrap_or(0));
+        progress.inc(tally::units::to_u64(body.regions.len() + body.stations.len()));
     }
     Ok(())
 }

@@ -122,7 +122,7 @@ impl Rejects {
                 .try_for_each(|row| writer.write_record(row.reject(&reject.message)))
                 .map_err(unwritable)?;
         }
-        self.count = self.count.saturating_add(1);
+        self.count += 1;
         if self.listed.len() < LISTED_MAX {
             self.listed.push(reject);
         }

@@ -76,8 +76,8 @@ impl Summary {
         code: Option<&str>,
         rules: impl IntoIterator<Item = R>,
     ) {
-        add(&mut self.read);
-        add(match ending {
+        self.read += 1;
+        let counter = match ending {
             Ending::Skipped => &mut self.skipped,
             Ending::Accepted => &mut self.accepted,
             Ending::Confirmed => &mut self.confirmed,
@@ -85,17 +85,18 @@ impl Summary {
             Ending::Held => &mut self.held,
             Ending::Unchanged => &mut self.unchanged,
             Ending::Refused => &mut self.refused,
-        });
+        };
+        *counter += 1;
         if ending == Ending::Refused {
-            add(self.by_code.entry(code.unwrap_or("failed").to_owned()).or_default());
+            *self.by_code.entry(code.unwrap_or("failed").to_owned()).or_default() += 1;
         }
         for rule in rules {
             let counts = self.by_rule.entry(rule.to_string()).or_default();
             match ending {
-                Ending::Accepted | Ending::Corrected => add(&mut counts.accepted),
-                Ending::Confirmed => add(&mut counts.confirmed),
-                Ending::Held => add(&mut counts.held),
-                Ending::Refused => add(&mut counts.refused),
+                Ending::Accepted | Ending::Corrected => counts.accepted += 1,
+                Ending::Confirmed => counts.confirmed += 1,
+                Ending::Held => counts.held += 1,
+                Ending::Refused => counts.refused += 1,
                 Ending::Skipped | Ending::Unchanged => {}
             }
         }
@@ -112,12 +113,8 @@ impl Summary {
             self.unchanged,
             self.refused,
         ];
-        endings.into_iter().fold(0, u64::saturating_add)
+        endings.into_iter().sum()
     }
-}
-
-fn add(count: &mut u64) {
-    *count = count.saturating_add(1);
 }
 
 #[cfg(test)]

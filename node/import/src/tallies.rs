@@ -70,7 +70,7 @@ pub fn survey(
     let mut survey = Survey::default();
     for entry in feed {
         let Entry { rows, content } = entry?;
-        survey.forms = survey.forms.saturating_add(1);
+        survey.forms += 1;
         survey.rehearsal |=
             rows.iter().any(|row| marks::count_kind(row).is_ok_and(|kind| kind == CountKind::Rehearsal));
         let other =
@@ -141,9 +141,8 @@ impl<'i> Import<'i> {
                 self.count_repeated();
                 return failure.map_or(Ok(()), Err);
             };
-            let gap = std::mem::replace(&mut acknowledged, Instant::now()).elapsed().as_millis();
-            self.summary.longest_gap_ms =
-                self.summary.longest_gap_ms.max(u64::try_from(gap).unwrap_or(u64::MAX));
+            let gap = std::mem::replace(&mut acknowledged, Instant::now()).elapsed();
+            self.summary.longest_gap_ms = self.summary.longest_gap_ms.max(tally::units::millis(gap));
             let counted = outcomes
                 .and_then(|outcomes| outcomes.into_iter().try_for_each(|outcome| self.count(outcome)));
             failure = failure.or(counted.err());

@@ -36,9 +36,9 @@ pub(super) struct FetchBudget {
 impl FetchBudget {
     /// `most` is set if another round follows and fetches the remaining files.
     pub(super) fn new(most: Option<Duration>) -> Self {
-        let ends = most.and_then(|most| Instant::now().checked_add(most));
+        let ends = most.map(|most| Instant::now() + most);
         // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
-        Self { ends, in_vain: Cell::new(most.map_or(IN_VAIN_MAX, |most| most.saturating_mul(2))) }
+        Self { ends, in_vain: Cell::new(most.map_or(IN_VAIN_MAX, |most| most * 2)) }
     }
 
     /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
@@ -72,7 +72,7 @@ impl Backlog {
     /// The number of missing files, and the last fetch error.
     pub(super) fn missing(&self) -> (usize, &str) {
         let photos = self.photos.keys().filter(|sha256| !self.missed.contains(&Photo::address(sha256)));
-        (self.missed.len().saturating_add(self.put_off.len()).saturating_add(photos.count()), &self.why)
+        (self.missed.len() + self.put_off.len() + photos.count(), &self.why)
     }
 
     /// Fetches missing files within the time budget. `every` requests all files, for a draft that began empty.

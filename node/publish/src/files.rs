@@ -65,7 +65,7 @@ fn measure(file: &mut NamedTempFile) -> io::Result<FileDigest> {
         let length = file.read(&mut piece)?;
         let Some(read @ [_, ..]) = piece.get(..length) else { break };
         digest.update(read);
-        size = size.saturating_add(u64::try_from(length).unwrap_or(u64::MAX));
+        size += tally::units::to_u64(length);
     }
     Ok(FileDigest { size, sha256: hex(&digest.finalize()) })
 }

@@ -12,10 +12,11 @@ struct Sums {
     progress: [u64; 5],
 }
 
-fn add<'n>(sums: &mut [u64], more: impl IntoIterator<Item = &'n u64>) {
+fn add<'n>(sums: &mut [u64], more: impl IntoIterator<Item = &'n u64>) -> Option<()> {
     for (sum, more) in sums.iter_mut().zip(more) {
-        *sum = sum.saturating_add(*more);
+        *sum = sum.checked_add(*more)?;
     }
+    Some(())
 }
 
 const fn others(totals: &Totals) -> [u64; 5] {
@@ -27,9 +28,9 @@ const fn counts(progress: &Progress) -> [u64; 5] {
 }
 
 impl Sums {
-    fn add_totals(&mut self, totals: &Totals) {
-        add(&mut self.votes, totals.votes.0.iter().map(|(_, votes)| votes));
-        add(&mut self.others, &others(totals));
+    fn add_totals(&mut self, totals: &Totals) -> Result<(), &'static str> {
+        add(&mut self.votes, totals.votes.0.iter().map(|(_, votes)| votes)).ok_or("votes")?;
+        add(&mut self.others, &others(totals)).ok_or("totals")
     }
 }
 
@@ -52,8 +53,8 @@ pub(super) fn check(page: &ResultsPage) -> Result<(), &'static str> {
                 if !named(&line.totals) {
                     return Err("votes");
                 }
-                sums.add_totals(&line.totals);
-                add(&mut sums.progress, &counts(&line.progress));
+                sums.add_totals(&line.totals)?;
+                add(&mut sums.progress, &counts(&line.progress)).ok_or("progress")?;
             }
             ResultChild::Station(line) => {
                 stations = true;
@@ -61,11 +62,11 @@ pub(super) fn check(page: &ResultsPage) -> Result<(), &'static str> {
                     if !named(totals) {
                         return Err("votes");
                     }
-                    sums.add_totals(totals);
+                    sums.add_totals(totals)?;
                 }
                 let reported = u64::from(line.revision > 0);
                 let held = u64::from(line.state == "held");
-                add(&mut sums.progress, &[reported, held]);
+                add(&mut sums.progress, &[reported, held]).ok_or("progress")?;
             }
         }
     }
@@ -88,7 +89,7 @@ mod tests {
 
     fn page() -> ResultsPage {
         let totals = |votes: u64| {
-            let all = votes.saturating_add(1);
+            let all = votes + 1;
             serde_json::json!({"votes": {"1": votes, "2": 1}, "valid": all, "invalid": 0, "total": all,
                 "registered": 9, "turnout": all})
         };
@@ -121,5 +122,14 @@ mod tests {
         page.totals.registered += 1;
         page.progress.reported += 1;
         assert_eq!(check(&page), Err("progress"));
+    }
+
+    #[test]
+    fn overflowing_sum_of_rows_is_refused() {
+        let mut page = page();
+        let ResultChild::Region(line) = &mut page.children[0] else { panic!("no region") };
+        line.totals.votes.0[0].1 = u64::MAX;
+        page.totals.votes.0[0].1 = u64::MAX;
+        assert_eq!(check(&page), Err("votes"));
     }
 }

@@ -14,7 +14,7 @@ pub(super) struct Backlog {
 
 impl Backlog {
     pub(super) fn add(&mut self, count: usize, since: Option<u64>) {
-        self.count = self.count.saturating_add(units::to_u64(count));
+        self.count += units::to_u64(count);
         self.since = self.since.into_iter().chain(since).min();
     }
 

@@ -108,7 +108,7 @@ impl Engine {
         let (sender, events) = mpsc::channel(EVENTS_MAX);
         Ok(Self {
             journal,
-            messages: Messages::new(state, rate.saturating_mul(WAITING_WINDOWS), send_url.is_some()),
+            messages: Messages::new(state, rate * WAITING_WINDOWS, send_url.is_some()),
             gammu: inbox.zip(outbox),
             nodes,
             send_url,
@@ -224,10 +224,10 @@ impl Engine {
             }
             EventKind::Sent(to, number, attempt) => {
                 self.answers.finish(&to, &attempt, uptime);
-                self.answers_in_flight = self.answers_in_flight.saturating_sub(1);
+                self.answers_in_flight -= 1;
                 self.sent(number, attempt);
             }
-            EventKind::Stop => self.stop_at = Some(uptime.saturating_add(STOP_MS_MAX)),
+            EventKind::Stop => self.stop_at = Some(uptime + STOP_MS_MAX),
         }
     }
 
@@ -295,7 +295,7 @@ impl Engine {
                 self.answers.finish(&to, &Attempt::Done(()), uptime);
                 continue;
             };
-            self.answers_in_flight = self.answers_in_flight.saturating_add(1);
+            self.answers_in_flight += 1;
             let (send_url, events) = (send_url.clone(), self.events());
             tokio::spawn(async move {
                 let attempt = send_url.send(&answer).await;
@@ -326,7 +326,7 @@ impl Engine {
 
     fn upkeep(&mut self) {
         let (uptime, now) = (self.uptime(), now_ms());
-        self.upkeep_at = uptime.saturating_add(UPKEEP_MS);
+        self.upkeep_at = uptime + UPKEEP_MS;
         self.submissions.expire(uptime);
         self.answers.expire(uptime);
         self.messages.expire(now);

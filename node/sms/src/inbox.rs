@@ -208,8 +208,7 @@ impl Inbox {
         }
         unread.sort_unstable_by(|one, other| one.names.cmp(&other.names));
         self.unread = unread.into();
-        let pause = began.elapsed().saturating_mul(5).max(LISTING_PAUSE);
-        self.next_listing = began.checked_add(pause).unwrap_or(began);
+        self.next_listing = began + (began.elapsed() * 5).max(LISTING_PAUSE);
     }
 
     fn since(&self, name: &str) -> Option<u64> {

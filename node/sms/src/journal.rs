@@ -109,7 +109,7 @@ fn rewrite(directory: &Path, state: &State) -> io::Result<(File, usize)> {
     while records.peek().is_some() {
         let line = line_of(&records.by_ref().take(LINE_RECORDS_MAX).collect::<Vec<_>>())?;
         file.write_all(&line)?;
-        bytes = bytes.saturating_add(line.len());
+        bytes += line.len();
     }
     // An empty last commit, so that damage to the rows above cannot pass for a torn one.
     file.write_all(&line_of(&[])?)?;
@@ -143,7 +143,7 @@ impl Journal {
             return Ok(());
         }
         let line = line_of(records).map_err(|error| self.failed(&error))?;
-        self.appended_bytes = self.appended_bytes.saturating_add(line.len());
+        self.appended_bytes += line.len();
         self.file.write_all(&line).and_then(|()| self.file.sync_data()).map_err(|error| self.failed(&error))
     }
 

@@ -81,27 +81,24 @@ impl Lanes {
         if *at > now {
             return None;
         }
-        self.free_slots = self.free_slots.saturating_sub(1);
+        self.free_slots -= 1;
         self.due.pop_first().map(|(_, number, sender)| (sender, number))
     }
 
     /// Ends the attempt at a sender's first item, and removes that item unless it needs a retry.
     pub(super) fn finish<T>(&mut self, sender: &Sender, attempt: &Attempt<T>, now: u64) {
-        self.free_slots = self.free_slots.saturating_add(1);
+        self.free_slots += 1;
         let not_before = match attempt {
             Attempt::Done(_) | Attempt::Invalid(_) => {
                 self.backoff_ms = 0;
                 self.remove_first(sender, now);
                 0
             }
-            Attempt::Throttled(delay_ms) => {
-                now.saturating_add((*delay_ms).clamp(BACKOFF_FIRST_MS, DELAY_MS_MAX))
-            }
+            Attempt::Throttled(delay_ms) => now + (*delay_ms).clamp(BACKOFF_FIRST_MS, DELAY_MS_MAX),
             Attempt::Failed(_) => {
                 if now >= self.paused_until {
-                    self.backoff_ms =
-                        self.backoff_ms.saturating_mul(2).clamp(BACKOFF_FIRST_MS, BACKOFF_MS_MAX);
-                    self.paused_until = now.saturating_add(self.backoff_ms);
+                    self.backoff_ms = (self.backoff_ms * 2).clamp(BACKOFF_FIRST_MS, BACKOFF_MS_MAX);
+                    self.paused_until = now + self.backoff_ms;
                 }
                 self.paused_until
             }
@@ -112,9 +109,9 @@ impl Lanes {
     fn remove_first(&mut self, sender: &Sender, now: u64) {
         if let Some(lane) = self.queues.get_mut(sender) {
             if now >= lane.window_ends {
-                (lane.window_ends, lane.count) = (now.saturating_add(WINDOW_MS), 0);
+                (lane.window_ends, lane.count) = (now + WINDOW_MS, 0);
             }
-            lane.count = lane.count.saturating_add(1);
+            lane.count += 1;
             lane.numbers.pop_front();
         }
     }

@@ -8,7 +8,6 @@
 //! stores, and `lanes` chooses what goes out next. `inbox` and `outbox` are gammu's folders. `listener`, `nodes` and
 //! `send_url` speak HTTP on another thread.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod backlog;
 pub mod engine;

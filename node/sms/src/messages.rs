@@ -2,6 +2,7 @@
 //!
 //! Invariant: every change of the state is also a record for the next commit. This module knows no file, socket or
 //! clock.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use api_contract::dto::sms::{SmsOutcome, SmsRejection, SmsResult};
 use api_contract::dto::text::time;
@@ -68,7 +69,7 @@ fn add(counter: &mut u64, count: usize) {
 
 /// Shortens a long text. The rest is still too long for a node, which then calls it unknown.
 fn cut(text: &mut String) {
-    text.truncate(text.ceil_char_boundary(sms::TEXT_BYTES_MAX.saturating_add(1)));
+    text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
 
 fn group_name(part: &Part) -> String {

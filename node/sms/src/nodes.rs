@@ -2,6 +2,7 @@
 //!
 //! Invariant: all calls share one session, and an ended session is renewed once for all of them. Only a 200, or a
 //! refusal of the request's own body, ends a submission.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::path::Path;
 use std::sync::Arc;

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a request with a sender and a text is a message, whatever its other fields hold. Few providers repeat a
 //! refused post.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::collections::BTreeMap;
 

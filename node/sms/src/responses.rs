@@ -40,9 +40,7 @@ impl Responses {
         uptime: u64,
     ) {
         let unanswered = if carries_answer {
-            self.open
-                .insert(identity, (uptime.saturating_add(WAIT_MS), responder))
-                .map(|(_, earlier)| earlier)
+            self.open.insert(identity, (uptime + WAIT_MS, responder)).map(|(_, earlier)| earlier)
         } else {
             Some(responder)
         };

@@ -74,7 +74,7 @@ fn in_url(value: &str) -> String {
 /// The inside of a JSON string.
 fn in_json(value: &str) -> String {
     let quoted = Value::from(value).to_string();
-    quoted.get(1..quoted.len().saturating_sub(1)).unwrap_or_default().to_owned()
+    quoted.get(1..quoted.len() - 1).unwrap_or_default().to_owned()
 }
 
 fn filled(template: &str, to: &str, text: &str, escape: fn(&str) -> String) -> String {

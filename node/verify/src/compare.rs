@@ -1,6 +1,7 @@
 //! Compares one published page with the recount.
 //!
 //! Invariant: the caller's recount holds exactly the entries below the page's region up to the page's log index.
+#![warn(clippy::arithmetic_side_effects)]
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,7 @@ use tally::ids::ContestId;
 use tally::region::RegionCode;
 
 use super::ballots::Ballots;
-use super::finding::{Difference, FindingKind, Findings};
+use super::finding::{Difference, FindingKind, Findings, Mismatch};
 use super::html;
 use super::pages::{Content, Numbers, Page, RowPlace, Rows};
 use super::replay::{RegionLog, Replay};
@@ -33,13 +34,34 @@ pub fn is_outdated(page: &Page, catalog: &Catalog, replay: &Replay) -> bool {
     region_logs(replay, catalog, (page.contest, page.region)).iter().any(|log| log.index > page.index)
 }
 
+fn overflow() -> Mismatch {
+    (
+        FindingKind::Total,
+        text!("jumlah suara dalam log terlalu besar", "the sum of the log's votes is too large"),
+    )
+}
+
+/// Refuses numbers whose votes do not have a `u64` sum, so that later code can add any of them.
+fn summable(numbers: Numbers) -> Result<Numbers, Mismatch> {
+    let fits = |votes: &[u64]| votes.iter().copied().try_fold(0, u64::checked_add).is_some();
+    if fits(&numbers.votes) && fits(numbers.counted()) { Ok(numbers) } else { Err(overflow()) }
+}
+
 /// The numbers of a row. An election has the votes of its parties.
-fn recounted(replay: &mut Replay, ballots: &Ballots, contest: ContestId, place: RowPlace) -> Numbers {
+fn recounted(
+    replay: &mut Replay,
+    ballots: &Ballots,
+    contest: ContestId,
+    place: RowPlace,
+) -> Result<Numbers, Mismatch> {
     let counted = |contest: &Contest, votes: &[u64]| contest.counted_votes(votes.iter().copied());
     let Some(election) = ballots.catalog.election(&contest) else {
         let numbers = replay.numbers(contest, place);
         let marked = ballots.contest(contest).filter(|contest| contest.has_disqualified());
-        return Numbers { counted: marked.map(|contest| counted(contest, &numbers.votes)), ..numbers };
+        return summable(Numbers {
+            counted: marked.map(|contest| counted(contest, &numbers.votes)),
+            ..numbers
+        });
     };
     let region = match place {
         RowPlace::Region(region) => region,
@@ -49,15 +71,15 @@ fn recounted(replay: &mut Replay, ballots: &Ballots, contest: ContestId, place: 
     let is_marked = parts.iter().any(|part| part.contest.has_disqualified());
     let mut sums = Numbers { counted: is_marked.then(|| zeros.clone()), votes: zeros, ..Numbers::default() };
     for part in parts {
-        let Numbers { fields, votes, shares, .. } = replay.numbers(part.contest.id, place);
+        let Numbers { fields, votes, shares, .. } = summable(replay.numbers(part.contest.id, place))?;
         let counted = sums.counted.iter_mut().flatten().zip(part.by_party(counted(&part.contest, &votes)));
         let parties = sums.votes.iter_mut().zip(part.by_party(votes));
         for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties).chain(counted) {
-            *sum += number;
+            *sum = sum.checked_add(number).ok_or_else(overflow)?;
         }
         sums.shares.add(shares);
     }
-    sums
+    summable(sums)
 }
 
 /// Each option with its votes. Parties are named and ordered by ballot number, because the suffix of a party's identifier
@@ -94,7 +116,10 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
         findings.fault(&page.path(), (FindingKind::Ambiguous, text));
     }
     for (place, published) in rows.decode(page.region) {
-        let recounted = recounted(replay, ballots, page.contest, place);
+        let recounted = match recounted(replay, ballots, page.contest, place) {
+            Ok(numbers) => numbers,
+            Err(mismatch) => return findings.fault(&page.path(), mismatch),
+        };
         let mut record = |prefix: &str, name: &str, (published, recounted): (u64, u64)| {
             if published == recounted {
                 return;

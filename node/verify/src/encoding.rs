@@ -19,7 +19,7 @@ pub(crate) enum Encoding {
 
 fn read_all(reader: impl Read, bytes_max: usize) -> Option<Bytes> {
     let mut plain = Vec::new();
-    reader.take(units::to_u64(bytes_max).saturating_add(1)).read_to_end(&mut plain).ok()?;
+    reader.take(units::to_u64(bytes_max) + 1).read_to_end(&mut plain).ok()?;
     (plain.len() <= bytes_max).then(|| plain.into())
 }
 

@@ -36,6 +36,9 @@ pub enum FindingKind {
     Depth,
 }
 
+/// How a page fails a check: the kind, and the text for people.
+pub(crate) type Mismatch = (FindingKind, String);
+
 /// A fault or a notice.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
@@ -117,14 +120,14 @@ impl Findings {
     }
 
     pub(super) fn differ(&mut self, difference: Difference) {
-        self.difference_count = self.difference_count.saturating_add(1);
+        self.difference_count += 1;
         if self.differences.len() < LISTED_MAX {
             self.differences.push(difference);
         }
     }
 
     /// Records a fault of the file at a URL path.
-    pub(super) fn fault(&mut self, path: &str, (kind, text): (FindingKind, String)) {
+    pub(super) fn fault(&mut self, path: &str, (kind, text): Mismatch) {
         if self.faults.len() < LISTED_MAX {
             self.faults.push(Finding::new(kind, &self.url, format!("{path}: {text}")));
         }

@@ -16,7 +16,7 @@ use tally::station::TallyState;
 
 /// A code adds at most four digits to its parent's.
 const ROWS_MAX: usize = 10_000;
-use super::finding::FindingKind;
+use super::finding::{FindingKind, Mismatch};
 use super::markup::PageText;
 
 const FIELD_COUNT: usize = 9;
@@ -63,8 +63,9 @@ impl Numbers {
         self.counted().get(position).copied().unwrap_or(0)
     }
 
+    /// Only for recounted numbers, whose sum is known to fit.
     pub(crate) fn counted_sum(&self) -> u64 {
-        self.counted().iter().copied().fold(0, u64::saturating_add)
+        self.counted().iter().sum()
     }
 }
 
@@ -113,15 +114,16 @@ pub(crate) fn json_path(contest: ContestId, region: RegionCode) -> String {
 pub(crate) type Counts = [u64; 4];
 
 /// Checks that the rows have rising codes and add up to the page's counts.
-pub(crate) fn check_rows(own: Counts, rows: &[(u64, Counts)]) -> Result<(), (FindingKind, String)> {
+pub(crate) fn check_rows(own: Counts, rows: &[(u64, Counts)]) -> Result<(), Mismatch> {
     if !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
         let text = text!("barisnya berulang atau tidak urut", "its rows are repeated or out of order");
         return Err((FindingKind::Ambiguous, text));
     }
-    let mut sums = Counts::default();
+    // The counts come from the site, so their sums may exceed `u64`.
+    let (own, mut sums) = (own.map(u128::from), [0_u128; 4]);
     for (_, counts) in rows {
         for (sum, count) in sums.iter_mut().zip(counts) {
-            *sum = sum.saturating_add(*count);
+            *sum += u128::from(*count);
         }
     }
     let ([forms, ..], [listed, ..]) = (own, sums);
@@ -146,7 +148,7 @@ fn counts(progress: &Progress) -> Counts {
 }
 
 /// Checks a JSON page against its own rows. Its rows must have passed [`Rows::of`].
-pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), (FindingKind, String)> {
+pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), Mismatch> {
     let row = |child: &ResultChild| match child {
         ResultChild::Region(line) => (line.code.parse().unwrap_or(0), counts(&line.progress)),
         ResultChild::Station(line) => {

@@ -251,7 +251,7 @@ impl Replay {
         if leaves.as_flattened() != hashes.as_ref() {
             return Err(tile_fault(site, Tile { kind: TileKind::Hashes(0), ..*tile }).into());
         }
-        let (counted, positions) = (self.size(), tile.index.saturating_mul(FULL_WIDTH.into())..end);
+        let (counted, positions) = (self.size(), tile.index * u64::from(FULL_WIDTH)..end);
         for (position, (entry, form)) in positions.zip(entries.into_iter().zip(forms)) {
             if position < counted {
                 continue;
@@ -261,7 +261,7 @@ impl Replay {
                 place.insert(logged_contest(site, entry.contest).await?);
             }
             if entry.index > self.recount.index() {
-                reached(entry.index.saturating_sub(1), self);
+                reached(entry.index - 1, self);
             }
             self.push(entry, form).map_err(|error| form_fault(site, position, &entry, error))?;
             if self.size().is_multiple_of(FULL_WIDTH.into()) {
@@ -296,7 +296,7 @@ impl Replay {
             }
             let counts = [&mut log.forms, &mut log.certified, &mut log.partial];
             for ((count, before), after) in counts.into_iter().zip(before).zip(station.counts()) {
-                *count = count.saturating_add(after).saturating_sub(before);
+                *count = *count + after - before;
             }
         }
         Ok(())
@@ -317,7 +317,7 @@ impl Replay {
                 }
             }
             hashes = hashes.as_chunks::<TILE_WIDTH>().0.iter().map(|full| root(full)).collect();
-            level = level.saturating_add(1);
+            level += 1;
         }
         self.verified_tiles = self.size() / 65_536;
         Ok(())

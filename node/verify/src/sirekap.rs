@@ -59,7 +59,7 @@ fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
 }
 
 fn percent(reported: u64, stations: u64) -> String {
-    let hundredths = reported.saturating_mul(10_000).checked_div(stations).unwrap_or(0).min(10_000);
+    let hundredths = (u128::from(reported) * 10_000).checked_div(stations.into()).unwrap_or(0).min(10_000);
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 

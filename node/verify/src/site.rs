@@ -71,7 +71,7 @@ pub(crate) enum SiteResponse {
 /// Reads a file of at most `bytes_max` bytes.
 pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    File::open(path)?.take(units::to_u64(bytes_max).saturating_add(1)).read_to_end(&mut bytes)?;
+    File::open(path)?.take(units::to_u64(bytes_max) + 1).read_to_end(&mut bytes)?;
     if bytes.len() > bytes_max {
         return Err(io::ErrorKind::FileTooLarge.into());
     }

@@ -62,10 +62,10 @@ impl TileFile {
     fn length_in(self, bytes: &[u8]) -> Option<usize> {
         let Tile { kind, width, .. } = self.tile();
         let length = match kind {
-            TileKind::Hashes(_) => usize::from(width).checked_mul(HASH_BYTES)?,
+            TileKind::Hashes(_) => usize::from(width) * HASH_BYTES,
             TileKind::Entries => (0..width).try_fold(0_usize, |start, _| {
                 let length = u16::from_be_bytes(*bytes.get(start..)?.first_chunk()?);
-                start.checked_add(2)?.checked_add(length.into())
+                Some(start + 2 + usize::from(length))
             })?,
         };
         (length <= bytes.len()).then_some(length)
@@ -81,7 +81,7 @@ impl TileFile {
     /// The partial files of a tree of `size` leaves.
     pub fn edge(size: u64) -> impl Iterator<Item = Self> {
         let last = move |kind, level: u32| {
-            let index = size.checked_shr(level.saturating_add(1).saturating_mul(8)).unwrap_or(0);
+            let index = size.checked_shr((level + 1) * 8).unwrap_or(0);
             Tile::in_tree(kind, index, size)
         };
         let bundles = last(TileKind::Entries, 0).map(|tile| [Self::Tile(tile), Self::Forms(tile)]);
@@ -157,7 +157,7 @@ impl<'s> Tiles<'s> {
         for range in &ranges {
             tile::subtree_hash(size, range.clone(), &mut |tile| {
                 needed.insert(tile);
-                Some(vec![0; usize::from(tile.width).saturating_mul(HASH_BYTES)])
+                Some(vec![0; usize::from(tile.width) * HASH_BYTES])
             });
         }
         let mut tiles = BTreeMap::new();

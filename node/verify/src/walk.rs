@@ -173,7 +173,7 @@ impl Walk<'_> {
             while let Some((place, reason, files)) = responses.next().await {
                 below
                     .extend(self.add_region(place, reason, files?).into_iter().map(|child| (place.0, child)));
-                if self.collection.pages.len().saturating_add(below.len()) > PAGES_MAX {
+                if self.collection.pages.len() + below.len() > PAGES_MAX {
                     let text = text!(
                         "lebih dari {PAGES_MAX} halaman hasil",
                         "more than {PAGES_MAX} pages of results"

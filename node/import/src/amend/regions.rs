@@ -199,7 +199,7 @@ fn new_codes(
         } else {
             SPECIAL_NUMBER_MIN..1_000
         };
-        let next = taken.range(numbers.clone()).next_back().unwrap_or(&numbers.start).saturating_add(1);
+        let next = taken.range(numbers.clone()).next_back().unwrap_or(&numbers.start) + 1;
         let number = former(station).map(StationCode::station_number).or_else(|| keep.then_some(own));
         let number = number.or_else(|| numbers.contains(&next).then_some(next));
         taken.extend(number);

@@ -128,7 +128,7 @@ pub fn print(
         let path = directory.join(format!("kode-{district}.pdf"));
         let bytes = sheet::pdf(&cards).map_err(|error| unwritable(&path, &error))?;
         durable::write(&path, &bytes, Access::Owner).map_err(|error| unwritable(&path, &error))?;
-        printed = printed.saturating_add(units::to_u64(cards.len()));
+        printed += units::to_u64(cards.len());
     }
     Ok(printed)
 }

@@ -40,7 +40,7 @@ struct Numbers(i32);
 
 impl Numbers {
     fn next(&mut self) -> Ref {
-        self.0 = self.0.saturating_add(1);
+        self.0 += 1;
         Ref::new(self.0)
     }
 }
@@ -58,7 +58,7 @@ pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
     }
     let mut pages = Vec::new();
     let (rows, height) = if cards.iter().any(|card| card.sms.is_some()) { SMS_ROWS } else { ROWS };
-    for chunk in cards.chunks(COLUMNS.saturating_mul(rows)) {
+    for chunk in cards.chunks(COLUMNS * rows) {
         let (page, content) = (numbers.next(), numbers.next());
         pages.push(page);
         let mut written = document.page(page);
@@ -161,14 +161,14 @@ fn square(content: &mut Content, text: &str, (left, bottom): (f32, f32)) -> io::
     let module = SQUARE / f32::from(u16::try_from(width).unwrap_or(u16::MAX));
     let place = |number: usize| f32::from(u16::try_from(number).unwrap_or(u16::MAX)) * module;
     for (row, modules) in dark.chunks(width).enumerate() {
-        let bottom = bottom + SQUARE - place(row.saturating_add(1));
+        let bottom = bottom + SQUARE - place(row + 1);
         let mut column = 0;
         while column < width {
             let run = modules.iter().skip(column).take_while(|dark| **dark).count();
             if run > 0 {
                 content.rect(left + place(column), bottom, place(run), module);
             }
-            column = column.saturating_add(run.max(1));
+            column += run.max(1);
         }
     }
     content.fill_nonzero();

@@ -44,7 +44,7 @@ impl SmsCodes {
         let mut after = String::new();
         while let Some(name) = names.get(names.partition_point(|name| *name <= after.as_str())) {
             // A page begins after its cursor, and a name sorts after its prefixes.
-            let prefix = name.get(..name.len().saturating_sub(1)).unwrap_or_default();
+            let prefix = name.get(..name.len() - 1).unwrap_or_default();
             let cursor = prefix.max(after.as_str());
             let next = if cursor.is_empty() { String::new() } else { format!("&next={cursor}") };
             let path = format!("/api/v1/accounts?limit=1000{next}");

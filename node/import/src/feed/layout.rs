@@ -170,8 +170,9 @@ impl Layout {
     }
 
     /// The positions of the votes among the boxes.
+    #[expect(clippy::arithmetic_side_effects, reason = "every form ends with three sums")]
     pub(super) const fn votes(&self) -> std::ops::Range<usize> {
-        LEADING_BOXES..self.boxes.len().saturating_sub(3)
+        LEADING_BOXES..self.boxes.len() - 3
     }
 
     /// The first box that is needed and not there: a vote, or a box of a part whose other boxes are there.
@@ -259,11 +260,16 @@ impl Layout {
 
     /// The number in each box. A sum is unknown if one of its terms is.
     pub(super) fn counts(&self, rows: &[Row]) -> Result<Vec<Option<u32>>, Fault> {
-        let add = |sum: Option<u32>, term: Option<u32>| Some(sum?.saturating_add(term?));
+        let add = |sum: Option<u32>, row: &Row, column: usize| -> Result<Option<u32>, Fault> {
+            let Some((sum, term)) = sum.zip(self.count(row, column)?) else { return Ok(None) };
+            let overflow =
+                || row.fault(column, cause!("membuat jumlahnya terlalu besar", "makes the sum too large"));
+            sum.checked_add(term).map(Some).ok_or_else(overflow)
+        };
         let Some(keyed) = &self.keyed else {
             let sum = |row: &Row, columns: &[usize]| {
                 let start = (!columns.is_empty()).then_some(0);
-                columns.iter().try_fold(start, |sum, column| Ok(add(sum, self.count(row, *column)?)))
+                columns.iter().try_fold(start, |sum, column| add(sum, row, *column))
             };
             return rows
                 .iter()
@@ -288,7 +294,7 @@ impl Layout {
             })?;
             if let Some(position) = position {
                 let sum = sums.entry(*position).or_insert(Some(0));
-                *sum = add(*sum, self.count(row, keyed.count)?);
+                *sum = add(*sum, row, keyed.count)?;
             }
         }
         for position in keyed.boxes.values().flatten().filter(|_| keyed.absent_is_zero) {

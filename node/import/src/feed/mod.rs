@@ -1,6 +1,7 @@
 //! A table of forms, read form by form.
 //!
 //! Invariant: a missing value is unknown, never zero. Each station yields one form.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod layout;
 pub(super) mod marks;

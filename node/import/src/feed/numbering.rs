@@ -47,8 +47,8 @@ pub(super) fn ambiguity<'n>(
     }
     let mut choices = ballot(options);
     choices.sort_by_key(|choice| choice.position);
-    let column =
-        |choice: &Choice<'_, _>| format!("suara_p{} = {}", choice.position.saturating_add(1), choice.line());
+    #[expect(clippy::arithmetic_side_effects, reason = "a position in a list")]
+    let column = |choice: &Choice<'_, _>| format!("suara_p{} = {}", choice.position + 1, choice.line());
     let more = (options.len() > LISTED_MAX).then(|| "...".to_owned());
     let columns = choices.iter().take(LISTED_MAX).map(column).chain(more).collect::<Vec<_>>().join("; ");
     let ids: Vec<String> = options.iter().take(2).map(|option| format!("votes.{}", option.id)).collect();

@@ -218,7 +218,7 @@ impl Sender<'_> {
                         self.step(submission, verdict, &result).await?
                     }
                     _ => {
-                        unknown = unknown.saturating_add(1);
+                        unknown += 1;
                         Step::Again(submission)
                     }
                 };

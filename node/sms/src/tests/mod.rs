@@ -1,5 +1,4 @@
 //! Tests of the gateway's parts. `tests/it/sms` runs it with a cluster and `gammu-smsd`.
-#![allow(clippy::arithmetic_side_effects, reason = "an overflow fails the test")]
 #![allow(clippy::disallowed_methods, reason = "test files need no flush")]
 
 mod journal;

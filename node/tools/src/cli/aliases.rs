@@ -25,10 +25,9 @@ const ALIASES: [(&str, &str); 16] = [
 /// The command line with its alias replaced.
 pub(super) fn expanded(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = arguments.into_iter().collect();
-    let first =
-        arguments.iter().skip(1).take_while(|argument| *argument == "--json").count().saturating_add(1);
+    let first = arguments.iter().skip(1).take_while(|argument| *argument == "--json").count() + 1;
     for (alias, command) in ALIASES {
-        let words = first..first.saturating_add(alias.split(' ').count());
+        let words = first..first + alias.split(' ').count();
         if arguments.get(words.clone()).is_some_and(|typed| typed.iter().eq(alias.split(' '))) {
             arguments.splice(words, command.split(' ').map(OsString::from));
             break;

@@ -78,7 +78,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     };
     let mut entries = vec![("machine.json".to_owned(), machine())];
     for (position, file) in config.iter().enumerate() {
-        let name = format!("settings-{}.toml", position.saturating_add(1));
+        let name = format!("settings-{}.toml", position + 1);
         let shown = settings::load(file, &[]).map_err(|failure| failure.to_string());
         let shown = shown.and_then(|loaded| toml::to_string(&loaded).map_err(|error| error.to_string()));
         entries.push((name, shown.unwrap_or_else(|why| why).into_bytes()));
@@ -109,7 +109,7 @@ async fn asked(operator: &Operator) -> Result<Vec<(String, Vec<u8>)>, Failure> {
         for (path, name) in ASKED {
             let bytes = fetched(&transport, &format!("{url}{path}")).await;
             let bytes = bytes.unwrap_or_else(|why| format!("{url}{path}: {why}\n").into());
-            entries.push((format!("node-{}/{name}", position.saturating_add(1)), bytes.to_vec()));
+            entries.push((format!("node-{}/{name}", position + 1), bytes.to_vec()));
         }
     }
     Ok(entries)

@@ -85,7 +85,7 @@ fn lines(check: &Check) -> Vec<String> {
     lines.extend(findings.iter().map(|finding| format!("    {finding}")));
     let named = units::to_u64(findings.len());
     if *wrong > named {
-        let more = wrong.saturating_sub(named);
+        let more = wrong - named;
         lines.push(text!("    dan {more} lagi", "    and {more} more"));
     }
     lines

@@ -60,7 +60,7 @@ fn pages(command: &Command, name: &str, directory: &Path) -> std::io::Result<usi
     durable::write(&directory.join(format!("{name}.1")), &page, Access::Everyone)?;
     let mut count: usize = 1;
     for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {
-        count = count.saturating_add(pages(verb, &format!("{name}-{}", verb.get_name()), directory)?);
+        count += pages(verb, &format!("{name}-{}", verb.get_name()), directory)?;
     }
     Ok(count)
 }

@@ -98,7 +98,7 @@ impl Screen {
             unasked,
             alarms,
             leader,
-            pace_per_second: entries.saturating_mul(1_000).div_euclid(interval_ms),
+            pace_per_second: entries.saturating_mul(1_000) / interval_ms,
             answers,
         }
     }
@@ -121,8 +121,11 @@ impl Screen {
             .max_by_key(|reported| reported.at.clone())
     }
 
-    fn committed(&self) -> u64 {
-        self.answers.nodes.values().map(|reported| reported.committed).max().unwrap_or_default()
+    /// Committed entries that a member has not applied.
+    fn lag(&self, member: &Member, own: Option<&Cluster>) -> Option<u64> {
+        let committed =
+            self.answers.nodes.values().map(|reported| reported.committed).max().unwrap_or_default();
+        own.map(|own| committed.saturating_sub(own.index)).or(member.lag)
     }
 
     fn json(&self) -> Value {
@@ -135,7 +138,7 @@ impl Screen {
                 "release": member.release,
                 "levels": member.levels,
                 "index": own.map(|own| own.index).or(member.index),
-                "lag": own.map(|own| self.committed().saturating_sub(own.index)).or(member.lag),
+                "lag": self.lag(member, own),
                 "disk": member.disk,
                 "draining": member.draining,
                 "not_ready": own.map(|own| own.not_ready.clone()),
@@ -219,7 +222,7 @@ impl Screen {
             known(member.release.clone()),
             known(member.levels.map(|levels| format!("{}-{}", levels.oldest, levels.newest))),
             number(own.map(|own| own.index).or(member.index)),
-            number(own.map(|own| self.committed().saturating_sub(own.index)).or(member.lag)),
+            number(self.lag(member, own)),
             match member.disk {
                 DiskState::Plenty => text!("cukup", "plenty"),
                 DiskState::NoUploads => text!("tanpa foto baru", "no-uploads"),

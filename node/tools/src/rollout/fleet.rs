@@ -71,12 +71,12 @@ impl Remote {
             // Its own process group, so that its children can be killed with it.
             .process_group(0);
         let mut hook = Hook(hook.spawn().map_err(|error| error.to_string())?);
-        let deadline = Instant::now().checked_add(self.restarter.patience);
+        let deadline = Instant::now() + self.restarter.patience;
         loop {
             match hook.0.try_wait().map_err(|error| error.to_string())? {
                 Some(status) if status.success() => return Ok(()),
                 Some(status) => return Err(status.to_string()),
-                None if deadline.is_some_and(|deadline| Instant::now() < deadline) => {}
+                None if Instant::now() < deadline => {}
                 None => {
                     let seconds = self.restarter.patience.as_secs();
                     return Err(text!(

@@ -38,7 +38,7 @@ impl Lock {
         };
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path);
         let file = file.map_err(failed)?;
-        let deadline = Instant::now().checked_add(patience);
+        let deadline = Instant::now() + patience;
         let mut reported = false;
         loop {
             match file.try_lock() {
@@ -46,7 +46,7 @@ impl Lock {
                 Err(TryLockError::Error(error)) => return Err(failed(error)),
                 Err(TryLockError::WouldBlock) => {}
             }
-            if deadline.is_none_or(|deadline| Instant::now() >= deadline) {
+            if Instant::now() >= deadline {
                 return Err(Failure::precondition(text!(
                     "pergantian lain, atau perintah --restart yang ditinggalkannya, masih berjalan; tunggu atau akhiri (prosesnya: fuser {shown}), lalu jalankan lagi",
                     "another rollout, or the --restart command that it left behind, is still at work; wait for it or end it (its processes: fuser {shown}), then run again"

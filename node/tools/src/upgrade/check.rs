@@ -136,13 +136,13 @@ pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
     for (node, role) in survey.members().filter(|(node, _)| *node != gone) {
         let found = of_member(survey, node, role);
         if role == NodeRole::Voter && !found.iter().any(Concern::stops) {
-            sound = sound.saturating_add(1);
+            sound += 1;
             let roomy = !found.iter().any(|concern| matches!(concern, Concern::Room { .. }));
-            leaders = leaders.saturating_add(usize::from(roomy));
+            leaders += usize::from(roomy);
         }
         concerns.extend(found);
     }
-    let needed = voters.len().div_euclid(2).saturating_add(1);
+    let needed = voters.len() / 2 + 1;
     if voters.contains(&gone) && sound < needed {
         concerns.push(Concern::NoMajority { sound, needed });
     } else if survey.leader() == Some(gone) && leaders == 0 {

@@ -135,7 +135,7 @@ pub async fn run<F: Fleet>(
         if let Err(doubt) = turn.take(&survey).await {
             return halt(fleet, rollout, &waiting, doubt).await;
         }
-        turns = turns.saturating_add(1);
+        turns += 1;
     }
 }
 
@@ -260,8 +260,7 @@ impl<F: Fleet> Turn<'_, F> {
     }
 
     fn deadline(&self) -> Instant {
-        let now = Instant::now();
-        now.checked_add(self.pace.patience).unwrap_or(now)
+        Instant::now() + self.pace.patience
     }
 
     /// Waits until the cluster can do without the node.

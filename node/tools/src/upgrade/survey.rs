@@ -129,7 +129,7 @@ impl Survey {
             || voters().filter_map(|(_, answer)| answer.as_ref().ok()).filter(|seen| seen.term == term);
         let leader = known().find_map(|seen| seen.leader)?;
         let agreeing = known().filter(|seen| seen.leader == Some(leader)).count();
-        (agreeing.saturating_mul(2) > voters().count()).then_some(leader)
+        (agreeing * 2 > voters().count()).then_some(leader)
     }
 
     /// The last index that any member knows to be committed.

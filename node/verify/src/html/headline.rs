@@ -4,8 +4,9 @@ use api_contract::dto::text::grouped;
 use tally::region::RegionCode;
 
 use super::layout::{
-    ABROAD, COLUMNS_MAX, Child, Layout, Mismatch, WHOLE, percent, progress, share, strings, unlogged_counts,
+    ABROAD, COLUMNS_MAX, Child, Layout, WHOLE, percent, progress, share, strings, unlogged_counts,
 };
+use crate::finding::Mismatch;
 use crate::pages::Numbers;
 
 const THRESHOLD: &str = "Garis tegak: ambang batas ";

@@ -7,7 +7,7 @@ use node_setup::text;
 use tally::contest::{Contest, ContestOption, same_name};
 use tally::election::Election;
 
-use crate::finding::{FindingKind, excerpt};
+use crate::finding::{FindingKind, Mismatch, excerpt};
 use crate::markup::{CELL, PageText, ROW};
 use crate::pages::Numbers;
 
@@ -18,7 +18,6 @@ pub(super) const ABROAD: u64 = 99;
 /// Hundredths of a percent in a whole.
 pub(super) const WHOLE: u128 = 10_000;
 
-pub(super) type Mismatch = (FindingKind, String);
 pub(super) type Line<'c> = Choice<'c, ContestOption>;
 
 macro_rules! strings {
@@ -100,7 +99,7 @@ pub(super) struct List<'l> {
 impl List<'_> {
     pub(super) fn votes(self, numbers: &Numbers) -> u64 {
         let lines = self.candidates.iter().chain([self.head]);
-        lines.map(|line| numbers.counted_at(line.position)).fold(0, u64::saturating_add)
+        lines.map(|line| numbers.counted_at(line.position)).sum()
     }
 
     pub(super) fn votes_on_forms(self, numbers: &Numbers) -> u64 {

@@ -2,7 +2,8 @@
 
 use api_contract::dto::text::grouped;
 
-use super::layout::{ABROAD, Child, Layout, Mismatch, percent, progress, same, share, strings, text_at};
+use super::layout::{ABROAD, Child, Layout, percent, progress, same, share, strings, text_at};
+use crate::finding::Mismatch;
 use crate::markup::ROW;
 
 impl Layout<'_> {

@@ -13,14 +13,15 @@ use api_contract::dto::text::grouped;
 use api_contract::labels::labels;
 use headline::Axis;
 use layout::{
-    COLUMNS_MAX, Child, Layout, Mismatch, WHOLE, disqualified, lists, marks, percent, progress, same,
-    same_text, share, strings, text_at, unlogged_counts, width,
+    COLUMNS_MAX, Child, Layout, WHOLE, disqualified, lists, marks, percent, progress, same, same_text, share,
+    strings, text_at, unlogged_counts, width,
 };
 use tally::contest::Contest;
 use tally::election::Election;
 use tally::region::RegionCode;
 use tally::shares::Ratio;
 
+use super::finding::Mismatch;
 use super::markup::{CELL, PageText, ROW};
 use super::pages::{Numbers, check_rows};
 
@@ -32,7 +33,7 @@ pub(crate) fn compare(
     page: &PageText,
     (contest, election): (&Contest, Option<&Election>),
     region: RegionCode,
-    mut recounted: impl FnMut(RegionCode) -> Numbers,
+    mut recounted: impl FnMut(RegionCode) -> Result<Numbers, Mismatch>,
 ) -> Result<(), Mismatch> {
     let mut lines = ballot(&contest.options);
     if election.is_some() {
@@ -48,7 +49,7 @@ pub(crate) fn compare(
     }
     let labels = labels(&contest.options);
     let (layout, numbers) =
-        (Layout { page, contest, election, lines: &lines, lists, labels }, recounted(region));
+        (Layout { page, contest, election, lines: &lines, lists, labels }, recounted(region)?);
     let children = layout.table(region, &numbers, &mut recounted)?;
     layout.options(&numbers, layout.axis(region, &numbers, &children)?)?;
     layout.summary(&numbers)?;
@@ -175,7 +176,7 @@ impl Layout<'_> {
         &self,
         region: RegionCode,
         own: &Numbers,
-        recounted: &mut impl FnMut(RegionCode) -> Numbers,
+        recounted: &mut impl FnMut(RegionCode) -> Result<Numbers, Mismatch>,
     ) -> Result<Vec<Child>, Mismatch> {
         let (mut expected, mut rows, mut children) = (Vec::new(), Vec::new(), Vec::new());
         for shown in self.page.block("baris").split(|text| text == ROW).skip(1) {
@@ -183,7 +184,7 @@ impl Layout<'_> {
             let Some(code) = code.filter(|code| code.parent() == Some(region)) else { break };
             let only = self.election.and_then(|election| election.only_contest_in(code));
             let link = format!("/{}/{code}", only.map_or(self.contest.id, |contest| contest.id));
-            let numbers = recounted(code);
+            let numbers = recounted(code)?;
             let [reported, held, ..] = numbers.fields;
             let (stations, flagged) =
                 unlogged_counts(shown.rsplit(|text| text == CELL).next().unwrap_or(&[]));

@@ -313,7 +313,7 @@ async fn collect(checks: &mut Vec<SiteCheck<'_>>) -> Result<(Instant, Vec<Findin
     for mut check in std::mem::take(checks) {
         match check.collect(&indicatif::ProgressBar::hidden()).await {
             Ok(()) => checks.push(check),
-            Err(AuditError::Incomplete(failure)) if silent.len().saturating_add(1) < count => {
+            Err(AuditError::Incomplete(failure)) if silent.len() + 1 < count => {
                 silent.push(Finding::new(FindingKind::Unreachable, check.site.name(), failure.to_string()));
             }
             Err(error) => return Err(error),

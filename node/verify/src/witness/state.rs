@@ -216,7 +216,7 @@ impl State {
                 return Ok(None);
             }
             durable::write(&path, &bytes, Access::Everyone).map_err(|error| unusable(&path, &error))?;
-            self.evidence_files = self.evidence_files.saturating_add(1);
+            self.evidence_files += 1;
         }
         Ok(Some(path))
     }

@@ -132,7 +132,7 @@ fn copy_missing(from: &Path, to: &Path, output: &Output) -> io::Result<u64> {
             }
             File::create(staging.join(&name))?.write_all(&bytes)?;
             staged.push((staging.join(&name), target));
-            copied = copied.saturating_add(1);
+            copied += 1;
             if staged.len() >= BATCH_FILES {
                 publish(&staging, &mut staged)?;
             }
@@ -171,7 +171,7 @@ pub(super) fn verify(dir: &Path) -> Result<u64, Failure> {
                     "{shown}: the photo is damaged; delete this file, then take another backup with --photos"
                 )));
             }
-            count = count.saturating_add(1);
+            count += 1;
         }
     }
     Ok(count)

@@ -194,8 +194,8 @@ impl Source {
                     let piece = self.piece(manifest, object, offset).await?;
                     directory.write(object, offset, &piece).map_err(|error| kept(&error))?;
                     let length = units::to_u64(piece.len());
-                    offset = offset.saturating_add(length);
-                    *fetched = fetched.saturating_add(length);
+                    offset += length;
+                    *fetched += length;
                 }
                 directory.finish_object(object).map_err(|error| kept(&error))?;
             }

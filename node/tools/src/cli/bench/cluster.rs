@@ -89,7 +89,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
                 "writes (refused once a majority had them on disk): {wrote}\nlinearizable reads: {read}"
             )
         });
-        let failed = writes.failed.saturating_add(reads.failed);
+        let failed = writes.failed + reads.failed;
         if failed == 0 {
             return Ok(());
         }
@@ -100,7 +100,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
 
 impl BenchMeasurement {
     fn per_second(&self, seconds: u64) -> u64 {
-        units::to_u64(self.times.count()).checked_div(seconds).unwrap_or_default()
+        units::to_u64(self.times.count()) / seconds
     }
 
     fn json(&self, seconds: u64) -> Value {
@@ -141,7 +141,7 @@ async fn target(client: &Client) -> Result<(Contest, String), Failure> {
 
 /// A form of typical size that passes every rule.
 fn body(contest: &Contest) -> TallyBody {
-    let of = |total: u32| People { male: total.div_euclid(2), female: total.div_ceil(2), total };
+    let of = |total: u32| People { male: total / 2, female: total.div_ceil(2), total };
     let (all, none) = (of(200), of(0));
     let counts = [200].into_iter().chain(std::iter::repeat(0));
     TallyBody {
@@ -176,7 +176,7 @@ async fn measure(arguments: &Arguments, clients: &[Arc<Client>], kind: Kind) -> 
                 match ask(&client, &kind).await {
                     Ok(()) => measured.times.add(each.elapsed()),
                     Err(failure) => {
-                        measured.failed = measured.failed.saturating_add(1);
+                        measured.failed += 1;
                         measured.why = Some(failure.to_string());
                     }
                 }
@@ -189,7 +189,7 @@ async fn measure(arguments: &Arguments, clients: &[Arc<Client>], kind: Kind) -> 
         // A task that panicked has no measurement. The panic hook has reported it.
         let Ok(measured) = done else { continue };
         all.times.append(measured.times);
-        all.failed = all.failed.saturating_add(measured.failed);
+        all.failed += measured.failed;
         all.why = measured.why.or(all.why);
     }
     all

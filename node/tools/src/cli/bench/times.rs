@@ -26,7 +26,7 @@ impl Times {
     pub(super) fn at(&self, of_thousand: usize) -> u64 {
         let mut sorted = self.0.clone();
         sorted.sort_unstable();
-        let place = sorted.len().saturating_mul(of_thousand).div_ceil(1_000).saturating_sub(1);
+        let place = (sorted.len() * of_thousand).div_ceil(1_000).saturating_sub(1);
         sorted.get(place).copied().unwrap_or_default()
     }
 
@@ -44,7 +44,7 @@ impl Times {
 
 fn milliseconds(microseconds: u64) -> String {
     let hundredths = microseconds.div_ceil(10);
-    format!("{}.{:02}", hundredths.div_euclid(100), hundredths.rem_euclid(100))
+    format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 
 #[cfg(test)]

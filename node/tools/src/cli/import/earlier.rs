@@ -138,7 +138,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
             "{count} regions, such as {region}, keep stored totals that are not the sums of the regions below them; to sum them, remove them first with --off"
         ));
     }
-    let summed = totals.len().saturating_sub(lines.len());
+    let summed = totals.len() - lines.len();
     if summed > 0 && !arguments.off {
         output.note(&text!(
             "{summed} wilayah tidak ada di berkas; angkanya dijumlahkan dari wilayah di bawahnya",

@@ -73,7 +73,7 @@ async fn load(
     let changes = std::mem::take(&mut comparison.changes);
     let (mut defined, mut result) = (comparison.counts.clone(), Ok(()));
     if !table.source.dry_run {
-        let bar = progress(Some(defined.created.saturating_add(defined.changed)));
+        let bar = progress(Some(defined.created + defined.changed));
         defined = Defined::default();
         result = register::send(&client, comparison, &mut defined, &bar).await;
         bar.finish_and_clear();

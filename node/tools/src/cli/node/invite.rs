@@ -62,7 +62,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let (cluster, certificate) = (hex(&authority.cluster), authority.certificate_pem());
         let file = InvitationFile::new(cluster, arguments.edge, officer_url, certificate)?;
         let secret_sha256 = hex(&<[u8; 32]>::from(Sha256::digest(file.secret.as_bytes())));
-        let valid_s = arguments.minutes.saturating_mul(60);
+        let valid_s = arguments.minutes * 60;
         let body = InvitationBody { secret_sha256, valid_s };
         let invitation = client.invite(&body).await.map_err(CallError::from)?.value.id;
         let result = wait(client, &invitation, arguments, &mut authority, &file, output).await;

@@ -110,7 +110,7 @@ fn photos_of(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> {
                 "the data is made, but not all photos of {old} came along ({error}); copy {old}/blobs to {data}/blobs before the node is started"
             ))
         })?;
-        photos = photos.saturating_add(taken);
+        photos += taken;
     }
     Ok(photos)
 }

@@ -24,7 +24,7 @@ pub(super) fn take_along(old: &Path, new: &Path) -> io::Result<u64> {
             let place = to.join(name);
             if !place.exists() {
                 link(&from.join(name), &place)?;
-                taken = taken.saturating_add(1);
+                taken += 1;
             }
         }
     }

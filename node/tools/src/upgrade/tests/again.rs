@@ -79,7 +79,7 @@ async fn rollout_waits_for_node_to_report_its_release() {
 async fn settings_rollout_runs_hook_once_despite_manual_restart() {
     let by_hand = |world: &mut World| {
         world.change(2, |node| {
-            node.runs = node.runs.saturating_add(1);
+            node.runs += 1;
             node.draining = false;
         });
     };

@@ -59,7 +59,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
                 "after {given_up} calls: {doubt:?}"
             );
             assert!(world.nodes.values().all(|node| !node.up || !node.draining), "after {given_up} calls");
-            given_up = given_up.saturating_add(1);
+            given_up += 1;
         }
         assert!(given_up > 20, "{given_up} calls");
     }
@@ -73,7 +73,7 @@ async fn failed_save_halts_rollout_before_the_step() {
         let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
         assert_eq!(doubt, RolloutError::Save("no room".into()));
         // Three saves per turn: at its start, before the restart and at its end.
-        let started = saves.saturating_add(1).div_euclid(3);
+        let started = (saves + 1) / 3;
         assert_eq!(world.restarted.len(), usize::try_from(started).unwrap(), "{saves} saves");
         assert!(world.nodes.values().all(|node| node.up && !node.draining));
         world.saves_left = u32::MAX;

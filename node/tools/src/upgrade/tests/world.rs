@@ -98,7 +98,7 @@ impl World {
             room: DiskState::Plenty,
         };
         let voting = (1..=voters).map(|id| (id, model(NodeRole::Voter)));
-        let reading = (1..=edges).map(|edge| (voters.saturating_add(edge), model(NodeRole::Edge)));
+        let reading = (1..=edges).map(|edge| (voters + edge, model(NodeRole::Edge)));
         Self {
             nodes: voting.chain(reading).collect(),
             leader: 1,
@@ -135,7 +135,7 @@ impl World {
             if left == 0 {
                 std::future::pending::<()>().await;
             }
-            self.left = Some(left.saturating_sub(1));
+            self.left = Some(left - 1);
         }
         let out = |node: &&Model| !node.up || node.draining || !node.ready;
         for role in [NodeRole::Voter, NodeRole::Edge] {
@@ -162,7 +162,7 @@ impl World {
         model.ready = start != Start::NeverReady || returns;
         model.draining = false;
         self.unaware = (start == Start::Unaware).then_some(id);
-        model.runs = model.runs.saturating_add(1);
+        model.runs += 1;
         if start != Start::SameRelease {
             model.release = release.unwrap_or(&model.release).to_owned();
         }
@@ -246,7 +246,7 @@ impl Fleet for World {
         }
         if self.renews {
             self.change(node.0, |node| {
-                node.certificate = node.certificate.saturating_add(1);
+                node.certificate += 1;
                 node.certificate_days = 100;
             });
             return Ok(());
