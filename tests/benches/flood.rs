@@ -15,7 +15,7 @@ use tokio::process::Command;
 
 use crate::crowd::FloodTotals;
 use crate::load::{Sample, percentile};
-use crate::officers::{forms, told};
+use crate::officers::{forms, report_latency};
 use crate::report::{Report, Row};
 use crate::servers::Rakit;
 
@@ -124,7 +124,7 @@ async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: 
         let what = format!("officers, {listener:?} flooded");
         report.note(format!("{what}: {} requests", flood.requests()));
         drop(flood);
-        told("flood", &what, &mut flooded, report);
+        report_latency("flood", &what, &mut flooded, report);
         for (name, share) in [("median", 0.5), ("99 %", 0.99)] {
             let [quiet, flooded] =
                 [&mut *quiet, &mut flooded].map(|sample| percentile(&mut sample.micros, share));
@@ -145,7 +145,7 @@ pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
         tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds), crowd(rakit, seconds));
     let after = (term(rakit).await, memory_mib(rakit));
     for (what, sample) in [("officers, quiet", &mut quiet), ("officers, flooded", &mut flooded)] {
-        told(part, &format!("{what}: {FORMS} forms due a second by {OFFICERS}"), sample, report);
+        report_latency(part, &format!("{what}: {FORMS} forms due a second by {OFFICERS}"), sample, report);
     }
     each_listener(rakit, seconds, &mut quiet, report).await;
     let quiet = percentile(&mut quiet.micros, 0.99).max(1);

@@ -87,7 +87,7 @@ pub(crate) async fn forms(rakit: &Rakit, per_second: u32, clients: usize, second
     Sample::joined(parts, arrivals.began)
 }
 
-pub(crate) fn told(part: &str, what: &str, sample: &mut Sample, report: &mut Report) {
+pub(crate) fn report_latency(part: &str, what: &str, sample: &mut Sample, report: &mut Report) {
     let millis = |micros: u32| f64::from(micros) / 1_000.0;
     let mut row = |name: &str, unit: &str, value: f64| {
         report.add(Row::single(part, &format!("{what}: {name}"), unit, value));
@@ -107,7 +107,12 @@ pub(crate) async fn measure_forms(rakit: &Rakit, asked: &OfficerLoad, report: &m
     let cpu = rakit.cpu_ms();
     let mut sample = forms(rakit, asked.forms, asked.clients, asked.seconds).await;
     let part = format!("forms, {} clients on 3 nodes", asked.clients);
-    told(&part, &format!("{} due a second for {} s", asked.forms, asked.seconds), &mut sample, report);
+    report_latency(
+        &part,
+        &format!("{} due a second for {} s", asked.forms, asked.seconds),
+        &mut sample,
+        report,
+    );
     let spent = u32::try_from(rakit.cpu_ms() - cpu).unwrap_or(u32::MAX);
     report.add(Row::single(&part, "nodes' processor time", "s", f64::from(spent) / 1_000.0));
 }
@@ -188,14 +193,14 @@ pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report:
     let seconds = u32::try_from(asked.seconds).expect("some minutes");
     let accounts = accounts(rakit, asked.sign_ins * seconds).await;
     let mut quiet = forms(rakit, WRITES, 20, 10).await;
-    told(part, &format!("{WRITES} forms a second, nothing else"), &mut quiet, report);
+    report_latency(part, &format!("{WRITES} forms a second, nothing else"), &mut quiet, report);
     let (mut writes, mut sign_ins) = tokio::join!(
         forms(rakit, WRITES, 20, asked.seconds),
         storm(rakit, &accounts, asked.sign_ins, asked.seconds),
     );
-    told(part, &format!("{WRITES} forms a second, beside the storm"), &mut writes, report);
+    report_latency(part, &format!("{WRITES} forms a second, beside the storm"), &mut writes, report);
     let what = format!("{} due a second for {seconds} s from {ADDRESSES} addresses", asked.sign_ins);
-    told(part, &what, &mut sign_ins, report);
+    report_latency(part, &what, &mut sign_ins, report);
     let mut micros = Vec::new();
     for _ in 0..REVOCATIONS {
         micros.push(revoked(rakit).await);

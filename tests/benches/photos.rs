@@ -147,9 +147,9 @@ impl Store {
         );
         let patience = std::time::Duration::from_hours(2);
         tests::wait::until_within(patience, "the end of the pass", async || {
-            let told = self.cluster.ops(0, path).await?.json();
-            assert_ne!(told["state"], "failed", "{told}");
-            (told["state"] == "done").then_some(())
+            let progress = self.cluster.ops(0, path).await?.json();
+            assert_ne!(progress["state"], "failed", "{progress}");
+            (progress["state"] == "done").then_some(())
         })
         .await;
         let each = started.elapsed().as_secs_f64() / f64::from(gigabytes.max(1));

@@ -51,8 +51,8 @@ async fn main() {
     let copied = run(tokio::process::Command::new("cp").arg("-a").args([&data, &target.join("data")])).await;
     drop(copied.expect_code(0));
     let expected = json!({"state_hash": hash, "backup": verified, "log": log, "answers": answers});
-    let told = serde_json::to_string_pretty(&expected).expect("values are JSON");
-    write_file(&target.join("expected.json"), &(told + "\n"));
+    let expected_json = serde_json::to_string_pretty(&expected).expect("values are JSON");
+    write_file(&target.join("expected.json"), &(expected_json + "\n"));
 }
 
 fn text(path: &Path) -> String {

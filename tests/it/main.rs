@@ -11,7 +11,6 @@
 
 mod accounts;
 mod api_page;
-mod asking;
 mod bad_input;
 mod command_line;
 mod common_name;
@@ -37,6 +36,7 @@ mod photos;
 mod proxies;
 mod public_read;
 mod publish;
+mod queries;
 mod raw_requests;
 mod releases;
 mod restart;

@@ -81,8 +81,8 @@ async fn cluster_check_names_the_risk_and_blocks_a_rollout() {
 
 /// Whether a node reports that it is drained.
 async fn drained(cluster: &Cluster, node: usize) -> Option<bool> {
-    let told = cluster.ops(node, "/api/v1/cluster").await?.json();
-    told["nodes"].as_array()?.iter().find(|member| member["id"] == told["node"])?["draining"].as_bool()
+    let status = cluster.ops(node, "/api/v1/cluster").await?.json();
+    status["nodes"].as_array()?.iter().find(|member| member["id"] == status["node"])?["draining"].as_bool()
 }
 
 /// Waits for a drained node and returns its position.
@@ -221,7 +221,9 @@ async fn logs_trace_a_form_by_its_idempotency_key() {
         let text: String = logs.map(|log| std::fs::read_to_string(log).unwrap_or_default()).collect();
         let lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
         let key = key.simple().to_string();
-        lines.map(|line| line["fields"].clone()).find(|told| told["key"] == key && told["message"] == said)
+        lines
+            .map(|line| line["fields"].clone())
+            .find(|fields| fields["key"] == key && fields["message"] == said)
     };
     let sent = wait::until("the hop in the log", async || lines(other, "forwarded to the leader")).await;
     assert_eq!(sent["leader"], cluster.nodes()[leader].id, "{sent}");
@@ -331,7 +333,7 @@ async fn unusable_inherited_sockets_are_named() {
 }
 
 /// Waits until the service manager receives `word`.
-async fn told(socket: &UnixDatagram, word: &str) {
+async fn await_notification(socket: &UnixDatagram, word: &str) {
     let mut buffer = [0; 1_024];
     let heard = async {
         loop {
@@ -356,12 +358,12 @@ async fn service_manager_gets_ready_watchdog_and_stopping_messages() {
     command.args(["-c", "WATCHDOG_PID=$$ exec \"$@\"", "sh"]).args(cluster.nodes()[0].command());
     command.env("NOTIFY_SOCKET", &path).env("WATCHDOG_USEC", "400000").kill_on_drop(true);
     let mut node = command.spawn().unwrap();
-    told(&socket, "READY=1").await;
+    await_notification(&socket, "READY=1").await;
     for _ in 0..3 {
-        told(&socket, "WATCHDOG=1").await;
+        await_notification(&socket, "WATCHDOG=1").await;
     }
     process::signal(i32::try_from(node.id().unwrap()).unwrap(), Signal::TERM);
-    told(&socket, "STOPPING=1").await;
+    await_notification(&socket, "STOPPING=1").await;
     assert!(tokio::time::timeout(WORD_MAX, node.wait()).await.expect("it ends").unwrap().success());
 }
 

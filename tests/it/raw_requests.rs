@@ -153,20 +153,20 @@ fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
 #[tokio::test]
 async fn ambiguous_request_framing_is_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let door = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::of(&cluster);
     for (what, stream) in refused_streams() {
-        let mut line = door.line();
+        let mut line = endpoint.line();
         line.send(&stream).await;
         let said = line.closed(HEAD_PATIENCE, what).await;
         let statuses = statuses(&said);
         assert!(matches!(statuses.as_slice(), [] | [400]), "{what}: {said}");
         assert!(!said.contains("/api/v1/hidden"), "{what}: {said}");
     }
-    well_formed(&door).await;
+    well_formed(&endpoint).await;
 }
 
 /// Unusual but unambiguous requests. Each is read as one request, and the connection stays usable.
-async fn well_formed(door: &OfficerEndpoint) {
+async fn well_formed(endpoint: &OfficerEndpoint) {
     let next = "GET /api/v1/me HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
     let length = HIDDEN.len();
     for (what, stream) in [
@@ -199,7 +199,7 @@ async fn well_formed(door: &OfficerEndpoint) {
             format!("GET /api/v1/me HTTP/1.1\nHost: x\nContent-Length: {length}\n\n{HIDDEN}"),
         ),
     ] {
-        let mut line = door.line();
+        let mut line = endpoint.line();
         line.send([&stream, next].concat().as_bytes()).await;
         let said = line.closed(HEAD_PATIENCE, what).await;
         let statuses = statuses(&said);
@@ -211,21 +211,21 @@ async fn well_formed(door: &OfficerEndpoint) {
 #[tokio::test]
 async fn old_protocols_are_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let door = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::of(&cluster);
     for old in ["-tls1", "-tls1_1"] {
         // Without this cipher list, the client itself would refuse old protocols.
-        let ended = run(door.client().args([old, "-brief", "-cipher", "ALL:@SECLEVEL=0"])).await;
+        let ended = run(endpoint.client().args([old, "-brief", "-cipher", "ALL:@SECLEVEL=0"])).await;
         assert!(ended.stderr.contains("alert"), "{old}: {ended:?}");
         assert!(!ended.stderr.contains("CONNECTION ESTABLISHED"), "{old}: {ended:?}");
     }
     for new in ["-tls1_2", "-tls1_3"] {
-        let ended = run(door.client().args([new, "-brief", "-verify_return_error"])).await;
+        let ended = run(endpoint.client().args([new, "-brief", "-verify_return_error"])).await;
         assert!(ended.stderr.contains("CONNECTION ESTABLISHED"), "{new}: {ended:?}");
     }
     // Weak cipher suites.
     for weak in ["NULL", "RC4", "3DES", "EXPORT", "kRSA", "ADH"] {
         let cipher = format!("{weak}:@SECLEVEL=0");
-        let ended = run(door.client().args(["-tls1_2", "-brief", "-cipher", &cipher])).await;
+        let ended = run(endpoint.client().args(["-tls1_2", "-brief", "-cipher", &cipher])).await;
         assert!(!ended.stderr.contains("CONNECTION ESTABLISHED"), "{weak}: {ended:?}");
     }
 }
@@ -240,10 +240,10 @@ async fn served(cluster: &Cluster) -> Answer {
 #[tokio::test]
 async fn slow_clients_time_out_without_delaying_others() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let door = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::of(&cluster);
     let mut lines = Vec::new();
     for number in 0..SLOW_LINES {
-        let mut line = door.line();
+        let mut line = endpoint.line();
         let slow_head = number % 2 == 0;
         let begin = if slow_head {
             "GET /api/v1/me HTTP/1.1\r\nX: ".to_owned()
@@ -272,12 +272,12 @@ async fn slow_clients_time_out_without_delaying_others() {
 #[tokio::test]
 async fn oversized_request_heads_are_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let door = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::of(&cluster);
     let long = format!("GET /api/v1/me HTTP/1.1\r\nX: {}\r\n\r\n", "a".repeat(HEAD_BYTES));
     let many = format!("GET /api/v1/me HTTP/1.1\r\n{}\r\n", "X: a\r\n".repeat(500));
     let target = format!("GET /{} HTTP/1.1\r\nHost: x\r\n\r\n", "a".repeat(HEAD_BYTES));
     for (what, stream) in [("a long line", long), ("many lines", many), ("a long target", target)] {
-        let mut line = door.line();
+        let mut line = endpoint.line();
         line.send(stream.as_bytes()).await;
         let said = line.closed(HEAD_PATIENCE, what).await;
         assert!(matches!(statuses(&said).as_slice(), [] | [414 | 431]), "{what}: {said}");

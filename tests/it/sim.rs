@@ -18,8 +18,8 @@ async fn same_seed_gives_the_same_run() {
     let first = sim(&arguments).await.expect_code(0);
     let second = sim(&arguments).await.expect_code(0);
     assert_eq!(first.stdout, second.stdout);
-    let told: Value = serde_json::from_str(&first.stdout).unwrap();
-    assert!(told["events"].as_u64().unwrap() > 10_000, "{told}");
+    let printed: Value = serde_json::from_str(&first.stdout).unwrap();
+    assert!(printed["events"].as_u64().unwrap() > 10_000, "{printed}");
 }
 
 #[tokio::test]

@@ -72,8 +72,8 @@ async fn peers_need_a_certificate_of_this_cluster() {
         "{welcome:?}"
     );
 
-    let nobody = connect(&address, authority, None, true).await;
-    assert!(refused(&nobody), "a peer without a certificate was let in: {nobody:?}");
+    let anonymous = connect(&address, authority, None, true).await;
+    assert!(refused(&anonymous), "a peer without a certificate was let in: {anonymous:?}");
 
     let folder = cluster.folder().join("other");
     let (dir, out) = (folder.join("ca"), folder.join("out"));

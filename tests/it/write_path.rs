@@ -139,10 +139,10 @@ async fn officer_cannot_write_outside_the_scope() {
 
     let stranger = Officer::try_login(cluster.http(), base, "petugas-31", "salah").await.unwrap();
     stranger.expect_problem(401, "unauthenticated");
-    let nobody = Officer::try_login(cluster.http(), base, "tidak-ada", "salah").await.unwrap();
-    nobody.expect_problem(401, "unauthenticated");
+    let unknown_account = Officer::try_login(cluster.http(), base, "tidak-ada", "salah").await.unwrap();
+    unknown_account.expect_problem(401, "unauthenticated");
     assert_eq!(
-        nobody.json()["detail"],
+        unknown_account.json()["detail"],
         stranger.json()["detail"],
         "an answer must not tell which names exist"
     );

@@ -11,13 +11,13 @@ const COMMAND_PATIENCE: Duration = Duration::from_mins(3);
 
 /// Path of a built program: in `RAKIT_BIN_DIR` if set, otherwise in the target directory.
 pub fn path_of(name: &str) -> PathBuf {
-    let folder = std::env::var_os("RAKIT_BIN_DIR").map_or_else(beside_this_program, PathBuf::from);
+    let folder = std::env::var_os("RAKIT_BIN_DIR").map_or_else(build_folder, PathBuf::from);
     let program = folder.join(name);
     assert!(program.exists(), "{} is not built: run `make build` first", program.display());
     program
 }
 
-fn beside_this_program() -> PathBuf {
+fn build_folder() -> PathBuf {
     let this = std::env::current_exe().expect("a program knows where it is");
     let folder = this.parent().expect("a program lies in a folder");
     // Test binaries are one folder deeper than the others.

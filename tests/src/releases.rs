@@ -58,8 +58,8 @@ impl Release {
     /// # Panics
     /// If it is not built, since upgrades cannot be tested without it.
     pub fn program(&self) -> PathBuf {
-        let beside = crate::program::path_of("rakit");
-        let target = beside.ancestors().nth(2).expect("programs lie two folders below the target directory");
+        let program = crate::program::path_of("rakit");
+        let target = program.ancestors().nth(2).expect("programs lie two folders below the target directory");
         let program = target.join("releases").join(&self.version).join("rakit");
         assert!(
             program.exists(),

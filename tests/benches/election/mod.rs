@@ -19,7 +19,7 @@ use tests::{process, program, wait};
 use self::scattered::Kind;
 use self::site::{SAMPLE_INTERVAL, Site, TREND};
 use crate::Arguments;
-use crate::officers::told;
+use crate::officers::report_latency;
 use crate::report::{Report, Row};
 
 const PART: &str = "general election";
@@ -169,7 +169,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
         let bases = nodes.iter().map(|node| text(&node["officer"])).cycle().take(arguments.clients);
         let officers: Vec<Officer> = bases.map(|base| admin.at(base).over(trusting(&authority))).collect();
         let (mut sample, age) = scattered::send_all(&officers, site, &forms, arguments).await;
-        told(PART, &format!("{} scattered {what} a second", arguments.forms), &mut sample, report);
+        report_latency(PART, &format!("{} scattered {what} a second", arguments.forms), &mut sample, report);
         report.add(Row::single(PART, &format!("{what}: highest age of the signed totals"), "s", age));
         report.add(Row::alone(PART, &format!("{what}: peak memory of a node"), "MiB", peaks(&nodes)));
         for row in restart(&mut nodes[0], site, (what, &forms[0].path), &mut processes).await {

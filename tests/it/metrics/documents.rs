@@ -37,19 +37,17 @@ async fn alert_rules_pass_promtool_tests() {
 
 #[test]
 fn every_alert_has_a_runbook_section_a_test_and_a_link() {
-    let (rules, stories, runbook) = (text(RULES), text(RULES_TEST), text(RUNBOOK));
+    let (rules, cases, runbook) = (text(RULES), text(RULES_TEST), text(RUNBOOK));
     let alerts = alerts();
     assert!(alerts.len() >= 15, "only {alerts:?}: has the form of the rules changed?");
     let sections: Vec<&str> =
         after(&runbook, "## ").into_iter().filter(|title| !title.contains(' ')).collect();
     assert_eq!(sections, alerts, "the runbook has the alerts in the order of the rules");
-    let told: BTreeSet<&str> = after(&stories, "name:").into_iter().collect();
+    let tested: BTreeSet<&str> = after(&cases, "name:").into_iter().collect();
     for alert in &alerts {
-        assert!(told.contains(alert.as_str()), "{alert}: when does it fire?");
+        assert!(tested.contains(alert.as_str()), "{alert}: when does it fire?");
         let asked = |expected: &str| {
-            stories
-                .lines()
-                .any(|line| line.contains(&format!("alertname: {alert}")) && line.contains(expected))
+            cases.lines().any(|line| line.contains(&format!("alertname: {alert}")) && line.contains(expected))
         };
         assert!(asked("exp_alerts: []"), "{alert}: when does it not fire?");
     }

@@ -20,7 +20,7 @@ fn documented() -> BTreeMap<String, String> {
 }
 
 /// Writes a few forms and scrapes all three nodes once they have compared clocks.
-async fn told() -> (Cluster, usize, Vec<String>) {
+async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     let cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let officer = cluster.admin(leader).await;
@@ -28,24 +28,24 @@ async fn told() -> (Cluster, usize, Vec<String>) {
         let body = form::body(&form::of_votes([30, 20, 10], 1));
         drop(officer.put(station, 0, &body).await.expect_status(201));
     }
-    let mut told = Vec::new();
+    let mut metrics = Vec::new();
     for node in 0..3 {
-        let told_all = wait::until(&format!("node {node} to tell everything"), async || {
-            let told = scrape(&cluster, node).await?;
-            let forms = figure(&told, "rakit_forms_accepted_total")? >= 6.0;
-            let clock = figure(&told, "rakit_clock_deviation_seconds").is_some();
-            (forms && clock).then_some(told)
+        let complete = wait::until(&format!("node {node} to report all metrics"), async || {
+            let metrics = scrape(&cluster, node).await?;
+            let forms = figure(&metrics, "rakit_forms_accepted_total")? >= 6.0;
+            let clock = figure(&metrics, "rakit_clock_deviation_seconds").is_some();
+            (forms && clock).then_some(metrics)
         })
         .await;
-        told.push(told_all);
+        metrics.push(complete);
     }
-    (cluster, leader, told)
+    (cluster, leader, metrics)
 }
 
 #[tokio::test]
 async fn metrics_match_the_reference_and_pass_promtool() {
-    let (cluster, leader, told) = told().await;
-    let all: BTreeMap<String, String> = told.iter().flat_map(|told| families(told)).collect();
+    let (cluster, leader, metrics) = scraped_cluster().await;
+    let all: BTreeMap<String, String> = metrics.iter().flat_map(|metrics| families(metrics)).collect();
     assert_eq!(all, documented(), "left: exported, right: in {REFERENCE}");
     for (place, used) in [
         ("rules", text("docs/operating/prometheus/rules.yml")),
@@ -58,9 +58,9 @@ async fn metrics_match_the_reference_and_pass_promtool() {
         assert!(unknown.is_empty(), "{place}: no node exports {unknown:?}");
     }
     if installed(&[PROMTOOL]) {
-        for (node, told) in told.iter().enumerate() {
-            let file = format!("told-{node}.txt");
-            write_file(&cluster.folder().join(&file), told);
+        for (node, metrics) in metrics.iter().enumerate() {
+            let file = format!("metrics-{node}.txt");
+            write_file(&cluster.folder().join(&file), metrics);
             let judged = tests::program::run(
                 tokio::process::Command::new("sh")
                     .args(["-c", &format!("{PROMTOOL} check metrics < {file}")])
@@ -72,9 +72,10 @@ async fn metrics_match_the_reference_and_pass_promtool() {
         }
     }
     let id = cluster.nodes()[leader].id;
-    let of_leader = &told[leader];
-    let is = |told: &str, name: &str| figure(told, name).unwrap_or_else(|| panic!("{name} in {told}"));
-    let leads: f64 = told.iter().map(|told| is(told, "rakit_raft_is_leader")).sum();
+    let of_leader = &metrics[leader];
+    let is =
+        |metrics: &str, name: &str| figure(metrics, name).unwrap_or_else(|| panic!("{name} in {metrics}"));
+    let leads: f64 = metrics.iter().map(|metrics| is(metrics, "rakit_raft_is_leader")).sum();
     assert!((leads - 1.0).abs() < f64::EPSILON, "one leads");
     let info = format!(
         "rakit_build_info{{release=\"{}\",node=\"{id}\",role=\"voter\"}} 1",
@@ -88,15 +89,18 @@ async fn metrics_match_the_reference_and_pass_promtool() {
         let lag = is(of_leader, &format!("rakit_member_lag_entries{{member=\"{}\"}}", node.id));
         assert!(lag < 100.0, "node {} is {lag} behind", node.id);
     }
-    for told in &told {
-        let (started, now) = (is(told, "process_start_time_seconds"), now_seconds());
+    for metrics in &metrics {
+        let (started, now) = (is(metrics, "process_start_time_seconds"), now_seconds());
         assert!((now - 600.0..=now + 1.0).contains(&started), "started at {started}, now {now}");
         for certificate in ["authority", "peer", "server"] {
             let ends =
-                is(told, &format!("rakit_certificate_end_time_seconds{{certificate=\"{certificate}\"}}"));
+                is(metrics, &format!("rakit_certificate_end_time_seconds{{certificate=\"{certificate}\"}}"));
             assert!(ends > now + 800.0 * 86_400.0, "{certificate}: {ends}");
         }
-        assert!(is(told, "rakit_backup_last_offer_time_seconds").abs() < f64::EPSILON, "no backup was taken");
+        assert!(
+            is(metrics, "rakit_backup_last_offer_time_seconds").abs() < f64::EPSILON,
+            "no backup was taken"
+        );
     }
 }
 

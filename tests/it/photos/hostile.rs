@@ -70,8 +70,9 @@ async fn hostile_uploads_are_refused_and_leave_no_file() {
     }
     too_much(&officer).await;
     world.assert_empty("11 MB");
-    let nobody = Officer::try_login(world.cluster.http(), &officer.base, "siapa", "pun").await.unwrap();
-    nobody.expect_problem(401, "unauthenticated");
+    let unknown_account =
+        Officer::try_login(world.cluster.http(), &officer.base, "siapa", "pun").await.unwrap();
+    unknown_account.expect_problem(401, "unauthenticated");
     scanner_fails(&mut world, &officer).await;
     stalled(&officer).await;
     world.assert_empty("a stalled upload");

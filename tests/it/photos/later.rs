@@ -32,9 +32,9 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
     }
     let file = world.cluster.file_path();
     let rescan = ["attachments", "rescan", "--json", "--cluster", file.to_str().unwrap()];
-    let told = program::rakit(rescan).await.expect_code(0).json();
-    assert_eq!(told["nodes"].as_array().unwrap().len(), passes, "{told}");
-    assert_eq!(told["nodes"][passes - 1]["rescan"]["state"], "done", "{told}");
+    let printed = program::rakit(rescan).await.expect_code(0).json();
+    assert_eq!(printed["nodes"].as_array().unwrap().len(), passes, "{printed}");
+    assert_eq!(printed["nodes"][passes - 1]["rescan"]["state"], "done", "{printed}");
 
     world.clamd.set_signature("Uji.Kelak", b"penanda-yang-kelak-dikenal").unwrap();
     world.clamd.reload();
@@ -43,11 +43,11 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
         (refused.code() == "infected").then_some(())
     })
     .await;
-    let told = program::rakit(rescan).await.expect_code(3).json();
+    let printed = program::rakit(rescan).await.expect_code(3).json();
     for node in 0..passes {
-        let rescanned = &told["nodes"][node]["rescan"];
-        assert_eq!(rescanned["found"][0], uploaded["sha256"], "{told}");
-        assert!(rescanned["engine"].as_str().is_some_and(|engine| engine.starts_with("ClamAV")), "{told}");
+        let rescanned = &printed["nodes"][node]["rescan"];
+        assert_eq!(rescanned["found"][0], uploaded["sha256"], "{printed}");
+        assert!(rescanned["engine"].as_str().is_some_and(|engine| engine.starts_with("ClamAV")), "{printed}");
     }
     for node in 0..3 {
         world.cluster.public(node, &path).await.expect_problem(410, "gone");

@@ -43,7 +43,7 @@ async fn haproxy_fails_over_to_live_nodes() {
     promised::nothing_but_reading_passes(http, &proxy).await;
     promised::one_dead_is_not_noticed(&cluster, &proxy, 1).await;
     promised::officers_reach_nodes(&cluster, &proxy).await;
-    promised::visitors_are_told_apart(&cluster, &proxy).await;
+    promised::clients_are_limited_separately(&cluster, &proxy).await;
     promised::kill_all(&cluster).await;
     promised::nothing_kept_is_said(http, &proxy).await;
 }

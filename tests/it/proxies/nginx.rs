@@ -48,7 +48,7 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
     promised::nothing_but_reading_passes(http, &proxy).await;
     promised::one_dead_is_not_noticed(&cluster, &proxy, 1).await;
     promised::officers_reach_nodes(&cluster, &proxy).await;
-    promised::visitors_are_told_apart(&cluster, &proxy).await;
+    promised::clients_are_limited_separately(&cluster, &proxy).await;
     promised::kept_pages_outlive_all_nodes(&cluster, &proxy).await;
 }
 

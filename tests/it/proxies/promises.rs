@@ -156,7 +156,7 @@ pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
 }
 
 /// The proxy passes on the client's address, by which nodes count failed logins.
-pub(super) async fn visitors_are_told_apart(cluster: &Cluster, proxy: &Proxy) {
+pub(super) async fn clients_are_limited_separately(cluster: &Cluster, proxy: &Proxy) {
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     let stranger = trusting_from(&authority, IpAddr::from([127, 0, 0, 5]));
     let base = proxy.officers();

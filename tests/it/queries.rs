@@ -30,10 +30,10 @@ async fn export_fails_over_to_a_live_node() {
     {
         let to = cluster.folder().join(format!("hasil.{format}"));
         let words = ["export", "ppwp", "--cluster", file, "--format", format, "--json", "--output"];
-        let told = rakit(words.into_iter().chain([to.to_str().unwrap()])).await.expect_code(0).json();
+        let printed = rakit(words.into_iter().chain([to.to_str().unwrap()])).await.expect_code(0).json();
         let bytes = std::fs::read(&to).unwrap();
-        assert_eq!(told["bytes"], bytes.len(), "{told}");
-        assert!(told["index"].as_u64() > Some(0), "{told}");
+        assert_eq!(printed["bytes"], bytes.len(), "{printed}");
+        assert!(printed["index"].as_u64() > Some(0), "{printed}");
         assert!(
             bytes.starts_with(begins.as_bytes()),
             "{format}: {:?}",
@@ -51,8 +51,9 @@ async fn export_fails_over_to_a_live_node() {
     drop(rakit(["export", "../x", "--cluster", file]).await.expect_code(USAGE));
     cluster.kill(1).await;
     cluster.kill(2).await;
-    let nobody = ["export", "ppwp", "--cluster", file, "--patience", "1", "--output", to.to_str().unwrap()];
-    drop(rakit(nobody).await.expect_code(UNAVAILABLE));
+    let unreachable =
+        ["export", "ppwp", "--cluster", file, "--patience", "1", "--output", to.to_str().unwrap()];
+    drop(rakit(unreachable).await.expect_code(UNAVAILABLE));
     assert!(!to.exists(), "half a file is left");
 }
 
@@ -77,8 +78,8 @@ async fn accounts_command_creates_changes_resets_and_signs_out() {
         send(cluster.http().post(url).json(&body)).await.unwrap().status
     };
     assert_eq!(signed_in(&code).await, 201);
-    let names = |told: &Value, list: &str| -> Vec<String> {
-        let rows = told[list].as_array().expect("rows").iter();
+    let names = |printed: &Value, list: &str| -> Vec<String> {
+        let rows = printed[list].as_array().expect("rows").iter();
         rows.map(|row| row["username"].as_str().expect("a name").to_owned()).collect()
     };
     let sessions = typed(&["sessions"]).await.expect_code(0).json();
@@ -124,13 +125,13 @@ async fn bench_leaves_the_count_unchanged() {
         file.to_str().unwrap(),
     ];
     drop(rakit(words).await.expect_code(USAGE));
-    let told = rakit(words.into_iter().chain(["--yes"])).await.expect_code(0).json();
+    let printed = rakit(words.into_iter().chain(["--yes"])).await.expect_code(0).json();
     for kind in ["writes", "reads"] {
-        assert_eq!(told[kind]["failed"], 0, "{told}");
-        assert!(told[kind]["times"]["p50_us"].as_u64() > Some(0), "{told}");
+        assert_eq!(printed[kind]["failed"], 0, "{printed}");
+        assert!(printed[kind]["times"]["p50_us"].as_u64() > Some(0), "{printed}");
     }
     assert_eq!(results().await, before, "something was counted");
     let folder = cluster.folder().to_str().unwrap();
-    let told = rakit(["bench", "disk", folder, "--seconds", "1", "--json"]).await.expect_code(0).json();
-    assert!(told["flushes"].as_u64() > Some(0), "{told}");
+    let printed = rakit(["bench", "disk", folder, "--seconds", "1", "--json"]).await.expect_code(0).json();
+    assert!(printed["flushes"].as_u64() > Some(0), "{printed}");
 }
