@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn the_public_gives_way_first() {
+    fn descriptor_shortage_lowers_public_limit_first() {
         assert_eq!(fitted(1 << 20), Some((4_096, 4_096)));
         assert_eq!(fitted(8_192), Some((3_520, 4_096)));
         assert_eq!(fitted(4_096), Some((64, 3_456)));

@@ -166,17 +166,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kept_settings_break_nothing() {
+    fn settings_fuzz_corpus_replays_cleanly() {
         replay("node_settings", settings);
     }
 
     #[test]
-    fn kept_imports_break_nothing() {
+    fn import_fuzz_corpus_replays_cleanly() {
         replay("node_imports", imports);
     }
 
     #[test]
-    fn kept_files_break_nothing() {
+    fn file_fuzz_corpus_replays_cleanly() {
         replay("node_files", files);
     }
 }

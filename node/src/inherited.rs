@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn one_socket_serves_all_threads_and_several_are_all_used() {
+    fn public_threads_share_all_inherited_sockets() {
         let listeners = vec![listener(), listener()];
         let address = listeners[0].local_addr().expect("bound");
         let mut passed = InheritedSockets([("public".to_owned(), listeners)].into());
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn two_sockets_for_officers_are_refused() {
+    fn two_inherited_officer_sockets_are_refused() {
         let address = listener().local_addr().expect("bound");
         let mut passed = InheritedSockets([("officer".to_owned(), vec![listener(), listener()])].into());
         assert!(passed.one("officer", address).is_err());
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_socket_that_nobody_takes_is_refused() {
+    fn unused_inherited_socket_is_refused() {
         assert!(InheritedSockets::default().end().is_ok());
         let passed = InheritedSockets([("officer".to_owned(), vec![listener()])].into());
         assert!(passed.end().expect_err("left over").text.contains("officer"));

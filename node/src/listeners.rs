@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_busiest_address_loses_its_oldest_handshake() {
+    fn busiest_address_loses_its_oldest_handshake() {
         let of = |hosts: &[u8]| {
             displaced(&hosts.iter().map(|host| (IpAddr::from([127, 0, 0, *host]), ())).collect())
         };
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_in_use_is_one_line_with_what_to_do() {
+    fn port_in_use_error_names_the_setting() {
         let taken = TcpListener::bind("127.0.0.1:0").expect("binds");
         let address = taken.local_addr().expect("bound");
         let Err(Obstacle::Brief(failure)) = bind("officer", address) else { panic!("the port is taken") };
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_shared_among_the_threads_of_one_node_only() {
+    fn shared_public_port_refuses_second_node() {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let sockets = bind_shared("public", any, 3).expect("bound");
         let address = sockets[0].local_addr().expect("bound");
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_socket_on_loopback_may_be_plain() {
+    fn only_loopback_socket_counts_as_local() {
         assert!(is_local(Ok(SocketAddr::from(([127, 0, 0, 9], 8_083)))));
         assert!(!is_local(Ok(SocketAddr::from(([0, 0, 0, 0], 8_083)))));
         assert!(!is_local(Ok(SocketAddr::from(([10, 0, 0, 1], 8_083)))));

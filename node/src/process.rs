@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_knows_when_it_started_and_what_it_uses() {
+    fn process_metrics_report_start_time_and_usage() {
         let now = LogTime(1_700_000_000_000);
         let process = Process::of(now);
         // The test program is younger than an hour.

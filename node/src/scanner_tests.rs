@@ -48,7 +48,7 @@ async fn session(version: &str, verdict: &str) -> Result<Finding, ScannerError> 
 }
 
 #[tokio::test]
-async fn all_bytes_are_shown_and_the_verdict_is_read() {
+async fn scan_sends_all_bytes_and_parses_verdict() {
     let engine = "ClamAV 1.4.6/27000/Wed Feb 14 08:00:00 2024";
     let version = format!("1: {engine}\0");
     let clean = session(&version, "2: stream: OK\0").await;
@@ -58,7 +58,7 @@ async fn all_bytes_are_shown_and_the_verdict_is_read() {
 }
 
 #[tokio::test]
-async fn anything_else_is_no_verdict() {
+async fn malformed_or_error_reply_fails_the_scan() {
     for verdict in [
         "",
         "2: stream: OK",
@@ -75,7 +75,7 @@ async fn anything_else_is_no_verdict() {
 }
 
 #[tokio::test]
-async fn a_scanner_that_ends_in_the_middle_is_no_verdict() {
+async fn disconnect_during_upload_fails_the_scan() {
     let (ours, mut theirs) = tokio::io::duplex(1_024);
     let content = Memory(Bytes::from(vec![7; 200_000]));
     let ending = async {
@@ -91,7 +91,7 @@ async fn a_scanner_that_ends_in_the_middle_is_no_verdict() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_scanner_that_says_nothing_or_is_none_is_no_verdict() {
+async fn silent_or_missing_scanner_fails_the_scan() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("clamd.sock");
     let silent = tokio::net::UnixListener::bind(&path).unwrap();
@@ -107,7 +107,7 @@ async fn a_scanner_that_says_nothing_or_is_none_is_no_verdict() {
 }
 
 #[test]
-fn addresses_are_read_strictly() {
+fn scanner_addresses_are_parsed_strictly() {
     assert_eq!(ScannerAddress::parse_list(""), Ok(Vec::new()));
     let (unix, tcp) = (ScannerAddress::Unix("/a,b".into()), ScannerAddress::Tcp("[::1]:3310".to_owned()));
     assert_eq!(ScannerAddress::parse_list("unix:/a,b"), Ok(vec![unix.clone()]));
@@ -120,7 +120,7 @@ fn addresses_are_read_strictly() {
 }
 
 #[tokio::test]
-async fn a_scanner_that_refuses_its_version_still_scans() {
+async fn scan_succeeds_when_version_command_is_refused() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("tcp:{}", listener.local_addr().unwrap());
     let clamd = Clamd::new(&settings::Scanner { address, ..settings::Scanner::default() });

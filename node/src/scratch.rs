@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_was_written_is_read_and_leaves_no_name() {
+    async fn scratch_file_is_readable_and_has_no_name() {
         let folder = tempfile::tempdir().unwrap();
         let left_over = folder.path().join(DIRECTORY).join("left-over");
         std::fs::create_dir_all(&left_over).unwrap();

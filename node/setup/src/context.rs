@@ -204,7 +204,7 @@ mod tests {
     const GOLDEN: &str = r#"{"format":1,"ca":"ca/ca.pem","admin":{"username":"admin","password_file":"sandi"},"nodes":[{"id":1,"public":"http://a:8080","officer":"https://a:8081","ops":"http://127.0.0.1:8083"}]}"#;
 
     #[test]
-    fn format_1_keeps_its_bytes_and_its_paths_follow_the_file() {
+    fn context_matches_golden_json_and_resolves_relative_paths() {
         let context: Context = serde_json::from_str(GOLDEN).unwrap();
         assert_eq!(serde_json::to_string(&context).unwrap(), GOLDEN);
         let directory = tempfile::tempdir().unwrap();

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_replaced_and_nothing_is_left_beside_it() -> io::Result<()> {
+    fn write_replaces_file_without_leaving_temporary_files() -> io::Result<()> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("kunci.pem");
         write(&path, b"one", Access::Owner)?;

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_is_one_line() {
+    fn multiline_failure_displays_as_one_line() {
         let failure = Failure::usage("first\n  second\n\nthird");
         assert_eq!(failure.to_string(), "first; second; third");
         assert_eq!(failure.exit.code(), 2);

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_local_disk_passes_and_stays_empty() {
+    fn probe_accepts_local_disk_and_leaves_no_files() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(check(&directory.path().join("not/there")), Ok(()));
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 0);

@@ -192,12 +192,12 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_without_a_level_file_founds_at_level_1() {
+    fn plan_without_level_file_founds_at_level_1() {
         assert_eq!(Founding::load(directory(None).path()).unwrap().unwrap().level, 1);
     }
 
     #[test]
-    fn an_unknown_level_or_version_is_refused_only_with_a_plan() {
+    fn invalid_level_file_is_refused_only_with_a_plan() {
         for content in
             [r#"{"version":1,"level":0}"#, r#"{"version":1,"level":999}"#, r#"{"version":2,"level":1}"#, "{"]
         {

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn format_1_keeps_its_bytes() {
+    fn progress_and_receipt_match_golden_json() {
         let progress = r#"{"format":1,"invitation_sha256":"ab","keys":{"peer":"p","server":"s","peer_request":"q","server_request":"r"},"request":{"peer_request":"q","server_request":"r","hosts":["h"],"incarnation":"01","peer_address":"h:8082","officer_url":"o","public_url":"u"},"answer":{"id":4,"edge":false,"epoch":1,"peer_certificate":"c","server_certificate":"d","authority":"a"}}"#;
         assert_eq!(
             serde_json::to_string(&serde_json::from_str::<Progress>(progress).unwrap()).unwrap(),

@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_older_key_gets_its_checksum_and_any_change_is_then_noticed() {
+    fn checksum_added_to_older_key_detects_changes() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path();
         let put = |text: String| durable::write(&data.join(FILE), text.as_bytes(), Access::Owner).unwrap();

@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_variable_that_is_set_decides() {
+    fn first_nonempty_locale_variable_selects_language() {
         assert_eq!(with(&[]), Language::English);
         assert_eq!(with(&[("LANG", "id_ID.UTF-8")]), Language::Indonesian);
         assert_eq!(with(&[("LANG", "id_ID.UTF-8"), ("LC_ALL", "C.UTF-8")]), Language::English);

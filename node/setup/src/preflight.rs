@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_on_loopback_are_a_fault_only_for_a_node_elsewhere() {
+    fn loopback_members_are_a_fault_only_for_remote_node() {
         let counts = |advertised: &str, members: &[&str]| {
             let members = (1..).zip(members.iter().map(ToString::to_string)).collect();
             let findings = addresses(1, advertised, &members);

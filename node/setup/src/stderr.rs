@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_queue_drops_whole_lines_and_takes_more_after_a_write() {
+    fn full_queue_drops_whole_lines_until_drained() {
         let (queue, mut written) = (Queue::default(), Vec::new());
         let line = |letter: u8| vec![letter; QUEUED_BYTES_MAX / 2];
         for letter in *b"abcd" {

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_predecessor_borrows_across_bytes() {
+    fn predecessor_borrows_across_bytes() {
         let (mut id, mut before) = ([0; 32], [0xff; 32]);
         (id[0], before[0]) = (8, 7);
         assert_eq!(predecessor(AttachmentId(id)), Some(AttachmentId(before)));

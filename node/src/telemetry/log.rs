@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_raft_library_is_silent_unless_asked_for() {
+    fn openraft_logs_are_off_unless_requested() {
         let shown = |filter| parse(filter).unwrap().to_string();
         for filter in ["info", "info,openraft=warn", "debug,openraft::core=ERROR"] {
             assert!(shown(filter).starts_with("openraft=off,"), "{}", shown(filter));

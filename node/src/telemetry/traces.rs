@@ -352,7 +352,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_keep_the_same_traces_without_asking_each_other() {
+    fn sampling_by_trace_id_keeps_configured_percentage() {
         let traces =
             || (0..10_000_u128).map(|number| TraceId::from(number.wrapping_mul(0x9E37_79B9_7F4A_7C15)));
         let kept = |percent| traces().filter(|trace| wanted(*trace, percent)).count();

@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_kinds_of_file_give_the_same_key() {
+    fn aws_and_environment_files_give_same_key() {
         for text in [
             "[default]\naws_access_key_id = A\naws_secret_access_key = b/c=\n",
             "\u{feff}export AWS_ACCESS_KEY_ID=\"A\"\r\n# AWS_ACCESS_KEY_ID=old\r\nAWS_SECRET_ACCESS_KEY='b/c='\r\n",
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_with_half_a_key_or_two_keys_is_refused() {
+    fn file_with_incomplete_or_duplicate_key_is_refused() {
         let whole = "aws_access_key_id=A\naws_secret_access_key=b\n";
         for text in ["", "aws_access_key_id=A\naws_secret_access_key=", &whole.repeat(2)] {
             assert!(Credentials::from_file(text).is_none(), "{text}");

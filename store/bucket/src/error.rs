@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cause_has_the_code_and_no_credential() {
+    fn error_cause_keeps_s3_code_and_hides_credentials() {
         let body = "403 Forbidden: <?xml version=\"1.0\"?>\n<Error><Code>InvalidAccessKeyId</Code>\
             <Message>No key AKIA7</Message><CanonicalRequest>x-amz-security-token:T0KEN</CanonicalRequest></Error>";
         let cause = cause(&std::io::Error::other(body), &["AKIA7".to_owned()]);

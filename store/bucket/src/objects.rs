@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unreadable_scan_is_not_taken_for_a_clean_one() {
+    fn malformed_scan_header_is_rejected() {
         for scan in ["", "2,1,9,x", "1,3,9,x", "1,1,x,x", "1,1,9", "1,1,9,%FF"] {
             assert_eq!(
                 about(&Attributes::from_iter([(Attribute::ContentType, "image/png"), (SCAN, scan)])),

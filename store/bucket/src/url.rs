@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_of_an_address_give_one_url() {
+    fn equivalent_addresses_normalise_to_one_url() {
         for (text, url) in [
             ("s3://foto", "s3://foto"),
             (" S3://foto/ ", "s3://foto"),

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_value_is_refused_by_its_key_without_repeating_it() {
+    fn invalid_bucket_setting_names_key_but_hides_value() {
         let valid = Bucket {
             url: "s3://foto".into(),
             endpoint: "http://127.0.0.1:8333/".into(),

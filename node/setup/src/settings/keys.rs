@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_misspelt_variable_is_reported_and_a_foreign_one_is_not() {
+    fn misspelt_variables_warn_but_unrelated_ones_do_not() {
         for (name, meant) in [
             ("RAKIT_LIMITS_OFFICER_CONNECTION", "RAKIT_LIMITS_OFFICER_CONNECTIONS?"),
             ("RAKIT_CLUSTR", "RAKIT_CLUSTER?"),
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_near_word_is_suggested_and_a_far_one_is_not() {
+    fn only_similar_keys_are_suggested() {
         assert_eq!(nearest("adress", ["url", "address"]), Some("address"));
         assert_eq!(nearest("colour", ["url", "address"]), None);
     }

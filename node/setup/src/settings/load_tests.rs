@@ -42,7 +42,7 @@ fn refusal(content: &str, overrides: &[Override]) -> String {
 }
 
 #[test]
-fn a_file_with_the_required_keys_is_enough() {
+fn file_with_only_required_keys_gets_defaults() {
     let settings = parse(WHOLE, "rakit.toml", &[]).expect("valid");
     assert_eq!(settings.timers.profile, "lan");
     assert_eq!(settings.limits.drain_ms, 5_000);
@@ -91,7 +91,7 @@ fn every_key_of_the_file_is_listed_and_can_be_overridden() {
 }
 
 #[test]
-fn an_unknown_key_is_refused_with_its_line_and_what_was_meant() {
+fn unknown_key_is_refused_with_line_and_suggestion() {
     let content = WHOLE.replace("name = ", "nam = ");
     assert_eq!(refusal(&content, &[]), "rakit.toml:3: unknown key \"nam\"; did you mean \"name\"?");
     let content = format!("{WHOLE}\n[limit]\npublic_threads = 2\n");
@@ -99,7 +99,7 @@ fn an_unknown_key_is_refused_with_its_line_and_what_was_meant() {
 }
 
 #[test]
-fn a_wrong_value_is_refused_with_its_line() {
+fn invalid_value_is_refused_with_its_location() {
     let content = WHOLE.replace("\"127.0.0.1:8080\"\n", "\"nowhere\"\n");
     assert!(refusal(&content, &[]).starts_with("rakit.toml:7: "));
     let content = WHOLE.replace("https://127.0.0.1:8081", "http://127.0.0.1:8081");
@@ -109,7 +109,7 @@ fn a_wrong_value_is_refused_with_its_line() {
 }
 
 #[test]
-fn later_sources_win() {
+fn later_override_wins() {
     let overrides =
         [changed("node.name", "2"), changed("limits.public_threads", "7"), changed("node.name", "tiga")];
     let settings = parse(WHOLE, "rakit.toml", &overrides).expect("valid");
@@ -118,14 +118,14 @@ fn later_sources_win() {
 }
 
 #[test]
-fn an_override_can_supply_what_the_file_lacks() {
+fn override_supplies_missing_required_key() {
     let content = WHOLE.replace("name = \"simpul-1\"\n", "");
     let settings = parse(&content, "rakit.toml", &[changed("node.name", "x")]).expect("valid");
     assert_eq!(settings.node.name, "x");
 }
 
 #[test]
-fn a_wrong_override_names_its_origin() {
+fn invalid_override_names_its_origin() {
     let wrong = [changed("limits.public_threads", "many")];
     assert!(refusal(WHOLE, &wrong).starts_with("RAKIT_LIMITS_PUBLIC_THREADS: "));
     let unknown = [Override::from_flag("limits.public_thread=2").expect("KEY=VALUE")];
@@ -138,7 +138,7 @@ fn a_wrong_override_names_its_origin() {
 }
 
 #[test]
-fn only_a_node_that_reads_goes_without_officers() {
+fn only_edge_node_may_omit_officer_listener() {
     let with = parse(WHOLE, "rakit.toml", &[]).expect("valid");
     let section = "[listeners.officer]\naddress = \"127.0.0.1:8081\"\nurl = \"https://127.0.0.1:8081\"\n";
     let without = parse(&WHOLE.replace(section, ""), "rakit.toml", &[]).expect("valid");
@@ -151,13 +151,13 @@ fn only_a_node_that_reads_goes_without_officers() {
 }
 
 #[test]
-fn ops_beyond_loopback_wants_tls() {
+fn ops_listener_outside_loopback_requires_https() {
     let content = WHOLE.replace("address = \"127.0.0.1:8083\"", "address = \"0.0.0.0:8083\"");
     assert!(refusal(&content, &[]).contains("listeners.ops.url"));
 }
 
 #[test]
-fn proxies_are_addresses_and_networks() {
+fn proxies_accept_only_addresses_and_networks() {
     let settings = parse(
         WHOLE,
         "rakit.toml",

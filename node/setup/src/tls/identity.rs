@@ -115,7 +115,7 @@ mod tests {
     const URI: &str = "rakit://000102030405060708090a0b0c0d0e0f/node/3/voter";
 
     #[test]
-    fn a_name_is_read_as_it_was_written() {
+    fn node_name_uri_round_trips() {
         let name = NodeName::parse(URI).expect("canonical");
         assert_eq!(name.node, NodeId(3));
         assert!(!name.edge);
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_but_the_canonical_form_names_nobody() {
+    fn non_canonical_node_uri_is_rejected() {
         for wrong in [
             "rakit://000102030405060708090A0B0C0D0E0F/node/3/voter",
             "rakit://000102030405060708090a0b0c0d0e0f/node/03/voter",

@@ -58,7 +58,7 @@ fn handshake(
 }
 
 #[test]
-fn nodes_of_one_cluster_know_each_other() {
+fn handshake_identifies_peer_of_same_cluster() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let one = node(&authority, directory.path(), 1, false);
@@ -70,7 +70,7 @@ fn nodes_of_one_cluster_know_each_other() {
 }
 
 #[test]
-fn another_number_than_the_one_dialed_is_refused() {
+fn dialer_refuses_peer_with_unexpected_node_id() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let one = node(&authority, directory.path(), 1, false);
@@ -80,7 +80,7 @@ fn another_number_than_the_one_dialed_is_refused() {
 }
 
 #[test]
-fn another_cluster_is_refused_by_both_sides() {
+fn handshake_with_another_cluster_fails_on_both_sides() {
     let directory = tempfile::tempdir().expect("directory");
     let ours = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let theirs = Authority::create(&directory.path().join("ca-other"), "uji").expect("authority");
@@ -92,7 +92,7 @@ fn another_cluster_is_refused_by_both_sides() {
 }
 
 #[test]
-fn the_same_authority_with_another_cluster_in_the_name_is_refused() {
+fn certificate_naming_another_cluster_fails_to_load() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let stranger = NodeName { cluster: [7; 16], node: NodeId(1), edge: false };
@@ -103,7 +103,7 @@ fn the_same_authority_with_another_cluster_in_the_name_is_refused() {
 }
 
 #[test]
-fn a_server_certificate_is_no_peer_certificate() {
+fn server_certificate_is_refused_as_peer_certificate() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let mut own = node(&authority, directory.path(), 1, false);
@@ -113,7 +113,7 @@ fn a_server_certificate_is_no_peer_certificate() {
 }
 
 #[test]
-fn a_key_of_another_certificate_is_refused() {
+fn key_of_another_certificate_is_refused() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let mut own = node(&authority, directory.path(), 1, false);
@@ -122,7 +122,7 @@ fn a_key_of_another_certificate_is_refused() {
 }
 
 #[test]
-fn an_authority_is_opened_as_it_was_made_and_never_replaced() {
+fn authority_reopens_and_never_overwrites_keys() {
     let directory = tempfile::tempdir().expect("directory");
     let made = Authority::create(directory.path(), "Pemilu 2024").expect("authority");
     let opened = Authority::open(directory.path()).expect("opens");
@@ -135,7 +135,7 @@ fn an_authority_is_opened_as_it_was_made_and_never_replaced() {
 }
 
 #[test]
-fn new_certificates_are_taken_into_use_and_wrong_ones_are_not() {
+fn reload_accepts_only_matching_certificates_of_this_node() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let files = node(&authority, directory.path(), 1, false);
@@ -164,7 +164,7 @@ fn new_certificates_are_taken_into_use_and_wrong_ones_are_not() {
 }
 
 #[test]
-fn two_authorities_overlap_and_the_old_one_goes() {
+fn rotation_trusts_both_authorities_until_finished() {
     let directory = tempfile::tempdir().expect("directory");
     let ca_directory = directory.path().join("ca");
     let old = Authority::create(&ca_directory, "uji").expect("authority");
@@ -188,7 +188,7 @@ fn two_authorities_overlap_and_the_old_one_goes() {
 }
 
 #[test]
-fn a_revoked_certificate_is_refused_by_both_sides() {
+fn revoked_certificate_is_refused_as_client_and_server() {
     let directory = tempfile::tempdir().expect("directory");
     let ca_directory = directory.path().join("ca");
     let authority = Authority::create(&ca_directory, "uji").expect("authority");
