@@ -62,7 +62,7 @@ pub struct Runtimes {
 }
 
 /// A running node.
-pub struct Running {
+pub struct RunningNode {
     /// The cluster it takes part in.
     pub cluster: Cluster<RocksEngine>,
     /// The implementation of the ports of `api`.
@@ -70,17 +70,17 @@ pub struct Running {
     stopping: watch::Sender<bool>,
     api: api::Api,
     /// The task and name of each listener except ops.
-    servers: Vec<Serving>,
+    servers: Vec<ListenerTask>,
     /// Stops the ops listener.
     stopping_ops: watch::Sender<bool>,
     ops: JoinHandle<io::Result<()>>,
     /// Stops the peer listener.
-    hanging_up: watch::Sender<bool>,
+    stopping_peers: watch::Sender<bool>,
     peers: JoinHandle<io::Result<()>>,
 }
 
 /// A listener's name and task.
-type Serving = (&'static str, JoinHandle<io::Result<()>>);
+type ListenerTask = (&'static str, JoinHandle<io::Result<()>>);
 
 impl Runtimes {
     /// Starts the threads.
@@ -116,7 +116,7 @@ impl Runtimes {
 
     /// Stops the threads after a short grace period for running tasks.
     pub fn stop(self) {
-        const MOMENT: Duration = Duration::from_millis(50);
+        const GRACE_PERIOD: Duration = Duration::from_millis(50);
         for runtime in [
             self.readers,
             self.bucket,
@@ -127,7 +127,7 @@ impl Runtimes {
             self.officer,
             self.raft,
         ] {
-            runtime.shutdown_timeout(MOMENT);
+            runtime.shutdown_timeout(GRACE_PERIOD);
         }
     }
 }
@@ -152,7 +152,7 @@ pub fn start(
     (log, machine): (Log<RocksEngine>, Machine<RocksEngine>),
     bound: NodeSockets,
     runtimes: &Runtimes,
-) -> Result<Running, Failure> {
+) -> Result<RunningNode, Failure> {
     let ops_is_local = bound.ops_is_local();
     let founding = Founding::load(&settings.node.data)?;
     let name = tls.now().name;
@@ -186,19 +186,19 @@ pub fn start(
     let gateway = Gateway::new(cluster.clone(), attachments, Arc::clone(tls), settings);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
-    let (hanging_up, hung_up) = watch::channel(false);
+    let (stopping_peers, stop_peers) = watch::channel(false);
     let peers = runtimes.raft.spawn(serve_peers(
         bound.peer,
         (Arc::clone(tls), runtimes.handshakes.handle().clone()),
         cluster.clone(),
-        hung_up,
+        stop_peers,
     ));
     runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
     runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
     runtimes.officer.spawn(gateway.signer().sign_tree());
     runtimes.totals.spawn(gateway.signer().sign_totals(stop.clone()));
     if let Some(founding) = founding {
-        runtimes.raft.spawn(duties::found(cluster.clone(), founding, settings.node.data.clone()));
+        runtimes.raft.spawn(duties::found_cluster(cluster.clone(), founding, settings.node.data.clone()));
     }
     let listeners = Listeners {
         settings,
@@ -212,7 +212,7 @@ pub fn start(
     let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes);
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
     let ops = runtimes.ops.spawn(listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops)));
-    Ok(Running { cluster, gateway, stopping, api, servers, stopping_ops, ops, hanging_up, peers })
+    Ok(RunningNode { cluster, gateway, stopping, api, servers, stopping_ops, ops, stopping_peers, peers })
 }
 
 /// Inputs for building the HTTP listeners.
@@ -233,7 +233,7 @@ impl Listeners<'_> {
         public: Vec<TcpListener>,
         officer: Option<TcpListener>,
         runtimes: &Runtimes,
-    ) -> (api::Api, Vec<Serving>) {
+    ) -> (api::Api, Vec<ListenerTask>) {
         let gateway = Arc::new(self.gateway.clone());
         let ports = Ports {
             queries: gateway.clone(),
@@ -286,7 +286,7 @@ impl Listeners<'_> {
             runtimes.officer.spawn(server.run(routes, stopped(self.stop.clone())))
         });
         let public = public.into_iter().map(|end| {
-            let ended = || io::Error::other("a thread of the public ended without a word");
+            let ended = || io::Error::other("a public listener thread ended without a result");
             runtimes.officer.spawn(async move { end.await.unwrap_or_else(|_| Err(ended())) })
         });
         let public = public.map(|serving| ("public", serving));
@@ -311,7 +311,7 @@ impl Listeners<'_> {
     }
 }
 
-impl Running {
+impl RunningNode {
     /// Graceful shutdown: reports not ready, transfers leadership, finishes requests and flushes the state. The ops
     /// listener closes first, because clients wait for the next start from the moment the other listeners close.
     pub async fn stop(mut self) -> Result<(), Failure> {
@@ -332,10 +332,10 @@ impl Running {
         self.api.leave();
         self.stopping.send_replace(true);
         for (listener, server) in self.servers {
-            closed(listener, server.await);
+            log_closed(listener, server.await);
         }
-        closed("ops", if let Ok(ended) = ops { ended } else { self.ops.await });
-        self.hanging_up.send_replace(true);
+        log_closed("ops", if let Ok(ended) = ops { ended } else { self.ops.await });
+        self.stopping_peers.send_replace(true);
         if let Err(error) = self.peers.await {
             tracing::warn!(%error, "the peer listener did not stop cleanly");
         }
@@ -347,9 +347,9 @@ impl Running {
 }
 
 /// Logs how a listener ended.
-fn closed(listener: &str, ended: Result<io::Result<()>, JoinError>) {
+fn log_closed(listener: &str, ended: Result<io::Result<()>, JoinError>) {
     match ended.map_err(io::Error::other).flatten() {
-        Ok(()) => tracing::info!(listener, "closed, all requests are answered"),
+        Ok(()) => tracing::info!(listener, "listener closed after answering all requests"),
         Err(error) => tracing::warn!(listener, %error, "listener stopped with an error"),
     }
 }

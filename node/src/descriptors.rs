@@ -17,7 +17,7 @@ const CONNECTIONS_MIN: usize = 64;
 
 /// Raises the descriptor limit to the system's maximum and lowers the connection limits to fit. The error names the
 /// limit to raise.
-pub fn share_out(settings: &mut Settings) -> Result<(), Failure> {
+pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
     let allowed = getrlimit(Resource::Nofile);
     let all = Rlimit { current: allowed.maximum, maximum: allowed.maximum };
     let descriptors =
@@ -39,7 +39,7 @@ pub fn share_out(settings: &mut Settings) -> Result<(), Failure> {
     Ok(())
 }
 
-/// How many uploads may hold a temporary file. Call it after [`share_out`].
+/// How many uploads may hold a temporary file. Call it after [`allocate`].
 pub fn uploads_max(settings: &Settings) -> usize {
     let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     uploads_within(&settings.limits, descriptors.saturating_sub(for_bucket(settings)))
@@ -51,17 +51,17 @@ const fn for_bucket(settings: &Settings) -> u64 {
 
 /// Uploads get the descriptors that connections leave, and leave a quarter of the officers' connections to forms.
 fn uploads_within(limits: &Limits, descriptors: u64) -> usize {
-    let room = usize::try_from(descriptors.saturating_sub(RESERVED)).unwrap_or(usize::MAX);
+    let available = usize::try_from(descriptors.saturating_sub(RESERVED)).unwrap_or(usize::MAX);
     let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;
-    room.saturating_sub(connections).min(limits.officer_connections * 3 / 4)
+    available.saturating_sub(connections).min(limits.officer_connections * 3 / 4)
 }
 
 /// Lowers the limits until all fit; `false` when they cannot.
 fn fit(limits: &mut Limits, descriptors: u64) -> bool {
-    let room = descriptors.saturating_sub(RESERVED);
-    let room = usize::try_from(room).unwrap_or(usize::MAX).saturating_sub(limits.ops_connections);
-    let officer = limits.officer_connections.min(room.saturating_sub(CONNECTIONS_MIN));
-    let public = limits.public_connections.min(room.saturating_sub(officer));
+    let available = descriptors.saturating_sub(RESERVED);
+    let available = usize::try_from(available).unwrap_or(usize::MAX).saturating_sub(limits.ops_connections);
+    let officer = limits.officer_connections.min(available.saturating_sub(CONNECTIONS_MIN));
+    let public = limits.public_connections.min(available.saturating_sub(officer));
     if officer < CONNECTIONS_MIN.min(limits.officer_connections)
         || public < CONNECTIONS_MIN.min(limits.public_connections)
     {

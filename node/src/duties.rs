@@ -99,7 +99,7 @@ fn warn_of_expiry(certificate: &str, at_s: i64, node: u64) {
 }
 
 /// Executes the founding plan, retrying until it succeeds, and then removes it.
-pub(crate) async fn found(cluster: Cluster<RocksEngine>, plan: Founding, data: PathBuf) {
+pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding, data: PathBuf) {
     let reminders = Reminders::default();
     while cluster.failure().is_none() {
         match found_once(&cluster, &plan).await {

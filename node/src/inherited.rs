@@ -27,9 +27,13 @@ impl InheritedSockets {
         let mut names = names.split(':');
         let mut sockets: BTreeMap<String, Vec<TcpListener>> = BTreeMap::new();
         for position in 0..passed.len() {
-            let name = names.next().filter(|name| NAMES.contains(name)).ok_or_else(|| nameless(position))?;
-            let listener = passed.take_tcp_listener(position).ok().flatten().ok_or_else(|| unfit(name))?;
-            listener.set_nonblocking(true).map_err(|_| unfit(name))?;
+            let name = names
+                .next()
+                .filter(|name| NAMES.contains(name))
+                .ok_or_else(|| unnamed_socket_error(position))?;
+            let listener =
+                passed.take_tcp_listener(position).ok().flatten().ok_or_else(|| not_listening_error(name))?;
+            listener.set_nonblocking(true).map_err(|_| not_listening_error(name))?;
             sockets.entry(name.to_owned()).or_default().push(listener);
         }
         Ok(Self(sockets))
@@ -46,7 +50,7 @@ impl InheritedSockets {
             )));
         }
         if let Some(listener) = &listener {
-            compare(name, listener, configured);
+            warn_if_port_differs(name, listener, configured);
         }
         Ok(listener)
     }
@@ -69,16 +73,16 @@ impl InheritedSockets {
     ) -> Result<Option<Vec<TcpListener>>, Failure> {
         let Some(mut found) = self.0.remove(name) else { return Ok(None) };
         let Some(first) = found.first() else { return Ok(None) };
-        compare(name, first, configured);
+        warn_if_port_differs(name, first, configured);
         let more = threads.saturating_sub(found.len());
         let shared = (0..more).map(|_| first.try_clone()).collect::<Result<Vec<_>, _>>();
-        found.extend(shared.map_err(|_| unfit(name))?);
+        found.extend(shared.map_err(|_| not_listening_error(name))?);
         Ok(Some(found))
     }
 }
 
 /// Warns if the settings name another port. The socket takes precedence.
-fn compare(name: &str, listener: &TcpListener, configured: SocketAddr) {
+fn warn_if_port_differs(name: &str, listener: &TcpListener, configured: SocketAddr) {
     if let Ok(bound) = listener.local_addr()
         && bound.port() != configured.port()
     {
@@ -86,7 +90,7 @@ fn compare(name: &str, listener: &TcpListener, configured: SocketAddr) {
     }
 }
 
-fn nameless(position: usize) -> Failure {
+fn unnamed_socket_error(position: usize) -> Failure {
     let number = position.saturating_add(1);
     let names = NAMES.join(", ");
     Failure::precondition(text!(
@@ -95,7 +99,7 @@ fn nameless(position: usize) -> Failure {
     ))
 }
 
-fn unfit(name: &str) -> Failure {
+fn not_listening_error(name: &str) -> Failure {
     Failure::precondition(text!(
         "soket {name} dari pengelola layanan bukan soket TCP yang mendengarkan; periksa ListenStream di unit soketnya",
         "the service manager's socket {name} is no listening TCP socket; check ListenStream in its socket unit"

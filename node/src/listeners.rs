@@ -132,8 +132,8 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
-/// The handshake that makes room: the oldest of the address with the most. So strangers keep no distant peer out.
-fn displaced<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
+/// The oldest handshake of the address that has the most. So a flood from strangers cannot evict a slow peer.
+fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
     for (place, (address, _)) in unfinished.iter().enumerate() {
         let (count, _) = sources.entry(*address).or_insert((0, Reverse(place)));
@@ -165,7 +165,8 @@ pub async fn serve_peers<E: Engine>(
         };
         unfinished.retain(|(_, handshake)| !handshake.is_finished());
         if unfinished.len() >= PEER_HANDSHAKES_MAX
-            && let Some((_, oldest)) = displaced(&unfinished).and_then(|place| unfinished.remove(place))
+            && let Some((_, oldest)) =
+                handshake_to_evict(&unfinished).and_then(|place| unfinished.remove(place))
         {
             oldest.abort();
             if reminders.due(None) {
@@ -207,7 +208,7 @@ mod tests {
     #[test]
     fn busiest_address_loses_its_oldest_handshake() {
         let of = |hosts: &[u8]| {
-            displaced(&hosts.iter().map(|host| (IpAddr::from([127, 0, 0, *host]), ())).collect())
+            handshake_to_evict(&hosts.iter().map(|host| (IpAddr::from([127, 0, 0, *host]), ())).collect())
         };
         assert_eq!([of(&[1, 2, 3, 2]), of(&[3, 2, 1]), of(&[])], [Some(1), Some(0), None]);
     }

@@ -33,10 +33,10 @@ const UNKNOWN_ENGINE: &str = "ClamAV";
 const NO_SCANNER: &str = "no scanner is set (scanner.address)";
 
 /// How long a failed scan raises the alarm. Phones with a waiting photo try again sooner than that.
-const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
+const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
 /// How long a scanner that failed is tried only after all others.
-const FAILURE_AVOIDED: Duration = Duration::from_secs(10);
+const FAILURE_BACKOFF: Duration = Duration::from_secs(10);
 
 /// A client of all scanners, with a deadline per scan. It prefers the least busy one, and fails over to the others.
 #[derive(Debug)]
@@ -52,7 +52,7 @@ pub struct Clamd {
 #[derive(Debug)]
 struct Daemon {
     address: ScannerAddress,
-    turns: Semaphore,
+    permits: Semaphore,
     /// When and why the last scan failed; `None` after a verdict.
     failure: ArcSwapOption<(Instant, String)>,
 }
@@ -63,7 +63,7 @@ impl Clamd {
         let addresses = ScannerAddress::parse_list(&settings.address).unwrap_or_default();
         let daemon = |address| Daemon {
             address,
-            turns: Semaphore::new(settings.scans_max),
+            permits: Semaphore::new(settings.scans_max),
             failure: ArcSwapOption::empty(),
         };
         Self {
@@ -76,10 +76,10 @@ impl Clamd {
 
     /// The error of a scanner whose last scan failed recently.
     pub fn failure(&self) -> Option<String> {
-        if self.missed.load().as_ref().is_some_and(|at| at.elapsed() < FAILURE_REMEMBERED) {
+        if self.missed.load().as_ref().is_some_and(|at| at.elapsed() < FAILURE_ALARM_TIME) {
             return Some(NO_SCANNER.to_owned());
         }
-        self.daemons.iter().find_map(|daemon| daemon.failure_within(FAILURE_REMEMBERED))
+        self.daemons.iter().find_map(|daemon| daemon.failure_within(FAILURE_ALARM_TIME))
     }
 
     fn in_order(&self) -> Vec<&Daemon> {
@@ -87,7 +87,7 @@ impl Clamd {
         let first = self.scans.fetch_add(1, Ordering::Relaxed).checked_rem(daemons.len());
         daemons.rotate_left(first.unwrap_or_default());
         daemons.sort_by_cached_key(|daemon| {
-            (daemon.failure_within(FAILURE_AVOIDED).is_some(), Reverse(daemon.turns.available_permits()))
+            (daemon.failure_within(FAILURE_BACKOFF).is_some(), Reverse(daemon.permits.available_permits()))
         });
         daemons
     }
@@ -131,7 +131,7 @@ impl Daemon {
     }
 
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
-        let _turn = self.turns.acquire().await.map_err(|error| ScannerError(error.to_string()))?;
+        let _permit = self.permits.acquire().await.map_err(|error| ScannerError(error.to_string()))?;
         match self.session(content, true).await {
             // It closes the session after that refusal.
             Err(error) if error.0 == VERSION_REFUSED => self.session(content, false).await,
@@ -143,20 +143,20 @@ impl Daemon {
         let failed = |error: io::Error| ScannerError(error.to_string());
         match &self.address {
             ScannerAddress::Unix(path) => {
-                converse(UnixStream::connect(path).await.map_err(failed)?, content, with_version).await
+                run_session(UnixStream::connect(path).await.map_err(failed)?, content, with_version).await
             }
             ScannerAddress::Tcp(place) => {
                 let stream = TcpStream::connect(place).await.map_err(failed)?;
                 // Otherwise each short write waits for the delayed acknowledgement of the one before.
                 stream.set_nodelay(true).map_err(failed)?;
-                converse(stream, content, with_version).await
+                run_session(stream, content, with_version).await
             }
         }
     }
 }
 
 /// One session: requests the scanner's version, then its verdict on the bytes.
-async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
+async fn run_session<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     content: &dyn Content,
     with_version: bool,
@@ -197,7 +197,7 @@ async fn send<W: AsyncWrite + Unpin>(
         let part = content.read(offset, PART_BYTES).await;
         let part = part.map_err(|error| ScannerError(format!("what is to be scanned: {error}")))?;
         let length = u32::try_from(part.len()).map_err(|error| ScannerError(error.to_string()))?;
-        if let Err(error) = part_out(writing, length, &part).await {
+        if let Err(error) = send_chunk(writing, length, &part).await {
             return Ok(Err(error));
         }
         if length == 0 {
@@ -207,7 +207,7 @@ async fn send<W: AsyncWrite + Unpin>(
     }
 }
 
-async fn part_out<W: AsyncWrite + Unpin>(writing: &mut W, length: u32, part: &[u8]) -> io::Result<()> {
+async fn send_chunk<W: AsyncWrite + Unpin>(writing: &mut W, length: u32, part: &[u8]) -> io::Result<()> {
     writing.write_all(&length.to_be_bytes()).await?;
     writing.write_all(part).await?;
     writing.flush().await

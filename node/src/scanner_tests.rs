@@ -25,7 +25,7 @@ async fn serve(mut stream: DuplexStream, version: &str, verdict: &str) -> Vec<u8
     let mut command = [0; 10];
     stream.read_exact(&mut command).await.unwrap();
     assert_eq!(&command, b"zINSTREAM\0");
-    let mut came = Vec::new();
+    let mut received = Vec::new();
     loop {
         let length = stream.read_u32().await.unwrap();
         if length == 0 {
@@ -33,17 +33,17 @@ async fn serve(mut stream: DuplexStream, version: &str, verdict: &str) -> Vec<u8
         }
         let mut part = vec![0; usize::try_from(length).unwrap()];
         stream.read_exact(&mut part).await.unwrap();
-        came.extend_from_slice(&part);
+        received.extend_from_slice(&part);
     }
     stream.write_all(verdict.as_bytes()).await.unwrap();
-    came
+    received
 }
 
 async fn session(version: &str, verdict: &str) -> Result<Finding, ScannerError> {
     let (ours, theirs) = tokio::io::duplex(1_024);
     let content = Memory(Bytes::from(vec![7; 200_000]));
-    let (asked, came) = tokio::join!(converse(ours, &content, true), serve(theirs, version, verdict));
-    assert_eq!(came, vec![7; 200_000]);
+    let (asked, received) = tokio::join!(run_session(ours, &content, true), serve(theirs, version, verdict));
+    assert_eq!(received, vec![7; 200_000]);
     asked
 }
 
@@ -86,7 +86,7 @@ async fn disconnect_during_upload_fails_the_scan() {
         theirs.read_exact(&mut some).await.unwrap();
         drop(theirs);
     };
-    let (asked, ()) = tokio::join!(converse(ours, &content, true), ending);
+    let (asked, ()) = tokio::join!(run_session(ours, &content, true), ending);
     assert!(asked.is_err(), "{asked:?}");
 }
 
@@ -100,7 +100,7 @@ async fn silent_or_missing_scanner_fails_the_scan() {
     for address in [String::new(), format!("unix:{}", path.display()), "unix:/nowhere/at/all".to_owned()] {
         let scanner = set(address.clone());
         assert!(scanner.scan(&content).await.is_err() && scanner.failure().is_some(), "{address}");
-        tokio::time::sleep(FAILURE_REMEMBERED).await;
+        tokio::time::sleep(FAILURE_ALARM_TIME).await;
         assert_eq!(scanner.failure(), None, "an old failure raises no alarm");
     }
     drop(silent);

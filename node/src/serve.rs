@@ -12,7 +12,7 @@ use node_setup::tls::live::LiveTls;
 use node_setup::{data, file_system, joining, preflight, shutdown, text, tls};
 use node_tools::cli::serve::Arguments;
 
-use crate::compose::{self, Running, Runtimes};
+use crate::compose::{self, RunningNode, Runtimes};
 use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
 use crate::telemetry::{self, LogControl};
@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     for finding in settings::misspelt_variables() {
         tracing::warn!(finding, "check the environment");
     }
-    descriptors::share_out(&mut settings)?;
+    descriptors::allocate(&mut settings)?;
     let result = match start(&settings, (inherited, log), &runtimes, &mut waiter) {
         Ok(running) => waiter.into_signals().and_then(|signals| serve(running, signals, &runtimes)),
         Err(halt) => halted(halt),
@@ -65,7 +65,7 @@ fn start(
     (inherited, log): (InheritedSockets, LogControl),
     runtimes: &Runtimes,
     waiter: &mut Waiter<'_>,
-) -> Result<Running, Halt> {
+) -> Result<RunningNode, Halt> {
     joining::refuse_unfinished(settings)?;
     let tls = waiter.until(|| {
         tls::present(&settings.tls).map_err(Obstacle::Brief)?;
@@ -106,7 +106,7 @@ fn start(
     Ok(running)
 }
 
-fn serve(running: Running, mut signals: Signals, runtimes: &Runtimes) -> Result<(), Failure> {
+fn serve(running: RunningNode, mut signals: Signals, runtimes: &Runtimes) -> Result<(), Failure> {
     supervisor::serving(&running.cluster, runtimes.main());
     runtimes.main().block_on(async {
         let cluster = running.cluster.clone();

@@ -48,7 +48,7 @@ pub fn serving(cluster: &Cluster<RocksEngine>, runtime: &Runtime) {
     send_states(&[NotifyState::Ready, NotifyState::Status("serving")]);
     let mut microseconds = 0;
     if sd_notify::watchdog_enabled(false, &mut microseconds) {
-        runtime.spawn(live(cluster.clone(), Duration::from_micros(microseconds)));
+        runtime.spawn(ping_watchdog(cluster.clone(), Duration::from_micros(microseconds)));
     }
 }
 
@@ -66,9 +66,9 @@ fn send_states(what: &[NotifyState<'_>]) {
     }
 }
 
-/// Sends watchdog pings. `patience` is the service manager's watchdog timeout; Raft must respond within half of it.
-async fn live(cluster: Cluster<RocksEngine>, patience: Duration) {
-    let pause = patience.checked_div(2).unwrap_or(patience);
+/// Sends watchdog pings. `timeout` is the service manager's watchdog timeout; Raft must respond within half of it.
+async fn ping_watchdog(cluster: Cluster<RocksEngine>, timeout: Duration) {
+    let pause = timeout.checked_div(2).unwrap_or(timeout);
     while cluster.failure().is_none() {
         if cluster.answers(pause).await {
             send_states(&[NotifyState::Watchdog]);

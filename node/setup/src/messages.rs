@@ -20,8 +20,8 @@ fn choose(variable: impl Fn(&str) -> Option<String>) -> Language {
         .filter_map(variable)
         .find(|value| !value.is_empty())
         .unwrap_or_default();
-    let tongue = locale.split(['_', '.', '@']).next().unwrap_or_default();
-    if matches!(tongue, "id" | "in") { Language::Indonesian } else { Language::English }
+    let code = locale.split(['_', '.', '@']).next().unwrap_or_default();
+    if matches!(code, "id" | "in") { Language::Indonesian } else { Language::English }
 }
 
 /// Formats one sentence in the language of the environment: `text!("kalimat {x}", "sentence {x}")`.

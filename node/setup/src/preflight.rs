@@ -35,8 +35,8 @@ impl Findings {
     }
 }
 
-fn about(path: &Path, finding: &str) -> String {
-    tls::wrong(path, finding).text
+fn finding_for(path: &Path, finding: &str) -> String {
+    tls::certificate_error(path, finding).text
 }
 
 /// The host of a URL or of `host:port`, without brackets.
@@ -53,11 +53,12 @@ pub fn times(settings: &Settings, node: NodeName) -> Findings {
         let Some(valid) = certificates(path).ok().and_then(|chain| Validity::of(&chain)) else { continue };
         let (renew, until) = (validity::renewal(kind, node.node.0), validity::date(valid.until_s));
         if let Some(fault) = valid.early().or_else(|| Some(format!("{}; {renew}", valid.expired()?))) {
-            findings.faults.push(about(path, &fault));
+            findings.faults.push(finding_for(path, &fault));
         } else if validity::days_until(valid.until_s) < WARNING_DAYS {
-            findings
-                .warnings
-                .push(about(path, &text!("berakhir pada {until}; {renew}", "expires on {until}; {renew}")));
+            findings.warnings.push(finding_for(
+                path,
+                &text!("berakhir pada {until}; {renew}", "expires on {until}; {renew}"),
+            ));
         }
     }
     findings
@@ -80,14 +81,14 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
         );
         // The public's URL may be that of a proxy with a certificate of its own.
         let list = if listener == "public" { &mut findings.warnings } else { &mut findings.faults };
-        list.push(about(path, &finding));
+        list.push(finding_for(path, &finding));
     }
     if !tls::is_issued_by(&server, &files.ca) {
         let warning = text!(
             "bukan dari otoritas klaster, jadi `rakit join` menolaknya; pindahkan ke tls.common_certificate (docs/operating/phones.md)",
             "is not of the cluster's authority, so `rakit join` refuses it; move it to tls.common_certificate (docs/operating/phones.md)"
         );
-        findings.warnings.push(about(path, &warning));
+        findings.warnings.push(finding_for(path, &warning));
     }
     for path in std::iter::once(path).chain(&files.common_certificate) {
         let chain = certificates(path).unwrap_or_default();
@@ -96,7 +97,7 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
                 "tidak diikuti sertifikat penerbitnya, jadi ponsel menolaknya; pakai berkas dengan rantai lengkap (fullchain.pem)",
                 "is not followed by its issuer's certificate, so phones refuse it; use the file with the whole chain (fullchain.pem)"
             );
-            findings.faults.push(about(path, &fault));
+            findings.faults.push(finding_for(path, &fault));
         }
     }
     findings

@@ -18,13 +18,13 @@ use super::{AttachmentStore, OwnerNote};
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long a check that timed out raises the alarm.
-const SLOWNESS_REMEMBERED: Duration = Duration::from_mins(1);
+const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
 pub(super) const OWNER_MISSING: &str =
     "the bucket has no owner-v1.json: bucket.url or bucket.endpoint is wrong, or the bucket was emptied";
 
 #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
-fn failing(cause: impl ToString) -> OperationError {
+fn bucket_error(cause: impl ToString) -> OperationError {
     OperationError::Precondition(texts::bucket_failing(cause.to_string()))
 }
 
@@ -46,7 +46,12 @@ fn summary(progress: &ScrubProgress) -> BucketScrub {
 impl AttachmentStore {
     /// Tries the bucket of the settings. An edge needs no right to write.
     pub(super) async fn check(&self) -> Result<(), OperationError> {
-        self.bucket.as_ref().map_err(failing)?.check(!self.cluster.settings().edge).await.map_err(failing)
+        self.bucket
+            .as_ref()
+            .map_err(bucket_error)?
+            .check(!self.cluster.settings().edge)
+            .await
+            .map_err(bucket_error)
     }
 
     /// Begins or ends a move.
@@ -75,17 +80,17 @@ impl AttachmentStore {
         self.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(|_| no_leader())
     }
 
-    /// Writes this history's name into the bucket, and returns the bucket's address.
+    /// Records this cluster and epoch as the bucket's owner, and returns the bucket's address.
     async fn claim(&self, before: &StorageChoice, take_over: bool) -> Result<String, OperationError> {
-        let bucket = self.bucket.as_ref().map_err(failing)?;
-        let (url, own) = (bucket.url().to_string(), self.own_name());
+        let bucket = self.bucket.as_ref().map_err(bucket_error)?;
+        let (url, own) = (bucket.url().to_string(), self.own_identity());
         let is_in_use = before.storage != Storage::Nodes;
         if is_in_use && before.url != url && !take_over {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
             // Also with `take_over`: a copy of the bucket has the note, and a wrong prefix or store has none.
-            Ok(None) if is_in_use => return Err(failing(OWNER_MISSING)),
+            Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(
                     owner.cluster,
@@ -93,10 +98,10 @@ impl AttachmentStore {
                 )));
             }
             Err(BucketError::Damaged(_)) if take_over => {}
-            read => drop(read.map_err(failing)?),
+            read => drop(read.map_err(bucket_error)?),
         }
-        bucket.write_note(&own).await.map_err(failing)?;
-        self.known().owner = OwnerNote::Found(own);
+        bucket.write_note(&own).await.map_err(bucket_error)?;
+        self.state().owner = OwnerNote::Found(own);
         Ok(url)
     }
 
@@ -114,7 +119,7 @@ impl AttachmentStore {
     async fn read_notes(&self, bucket: &Bucket) -> Result<(), BucketError> {
         self.read_owner(bucket).await?;
         let progress = bucket.read_note::<ScrubProgress>().await?;
-        self.known().scrub = progress.map(|(progress, _)| progress);
+        self.state().scrub = progress.map(|(progress, _)| progress);
         Ok(())
     }
 
@@ -122,17 +127,17 @@ impl AttachmentStore {
     pub fn failure(&self) -> Option<String> {
         let choice = Some(self.choice()).filter(|choice| choice.storage != Storage::Nodes)?;
         let failure = self.bucket(&choice).map_or_else(|error| Some(error.to_string()), Bucket::failure);
-        let known = self.known();
-        let owner = match &known.owner {
+        let state = self.state();
+        let owner = match &state.owner {
             OwnerNote::Missing => Some(OWNER_MISSING.to_owned()),
-            OwnerNote::Found(owner) if *owner != self.own_name() && choice.storage.writes_to_bucket() => {
+            OwnerNote::Found(owner) if *owner != self.own_identity() && choice.storage.writes_to_bucket() => {
                 Some(texts::bucket_not_scrubbed(&owner.cluster, owner.epoch).text(texts::Language::English))
             }
             OwnerNote::Found(_) | OwnerNote::Unread => None,
         };
-        let slow = known.slow_at.filter(|at| at.elapsed() < SLOWNESS_REMEMBERED);
+        let slow = state.slow_at.filter(|at| at.elapsed() < SLOW_ALARM_TIME);
         let slow = slow.map(|_| "the store answers too slowly to check the photos of forms".to_owned());
-        [failure, owner, known.move_failure.clone(), known.scrub_failure.clone(), slow]
+        [failure, owner, state.move_failure.clone(), state.scrub_failure.clone(), slow]
             .into_iter()
             .flatten()
             .next()
@@ -141,7 +146,7 @@ impl AttachmentStore {
     /// The findings of the scrub, while attachments are in the bucket.
     pub fn scrub_summary(&self) -> Option<BucketScrub> {
         let in_bucket = self.choice().storage.writes_to_bucket();
-        self.known().scrub.as_ref().filter(|_| in_bucket).map(summary)
+        self.state().scrub.as_ref().filter(|_| in_bucket).map(summary)
     }
 
     /// This node's statistics. While there is a bucket, only its scrub can tell that an attachment is lost.
@@ -156,7 +161,7 @@ impl AttachmentStore {
 
     /// Attachments that this node has moved since its start.
     pub fn moved(&self) -> u64 {
-        self.known().moved
+        self.state().moved
     }
 
     pub(super) async fn report(&self) -> Result<StorageStatus, BucketError> {
@@ -167,7 +172,7 @@ impl AttachmentStore {
                 self.on_disk(|blobs| blobs.list(None, 1)).await?.is_empty()
             }
             Storage::MovingToNodes => {
-                self.cluster.settings().edge || self.known().copied_index == Some(choice.index)
+                self.cluster.settings().edge || self.state().copied_index == Some(choice.index)
             }
         };
         Ok(StorageStatus {

@@ -22,7 +22,7 @@ pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
 /// The same after a move, when nodes have only the attachments of forms that raced with its start.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
-type Found = Result<Option<Attachment>, BucketError>;
+type Lookup = Result<Option<Attachment>, BucketError>;
 
 /// Reads all of a checked file. It blocks on the disk.
 pub(super) fn read_whole(reader: &BlobReader<RocksDisk>) -> Result<Attachment, StoreError> {
@@ -45,7 +45,7 @@ fn predecessor(AttachmentId(mut id): AttachmentId) -> Option<AttachmentId> {
 }
 
 /// An intact copy from either folder.
-pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Found {
+pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Lookup {
     let mut outcome = Ok(None);
     for folder in [Folder::Photos, Folder::Trash, Folder::Photos] {
         match bucket.get(folder, id).await {
@@ -59,7 +59,7 @@ pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Found {
 
 impl AttachmentStore {
     /// An intact copy from anywhere. `None` only if the bucket has answered that it has none.
-    pub(super) async fn find(&self, choice: &StorageChoice, id: AttachmentId) -> Found {
+    pub(super) async fn find(&self, choice: &StorageChoice, id: AttachmentId) -> Lookup {
         let in_bucket = async || find_in_bucket(self.bucket(choice)?, id).await;
         let first = in_bucket().await;
         if matches!(first, Ok(Some(_))) {
@@ -78,7 +78,7 @@ impl AttachmentStore {
         }
     }
 
-    async fn find_on_nodes(&self, id: AttachmentId, deadline: Duration) -> Found {
+    async fn find_on_nodes(&self, id: AttachmentId, deadline: Duration) -> Lookup {
         match self.cluster.open_blob(id, deadline).await {
             Ok(reader) => self.on_disk(move |_| read_whole(&reader)).await.map(Some),
             Err(BlobError::Unknown) => Ok(None),
@@ -87,7 +87,7 @@ impl AttachmentStore {
     }
 
     /// Those of the sorted `ids` that the bucket lacks, or that the scrub found damaged and that still are.
-    pub(super) async fn lacking(
+    pub(super) async fn missing_from_bucket(
         &self,
         choice: &StorageChoice,
         ids: Vec<AttachmentId>,
@@ -103,7 +103,7 @@ impl AttachmentStore {
                 through = Some(page.through);
             }
         }
-        let damaged = self.known().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
+        let damaged = self.state().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
         let suspects = ids.into_iter().filter(|id| !listed.contains(id) || damaged.contains(&hex(&id.0)));
         let checks = stream::iter(suspects.collect::<Vec<_>>()).map(|id| async move {
             match find_in_bucket(bucket, id).await {

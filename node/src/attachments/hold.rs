@@ -21,19 +21,19 @@ use super::{AttachmentStore, HOLDS_MAX, unavailable};
 
 /// Timeout for all checks of one request. A retry continues with those that are not confirmed yet.
 const HOLD_DEADLINE: Duration = Duration::from_secs(2);
-/// Ids in each generation of [`Confirmed`].
+/// Ids in each generation of [`ConfirmationCache`].
 const CONFIRMED_MAX: usize = 50_000;
 
 /// Attachments that the bucket had a short time ago. Their forms need no request, and go on during an outage.
 #[derive(Default)]
-pub(super) struct Confirmed {
+pub(super) struct ConfirmationCache {
     /// The log index of the choice that they belong to.
     index: u64,
     newer: BTreeMap<AttachmentId, Instant>,
     older: BTreeMap<AttachmentId, Instant>,
 }
 
-impl Confirmed {
+impl ConfirmationCache {
     /// `at` is the start of the request that confirmed it.
     pub(super) fn insert(&mut self, choice: &StorageChoice, id: AttachmentId, at: Instant) {
         if self.index != choice.index {
@@ -65,10 +65,10 @@ impl AttachmentStore {
         let checks = stream::iter(ids).map(|id| async move {
             let check = timeout_at(deadline, Box::pin(self.hold_one(choice, id))).await;
             if check.is_err() {
-                self.known().slow_at = Some(Instant::now());
+                self.state().slow_at = Some(Instant::now());
             }
             let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
-                // The scrub removes nothing that a form names, so a correction with the same photos need not wait.
+                // The scrub removes nothing that a form names, so a correction with the same attachments need not wait.
                 let is_named = matches!(self.cluster.view().attachment(id), Ok(Some(_)));
                 Some(if is_named && choice.storage.writes_to_bucket() {
                     Ok(())
@@ -88,13 +88,13 @@ impl AttachmentStore {
         id: AttachmentId,
     ) -> Result<Option<Result<(), ProposeError>>, BucketError> {
         let began = Instant::now();
-        if self.known().confirmed.has(choice, id, self.keep_unnamed / 4) {
+        if self.state().confirmed.has(choice, id, self.keep_unnamed / 4) {
             return Ok(Some(Ok(())));
         }
         if !choice.storage.writes_to_bucket() {
-            return self.bring_to_nodes(choice, id).await.map(|()| None);
+            return self.copy_to_nodes(choice, id).await.map(|()| None);
         }
-        let _turn = self.holds.acquire().await.map_err(unavailable)?;
+        let _permit = self.holds.acquire().await.map_err(unavailable)?;
         let bucket = self.verified_bucket(choice).await?;
         if bucket.head(Folder::Photos, id).await?.is_none() {
             let Some(attachment) = self.find(choice, id).await? else {
@@ -102,19 +102,19 @@ impl AttachmentStore {
             };
             bucket.put(Folder::Photos, &attachment).await?;
         }
-        self.known().confirmed.insert(choice, id, began);
+        self.state().confirmed.insert(choice, id, began);
         Ok(Some(Ok(())))
     }
 
     /// Copies an upload from before the move back, so that the voters can fetch it from this node.
-    async fn bring_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
+    async fn copy_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
         let on_nodes = self.cluster.describe_blobs(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;
         if on_nodes.iter().all(Option::is_some) {
             return Ok(());
         }
-        let _turn = self.holds.acquire().await.map_err(unavailable)?;
+        let _permit = self.holds.acquire().await.map_err(unavailable)?;
         match find_in_bucket(self.bucket(choice)?, id).await? {
-            Some(attachment) => self.write_here(attachment).await,
+            Some(attachment) => self.store_locally(attachment).await,
             None => Ok(()),
         }
     }

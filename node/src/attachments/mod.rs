@@ -48,15 +48,15 @@ pub struct AttachmentStore {
     downloads: Semaphore,
     lookups: Semaphore,
     holds: Semaphore,
-    known: Mutex<Known>,
+    state: Mutex<BucketState>,
 }
 
 /// What this process has learnt about the bucket.
 #[derive(Default)]
-struct Known {
+struct BucketState {
     owner: OwnerNote,
     scrub: Option<ScrubProgress>,
-    confirmed: hold::Confirmed,
+    confirmed: hold::ConfirmationCache,
     moved: u64,
     /// Why the last pass of a move did not finish.
     move_failure: Option<String>,
@@ -100,18 +100,18 @@ impl AttachmentStore {
             downloads: Semaphore::new(READS_MAX),
             lookups: Semaphore::new(READS_MAX),
             holds: Semaphore::new(HOLDS_MAX),
-            known: Mutex::default(),
+            state: Mutex::default(),
         });
         if store.bucket.is_ok() {
             runtime.spawn(Arc::clone(&store).watch_bucket());
-            runtime.spawn(Arc::clone(&store).keep_moving());
-            runtime.spawn(Arc::clone(&store).keep_scrubbing());
+            runtime.spawn(Arc::clone(&store).run_moves());
+            runtime.spawn(Arc::clone(&store).run_scrubs());
         }
         store
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, BucketState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The choice in this node's state. Readiness reports a state that cannot be read.
@@ -119,7 +119,7 @@ impl AttachmentStore {
         self.cluster.view().storage().unwrap_or_default()
     }
 
-    fn own_name(&self) -> Owner {
+    fn own_identity(&self) -> Owner {
         let settings = self.cluster.settings();
         Owner { cluster: hex(&settings.cluster), epoch: settings.epoch }
     }
@@ -136,7 +136,7 @@ impl AttachmentStore {
     /// Like [`Self::bucket`], once the owner's note was seen there. Another store may have a bucket of the same name.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
-        if !matches!(self.known().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none() {
+        if !matches!(self.state().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none() {
             return Err(BucketError::Unavailable(choice::OWNER_MISSING.to_owned()));
         }
         Ok(bucket)
@@ -144,7 +144,7 @@ impl AttachmentStore {
 
     async fn read_owner(&self, bucket: &Bucket) -> Result<Option<Owner>, BucketError> {
         let owner = bucket.read_note::<Owner>().await?.map(|(owner, _)| owner);
-        self.known().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
+        self.state().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
         Ok(owner)
     }
 
@@ -164,7 +164,7 @@ fn unavailable(error: impl ToString) -> BucketError {
 }
 
 /// Waits as long as `count` attachments of `bytes` in all take at a rate. Each request counts as 4 KiB.
-async fn pace(count: usize, bytes: u64, bytes_per_s: u64) {
+async fn throttle(count: usize, bytes: u64, bytes_per_s: u64) {
     let cost = bytes + 4_096 * tally::units::to_u64(count);
     tokio::time::sleep(Duration::from_micros(cost * 1_000_000 / bytes_per_s.max(1))).await;
 }

@@ -16,19 +16,19 @@ use tally::storage::{Storage, StorageChoice};
 use tally::units;
 
 use super::find::{find_in_bucket, read_whole};
-use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, pace, unavailable};
+use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
 /// Ids of one listing of this node's files.
 const PAGE: usize = 1_024;
 
 impl AttachmentStore {
-    pub(super) async fn keep_moving(self: Arc<Self>) {
+    pub(super) async fn run_moves(self: Arc<Self>) {
         let mut drained_index = None;
         loop {
             let (choice, files) = (self.choice(), self.cluster.blob_status());
             // The count saves a scan of all directories. It misses files that an operator has copied in.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
-            let must_copy = !self.cluster.settings().edge && self.known().copied_index != Some(choice.index);
+            let must_copy = !self.cluster.settings().edge && self.state().copied_index != Some(choice.index);
             let outcome = match choice.storage {
                 Storage::MovingToBucket => self.drain(&choice).await,
                 Storage::Bucket if has_files => {
@@ -40,7 +40,7 @@ impl AttachmentStore {
             let failure = outcome.err().map(|error| error.to_string());
             let pause = if failure.is_some() { RETRY_PAUSE } else { TICK };
             if let (None, Some(cause)) =
-                (std::mem::replace(&mut self.known().move_failure, failure.clone()), failure)
+                (std::mem::replace(&mut self.state().move_failure, failure.clone()), failure)
             {
                 tracing::warn!(cause, "attachments cannot be moved now; the node keeps trying");
             }
@@ -49,15 +49,15 @@ impl AttachmentStore {
     }
 
     /// Counts and paces some moved attachments. Returns whether the move still runs.
-    async fn note_moved(&self, choice: &StorageChoice, sizes: &[Option<u64>]) -> bool {
+    async fn record_moved(&self, choice: &StorageChoice, sizes: &[Option<u64>]) -> bool {
         let (count, bytes) = (sizes.iter().flatten().count(), sizes.iter().flatten().sum());
         if count > 0 {
             {
-                let mut known = self.known();
-                known.moved += units::to_u64(count);
-                known.move_failure = None;
+                let mut state = self.state();
+                state.moved += units::to_u64(count);
+                state.move_failure = None;
             }
-            pace(count, bytes, self.cluster.settings().attachment_pace.pull_bytes_per_s).await;
+            throttle(count, bytes, self.cluster.settings().attachment_pace.pull_bytes_per_s).await;
         }
         self.choice() == *choice
     }
@@ -74,7 +74,7 @@ impl AttachmentStore {
             let bucket = self.verified_bucket(choice).await?;
             for ids in page.chunks(BACKGROUND_MAX) {
                 let sizes = try_join_all(ids.iter().map(|id| self.drain_one(bucket, *id))).await?;
-                if !self.note_moved(choice, &sizes).await {
+                if !self.record_moved(choice, &sizes).await {
                     return Ok(());
                 }
             }
@@ -126,11 +126,11 @@ impl AttachmentStore {
             }
         }
         damaged.map_or(Ok(()), Err)?;
-        self.known().copied_index = Some(choice.index);
+        self.state().copied_index = Some(choice.index);
         Ok(())
     }
 
-    /// Returns `false` if the move has been called off. `damaged` gets the first damage found.
+    /// Returns `false` if the move was cancelled. `damaged` gets the first damage found.
     async fn copy_folder(
         &self,
         bucket: &Bucket,
@@ -146,7 +146,7 @@ impl AttachmentStore {
                     try_join_all(objects.iter().map(|object| self.copy_one(bucket, object.id))).await?;
                 *damaged = damaged.take().or_else(|| copies.iter().find_map(|copy| copy.clone().err()));
                 let sizes: Vec<Option<u64>> = copies.into_iter().flatten().collect();
-                if !self.note_moved(choice, &sizes).await {
+                if !self.record_moved(choice, &sizes).await {
                     return Ok(false);
                 }
             }
@@ -174,12 +174,12 @@ impl AttachmentStore {
             Err(error) => return Err(error),
         };
         let size = units::to_u64(attachment.bytes.len());
-        self.write_here(attachment).await?;
+        self.store_locally(attachment).await?;
         Ok(Ok(Some(size)))
     }
 
     /// Stores an attachment durably on this node.
-    pub(super) async fn write_here(&self, attachment: Attachment) -> Result<(), BucketError> {
+    pub(super) async fn store_locally(&self, attachment: Attachment) -> Result<(), BucketError> {
         if self.cluster.room() != DiskLevel::Plenty {
             return Err(unavailable("this node has too little disk space for attachments"));
         }

@@ -33,7 +33,7 @@ const HEAD_DEADLINE: Duration = Duration::from_secs(1);
 /// How long such lookups are skipped after a read has failed. It exceeds the time until the node's next own read fails.
 const SKIP_TIME: Duration = Duration::from_secs(20);
 /// Longest wait of a download for its turn at the bucket.
-const TURN_DEADLINE: Duration = Duration::from_secs(5);
+const PERMIT_DEADLINE: Duration = Duration::from_secs(5);
 /// How long uploads are refused at once after the bucket has refused one.
 const REFUSAL_TIME: Duration = Duration::from_secs(5);
 /// A larger attachment from the bucket waits for its reader in a temporary file.
@@ -85,7 +85,7 @@ impl AttachmentStore {
         let (began, bucket) = (Instant::now(), self.verified_bucket(choice).await?);
         let id = bucket.id_of(bytes.clone()).await?;
         bucket.put(Folder::Photos, &Attachment { id, bytes, about }).await?;
-        self.known().confirmed.insert(choice, id, began);
+        self.state().confirmed.insert(choice, id, began);
         Ok(id)
     }
 
@@ -106,15 +106,15 @@ impl AttachmentStore {
         let file = self.cluster.open_blob(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
         if storage.writes_to_bucket() {
             // The move may remove the file before its reader has all of it.
-            let _turn = self.turn().await?;
+            let _permit = self.download_permit().await?;
             return self.reader(self.on_disk(move |_| read_whole(&file)).await.map_err(from_bucket)?).await;
         }
         Ok(Reader(info(id, file.record().size, &file.record().about), Box::new(InFile(file))))
     }
 
-    async fn turn(&self) -> Result<SemaphorePermit<'_>, AttachmentError> {
-        let turn = timeout(TURN_DEADLINE, self.downloads.acquire()).await.ok().and_then(Result::ok);
-        turn.ok_or_else(|| AttachmentError::Bucket("too many downloads".to_owned()))
+    async fn download_permit(&self) -> Result<SemaphorePermit<'_>, AttachmentError> {
+        let permit = timeout(PERMIT_DEADLINE, self.downloads.acquire()).await.ok().and_then(Result::ok);
+        permit.ok_or_else(|| AttachmentError::Bucket("too many downloads".to_owned()))
     }
 
     async fn open_anywhere(
@@ -122,7 +122,7 @@ impl AttachmentStore {
         choice: &StorageChoice,
         id: AttachmentId,
     ) -> Result<Reader, AttachmentError> {
-        let _turn = self.turn().await?;
+        let _permit = self.download_permit().await?;
         self.reader(self.find(choice, id).await.map_err(from_bucket)?.ok_or(AttachmentError::Unknown)?).await
     }
 
@@ -143,7 +143,7 @@ impl AttachmentStore {
     async fn describe_in_bucket(&self, choice: &StorageChoice, id: AttachmentId) -> Option<AttachmentInfo> {
         let bucket = self.bucket(choice).ok().filter(|bucket| bucket.read_failure(SKIP_TIME).is_none())?;
         let head = async {
-            let _turn = self.lookups.acquire().await.map_err(unavailable)?;
+            let _permit = self.lookups.acquire().await.map_err(unavailable)?;
             bucket.head(Folder::Photos, id).await
         };
         let (size, about) = timeout(HEAD_DEADLINE, head).await.ok()?.ok()??;
@@ -296,7 +296,7 @@ impl Attachments for AttachmentStore {
             let (mut page, choice) =
                 (self.cluster.lost_blobs(after).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
-                page.lost = self.lacking(&choice, page.lost).await.map_err(from_bucket)?;
+                page.lost = self.missing_from_bucket(&choice, page.lost).await.map_err(from_bucket)?;
                 page.silent.retain(|_| choice.storage != Storage::Bucket);
             }
             let (view, mut lost) = (self.cluster.view(), Vec::new());

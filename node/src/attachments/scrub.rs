@@ -17,7 +17,7 @@ use tally::units;
 use tokio::time::{Instant, sleep};
 
 use super::find::find_in_bucket;
-use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, pace, unavailable};
+use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
 /// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
@@ -47,13 +47,13 @@ struct Pass<'a> {
 }
 
 impl AttachmentStore {
-    pub(super) async fn keep_scrubbing(self: Arc<Self>) {
+    pub(super) async fn run_scrubs(self: Arc<Self>) {
         let pause = Duration::from_millis(self.cluster.settings().attachment_pace.scrub_pause_ms);
         loop {
             let choice = self.choice();
             let outcome = if self.scrubs(&choice) { Some(self.scrub(&choice).await) } else { None };
             let failure = outcome.clone().and_then(Result::err).filter(|_| self.scrubs(&choice));
-            self.known().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
+            self.state().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
             sleep(match outcome {
                 None => TICK,
                 Some(Err(_)) => RETRY_PAUSE,
@@ -79,29 +79,29 @@ impl AttachmentStore {
         pass.save().await?;
         while let Some(folder) = pass.progress.folder {
             pass.step(folder).await?;
-            self.known().scrub_failure = None;
+            self.state().scrub_failure = None;
         }
         let ScrubCounts { intact, missing, damaged, .. } = pass.progress.last;
-        tracing::debug!(intact, missing, damaged, "the bucket is scrubbed");
+        tracing::debug!(intact, missing, damaged, "bucket scrub finished");
         pass.save().await
     }
 }
 
 impl Pass<'_> {
-    /// Fails unless this history owns the bucket.
+    /// Fails unless this cluster and epoch own the bucket.
     async fn save(&mut self) -> Result<(), BucketError> {
-        if self.store.read_owner(self.bucket).await? != Some(self.store.own_name()) {
+        if self.store.read_owner(self.bucket).await? != Some(self.store.own_identity()) {
             return Err(unavailable("the bucket has another owner"));
         }
         self.bucket.write_note(&self.progress).await?;
         let saved = self.bucket.read_note::<ScrubProgress>().await?;
         (self.saved_at, self.now_s) = (Instant::now(), saved.map_or(0, |(_, written_s)| written_s));
-        self.store.known().scrub = Some(self.progress.clone());
+        self.store.state().scrub = Some(self.progress.clone());
         Ok(())
     }
 
     /// Fails if this node must stop. Saves the position when that is due.
-    async fn go_on(&mut self) -> Result<(), BucketError> {
+    async fn checkpoint(&mut self) -> Result<(), BucketError> {
         if !self.store.scrubs(self.choice) {
             return Err(unavailable("the leader or the storage has changed"));
         }
@@ -110,7 +110,7 @@ impl Pass<'_> {
 
     /// Checks the next page of a folder, and the named attachments in its range.
     async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
-        self.go_on().await?;
+        self.checkpoint().await?;
         let after = self.progress.after.as_deref().and_then(store::blobs::parse_name);
         let mut page = self.bucket.page(folder, after).await?;
         let named = if folder == Folder::Photos { self.named(after, &mut page)? } else { Vec::new() };
@@ -130,8 +130,8 @@ impl Pass<'_> {
             let before = self.progress.running.bytes;
             some.iter().zip(findings).for_each(|((id, _), finding)| self.count(*id, &finding));
             let rate = self.store.cluster.settings().attachment_pace.scrub_bytes_per_s;
-            pace(some.len(), self.progress.running.bytes - before, rate).await;
-            self.go_on().await?;
+            throttle(some.len(), self.progress.running.bytes - before, rate).await;
+            self.checkpoint().await?;
         }
         let progress = &mut self.progress;
         progress.after = page.next().map(|id| hex(&id.0));
@@ -187,7 +187,7 @@ impl Pass<'_> {
         let attempt = async || match (folder, is_named, is_old) {
             (Folder::Photos, true, _) => self.verify(id).await,
             (Folder::Photos, false, true) => self.discard(id).await.map(|()| Finding::Other),
-            (Folder::Trash, true, _) => self.take_back(id, is_old).await.map(|()| Finding::Other),
+            (Folder::Trash, true, _) => self.restore_from_trash(id, is_old).await.map(|()| Finding::Other),
             (Folder::Trash, false, true) => self.bucket.delete(folder, id).await.map(|()| Finding::Other),
             (_, false, false) => Ok(Finding::Other),
         };
@@ -227,7 +227,7 @@ impl Pass<'_> {
     }
 
     /// A young copy stays in the trash too, because the delete of an earlier leader may still be on its way.
-    async fn take_back(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
+    async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;
         if is_old { self.bucket.delete(Folder::Trash, id).await } else { Ok(()) }

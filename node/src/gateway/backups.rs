@@ -85,7 +85,7 @@ impl Default for Offers {
 }
 
 impl Offer {
-    fn shown(&self) -> OfferedBackup {
+    fn summary(&self) -> OfferedBackup {
         let (id, manifest) = (self.source.manifest().id.clone(), self.manifest.clone());
         OfferedBackup {
             id,
@@ -94,7 +94,7 @@ impl Offer {
         }
     }
 
-    fn note_in(&self, newest_ms: &AtomicU64) {
+    fn record_confirmation(&self, newest_ms: &AtomicU64) {
         newest_ms.fetch_max(self.confirmed_at.map_or(0, |(at, _)| at.0), Ordering::Relaxed);
     }
 }
@@ -118,14 +118,14 @@ impl Offers {
         };
         let manifest = source.manifest().encode();
         let offer = Offer { source: Arc::new(source), manifest, used: Instant::now(), confirmed_at };
-        offer.note_in(&self.offered_ms);
-        let shown = offer.shown();
-        state.offers.retain(|other| other.source.manifest().id != shown.id);
+        offer.record_confirmation(&self.offered_ms);
+        let summary = offer.summary();
+        state.offers.retain(|other| other.source.manifest().id != summary.id);
         state.offers.push_back(offer);
         while state.offers.len() > OFFERS_MAX {
             state.offers.pop_front();
         }
-        Some(Ok(shown))
+        Some(Ok(summary))
     }
 
     /// The backup of that name, marked as used now.
@@ -137,7 +137,7 @@ impl Offers {
     }
 
     /// Releases expired backups. Returns whether any remain.
-    fn let_go(&self) -> bool {
+    fn release_expired(&self) -> bool {
         let mut state = self.state();
         state.offers.retain(|offer| offer.used.elapsed() < UNUSED_MAX);
         state.ready.take_if(|(_, at)| at.elapsed() > READY_MAX);
@@ -192,7 +192,7 @@ impl Gateway {
             let offers = Arc::clone(&self.offers);
             tokio::spawn(async move {
                 tokio::time::sleep(POLL_INTERVAL).await;
-                while offers.let_go() {
+                while offers.release_expired() {
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
             });
@@ -213,7 +213,7 @@ impl Gateway {
         tokio::time::timeout(PREPARING_MAX, waiting).await.ok().transpose()
     }
 
-    async fn piece(
+    async fn read_chunk(
         &self,
         source: Arc<BackupSource<RocksEngine>>,
         sha256: [u8; 32],
@@ -242,11 +242,11 @@ impl Backups for Gateway {
     }
 
     fn note_stored(&self, id: &str) -> bool {
-        self.offers.find(id, |offer| offer.note_in(&self.offers.stored_ms)).is_some()
+        self.offers.find(id, |offer| offer.record_confirmation(&self.offers.stored_ms)).is_some()
     }
 
     fn offered(&self, id: &str) -> Option<OfferedBackup> {
-        self.offers.find(id, Offer::shown)
+        self.offers.find(id, Offer::summary)
     }
 
     fn object(
@@ -262,7 +262,7 @@ impl Backups for Gateway {
         });
         Box::pin(async move {
             let Some((source, size)) = found.flatten() else { return Ok(None) };
-            Ok(Some((self.piece(source, sha256, offset, length).await?, size)))
+            Ok(Some((self.read_chunk(source, sha256, offset, length).await?, size)))
         })
     }
 

@@ -23,7 +23,7 @@ impl Gateway {
         HealthCheck { name, failure: (!fine).then(failure) }
     }
 
-    fn staying(&self) -> HealthCheck {
+    fn not_stopping(&self) -> HealthCheck {
         let stopping = self.stopping.load(Ordering::Relaxed);
         Self::check("stopping", !stopping, texts::node_stopping)
     }
@@ -38,7 +38,7 @@ impl Gateway {
         lines.collect::<BTreeMap<_, _>>().into_iter().unzip()
     }
 
-    fn in_use(&self) -> HealthCheck {
+    fn not_draining(&self) -> HealthCheck {
         let draining = self.cluster.is_draining();
         Self::check("draining", !draining, texts::node_draining)
     }
@@ -52,7 +52,7 @@ impl Gateway {
     }
 
     /// Fails on a quarantined node: a node whose state has diverged must not serve.
-    fn equal(&self) -> HealthCheck {
+    fn not_quarantined(&self) -> HealthCheck {
         let quarantine = self.cluster.quarantine();
         Self::check("equality", quarantine.is_none(), || {
             let reason = quarantine.as_deref().map_or("", String::as_str);
@@ -63,10 +63,10 @@ impl Gateway {
     pub(super) fn public_checks(&self) -> Vec<HealthCheck> {
         let published = self.publisher().is_some_and(|publisher| publisher.ready());
         vec![
-            self.staying(),
-            self.in_use(),
+            self.not_stopping(),
+            self.not_draining(),
             self.membership(),
-            self.equal(),
+            self.not_quarantined(),
             Self::check("state", self.cluster.failure().is_none(), || {
                 texts::verbatim(self.cluster.failure().unwrap_or_default())
             }),
@@ -82,10 +82,10 @@ impl Gateway {
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
             Self::check("role", self.serves_officers(), texts::node_is_edge),
-            self.staying(),
-            self.in_use(),
+            self.not_stopping(),
+            self.not_draining(),
             self.membership(),
-            self.equal(),
+            self.not_quarantined(),
             Self::check("founded", !unfounded, texts::node_not_founded),
             Self::check("recovered", self.cluster.is_recovered(), texts::node_not_recovered),
             Self::check("leader", u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max), || {

@@ -35,20 +35,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The pauses between two checks for work.
-struct Pace {
+struct PollTimer {
     applied: watch::Receiver<u64>,
     changed_at: Instant,
 }
 
-impl Pace {
+impl PollTimer {
     fn new(applied: watch::Receiver<u64>) -> Self {
         Self { applied, changed_at: Instant::now() }
     }
 
     async fn pause(&mut self) {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let patience = if self.changed_at.elapsed() < IDLE_INTERVAL { Duration::ZERO } else { IDLE_INTERVAL };
-        if tokio::time::timeout(patience, self.applied.changed()).await.is_ok() {
+        let wait_max = if self.changed_at.elapsed() < IDLE_INTERVAL { Duration::ZERO } else { IDLE_INTERVAL };
+        if tokio::time::timeout(wait_max, self.applied.changed()).await.is_ok() {
             self.changed_at = Instant::now();
         }
     }

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use transparency::checkpoint::Statement;
 use transparency::totals::{Advance, SavedTree, SignedTotals, TotalsTree};
 
-use super::{Pace, Round, Signer};
+use super::{PollTimer, Round, Signer};
 
 /// The least time from the start of one recomputation to the start of the next.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
@@ -136,7 +136,7 @@ impl Signer {
         let (due, deadline) = (Instant::now(), Instant::now());
         let mut progress =
             Progress { log, index, tree, is_unconfirmed, saved, next, due, deadline, refused, stop };
-        let mut pace = Pace::new(self.cluster.applied());
+        let mut timer = PollTimer::new(self.cluster.applied());
         while self.cluster.failure().is_none() && !*progress.stop.borrow() {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
                 let signer = Arc::clone(&self);
@@ -148,7 +148,7 @@ impl Signer {
                 }
             }
             tokio::select! {
-                () = pace.pause() => {}
+                () = timer.pause() => {}
                 Ok(()) = progress.stop.changed() => {}
             }
         }

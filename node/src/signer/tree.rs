@@ -11,7 +11,7 @@ use tally::log::{CheckpointKind, LOG_LEVEL, LogCommand};
 use tally::query::StateQueries as _;
 use tokio::task::spawn_blocking;
 
-use super::{POLL_INTERVAL, Pace, Signer};
+use super::{POLL_INTERVAL, PollTimer, Signer};
 
 /// The least time between two checkpoints. Each costs one entry of the Raft log for each voter.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,7 +27,7 @@ struct Progress {
 impl Signer {
     /// Runs until the node fails or its runtime stops.
     pub(crate) async fn sign_tree(self: Arc<Self>) {
-        let (mut progress, mut pace) = (Progress::default(), Pace::new(self.cluster.applied()));
+        let (mut progress, mut timer) = (Progress::default(), PollTimer::new(self.cluster.applied()));
         while self.cluster.failure().is_none() {
             let mut command = None;
             if self.cluster.view().ledger().is_ok_and(|ledger| ledger.level >= LOG_LEVEL) && self.is_sound() {
@@ -40,7 +40,7 @@ impl Signer {
             let backfill = command == Some(LogCommand::Extend);
             let applied = if let Some(command) = command { self.propose(command).await } else { false };
             if !(backfill && applied) {
-                pace.pause().await;
+                timer.pause().await;
             }
         }
     }

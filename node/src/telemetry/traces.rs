@@ -75,7 +75,7 @@ impl Traces {
         processor
             .set_resource(&Resource::builder().with_service_name("rakit").with_attributes(about).build());
         let processor = Arc::new(processor);
-        let layer = Spans {
+        let layer = SpanLayer {
             processor: Arc::clone(&processor),
             scope: InstrumentationScope::builder("rakit").build(),
             percent: telemetry.otlp_percent.unwrap_or(100),
@@ -133,14 +133,14 @@ impl SpanExporter for LoggingExporter {
 }
 
 /// Converts `tracing` spans into OpenTelemetry spans.
-struct Spans {
+struct SpanLayer {
     processor: Arc<BatchSpanProcessor>,
     scope: InstrumentationScope,
     percent: u8,
 }
 
 /// A span that has not ended. All times of a trace are counted from the wall time at which its first span of this node began.
-struct Open {
+struct OpenSpan {
     trace: TraceId,
     span: SpanId,
     parent: SpanId,
@@ -148,32 +148,45 @@ struct Open {
     began: Instant,
     attributes: Vec<KeyValue>,
     events: Vec<Event>,
-    events_left_out: u32,
+    events_dropped: u32,
 }
 
-impl Open {
+impl OpenSpan {
     fn time(&self, at: Instant) -> SystemTime {
         let (wall, first) = self.first;
         wall.checked_add(at.saturating_duration_since(first)).unwrap_or(wall)
     }
 }
 
-impl Spans {
+impl SpanLayer {
     /// Opens a child span, or a root span if the fields name a sampled trace.
-    fn open(&self, fields: Fields, parent: Option<(TraceId, SpanId, (SystemTime, Instant))>) -> Option<Open> {
+    fn open(
+        &self,
+        fields: Fields,
+        parent: Option<(TraceId, SpanId, (SystemTime, Instant))>,
+    ) -> Option<OpenSpan> {
         let began = Instant::now();
         let new_trace = || {
-            let trace = fields.trace.filter(|trace| wanted(*trace, self.percent))?;
+            let trace = fields.trace.filter(|trace| is_sampled(*trace, self.percent))?;
             let wall = UNIX_EPOCH.checked_add(Duration::from_millis(SystemClock.now().0))?;
             Some((trace, SpanId::INVALID, (wall, began)))
         };
         let (trace, parent, first) = parent.or_else(new_trace)?;
         let span = SpanId::from(getrandom::u64().ok()?);
         let attributes = fields.attributes;
-        Some(Open { trace, span, parent, first, began, attributes, events: Vec::new(), events_left_out: 0 })
+        Some(OpenSpan {
+            trace,
+            span,
+            parent,
+            first,
+            began,
+            attributes,
+            events: Vec::new(),
+            events_dropped: 0,
+        })
     }
 
-    fn end(&self, name: &'static str, mut open: Open) {
+    fn end(&self, name: &'static str, mut open: OpenSpan) {
         let (start_time, end_time) = (open.time(open.began), open.time(Instant::now()));
         let value = |key: &str| {
             let found = open.attributes.iter().find(|attribute| attribute.key.as_str() == key);
@@ -185,7 +198,7 @@ impl Spans {
         open.attributes.extend(failure.map(|status| KeyValue::new("error.type", status)));
         let mut events = SpanEvents::default();
         events.events = open.events;
-        events.dropped_count = open.events_left_out;
+        events.dropped_count = open.events_dropped;
         self.processor.on_end(SpanData {
             span_context: SpanContext::new(
                 open.trace,
@@ -218,7 +231,7 @@ fn span_name(method: &str, route: Option<String>) -> String {
 }
 
 /// Whether a trace is sampled. The trace id alone decides, so all nodes agree.
-fn wanted(trace: TraceId, percent: u8) -> bool {
+fn is_sampled(trace: TraceId, percent: u8) -> bool {
     // A version 1 UUID ends with a MAC address and begins with a fast clock. Other versions end with random bytes.
     let [_, _, clock_high, clock_low, _, _, version, .., high, low] = trace.to_bytes();
     let (high, low) = if version >> 4 == 1 { (high ^ clock_high, low ^ clock_low) } else { (high, low) };
@@ -226,7 +239,7 @@ fn wanted(trace: TraceId, percent: u8) -> bool {
         < u32::from(percent).saturating_mul(1 << 16)
 }
 
-impl<S> Layer<S> for Spans
+impl<S> Layer<S> for SpanLayer
 where
     S: Subscriber + for<'span> LookupSpan<'span>,
 {
@@ -236,7 +249,7 @@ where
         attributes.record(&mut fields);
         let parent = span.parent().and_then(|parent| {
             let extensions = parent.extensions();
-            extensions.get::<Open>().map(|open| (open.trace, open.span, open.first))
+            extensions.get::<OpenSpan>().map(|open| (open.trace, open.span, open.first))
         });
         if let Some(open) = self.open(fields, parent) {
             span.extensions_mut().insert(open);
@@ -254,7 +267,7 @@ where
     fn on_event(&self, event: &tracing::Event<'_>, context: Context<'_, S>) {
         with_open(context.event_span(event), |open| {
             if open.events.len() >= EVENTS_MAX {
-                open.events_left_out = open.events_left_out.saturating_add(1);
+                open.events_dropped = open.events_dropped.saturating_add(1);
                 return;
             }
             let mut fields = Fields::default();
@@ -266,19 +279,19 @@ where
 
     fn on_close(&self, id: Id, context: Context<'_, S>) {
         let Some(span) = context.span(&id) else { return };
-        let open = span.extensions_mut().remove::<Open>();
+        let open = span.extensions_mut().remove::<OpenSpan>();
         if let Some(open) = open {
             self.end(span.name(), open);
         }
     }
 }
 
-fn with_open<S>(span: Option<SpanRef<'_, S>>, change: impl FnOnce(&mut Open))
+fn with_open<S>(span: Option<SpanRef<'_, S>>, change: impl FnOnce(&mut OpenSpan))
 where
     S: for<'span> LookupSpan<'span>,
 {
     if let Some(span) = span
-        && let Some(open) = span.extensions_mut().get_mut::<Open>()
+        && let Some(open) = span.extensions_mut().get_mut::<OpenSpan>()
     {
         change(open);
     }
@@ -294,7 +307,7 @@ struct Fields {
 }
 
 /// Maps request fields to OpenTelemetry's standard attribute names. Other fields get Rakit's own.
-fn named(field: &str) -> Cow<'static, str> {
+fn attribute_name(field: &str) -> Cow<'static, str> {
     Cow::Borrowed(match field {
         "method" => "http.request.method",
         "route" => "http.route",
@@ -309,7 +322,7 @@ fn named(field: &str) -> Cow<'static, str> {
 
 impl Fields {
     fn add(&mut self, field: &Field, value: impl Into<opentelemetry::Value>) {
-        self.attributes.push(KeyValue::new(named(field.name()), value));
+        self.attributes.push(KeyValue::new(attribute_name(field.name()), value));
     }
 }
 
@@ -355,12 +368,12 @@ mod tests {
     fn sampling_by_trace_id_keeps_configured_percentage() {
         let traces =
             || (0..10_000_u128).map(|number| TraceId::from(number.wrapping_mul(0x9E37_79B9_7F4A_7C15)));
-        let kept = |percent| traces().filter(|trace| wanted(*trace, percent)).count();
+        let kept = |percent| traces().filter(|trace| is_sampled(*trace, percent)).count();
         assert_eq!((kept(0), kept(100)), (0, 10_000));
         assert!((900..1_100).contains(&kept(10)), "{}", kept(10));
         let of_one_machine =
             (0..10_000_u128).map(|tick| TraceId::from((tick * 7_919) << 96 | 1 << 76 | 0xffff));
-        assert!((900..1_100).contains(&of_one_machine.filter(|trace| wanted(*trace, 10)).count()));
-        assert!(traces().all(|trace| !wanted(trace, 10) || wanted(trace, 20)));
+        assert!((900..1_100).contains(&of_one_machine.filter(|trace| is_sampled(*trace, 10)).count()));
+        assert!(traces().all(|trace| !is_sampled(trace, 10) || is_sampled(trace, 20)));
     }
 }

@@ -32,7 +32,7 @@ const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Keys in one list request. S3 returns no more, and Alibaba OSS only 100 unless it is asked for more.
 pub(crate) const LIST_KEYS_MAX: usize = 1_000;
 /// How long a failure raises the alarm unless a success ends it. Phones with a waiting photo try again sooner.
-const FAILURE_REMEMBERED: Duration = Duration::from_mins(10);
+const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
 /// What is needed to reach a bucket.
 pub struct Connection {
@@ -132,7 +132,7 @@ impl Bucket {
     /// A recent failure that no success of the same kind has followed.
     pub fn failure(&self) -> Option<String> {
         let mut kinds = [Access::Write, Access::Read, Access::Content].into_iter();
-        kinds.find_map(|access| self.failure_within(access, FAILURE_REMEMBERED))
+        kinds.find_map(|access| self.failure_within(access, FAILURE_ALARM_TIME))
     }
 
     /// The cause, if the last write failed less than `age` ago.
@@ -166,7 +166,7 @@ impl Bucket {
 
     /// Logs only changes, because an outage fails thousands of requests.
     fn record(&self, access: Access, failure: Option<String>) {
-        let was_failing = self.failure_within(access, FAILURE_REMEMBERED).is_some();
+        let was_failing = self.failure_within(access, FAILURE_ALARM_TIME).is_some();
         match &failure {
             Some(cause) if !was_failing => {
                 tracing::error!(?access, cause, "the bucket fails; check the object store");

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 /// Longest cause, in characters.
-const CAUSE_LETTERS_MAX: usize = 400;
+const CAUSE_CHARS_MAX: usize = 400;
 
 /// Why a call to the bucket failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
@@ -34,7 +34,7 @@ pub(crate) fn cause(error: &(dyn Error + 'static), secrets: &[String]) -> String
     for secret in secrets {
         text = text.replace(secret, "[secret]");
     }
-    text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(CAUSE_LETTERS_MAX).collect()
+    text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(CAUSE_CHARS_MAX).collect()
 }
 
 #[cfg(test)]

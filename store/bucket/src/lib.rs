@@ -17,5 +17,5 @@ pub use credentials::Credentials;
 pub use error::BucketError;
 pub use files::{Entries, Headers, ListedFile, PART_BYTES};
 pub use notes::{Note, Owner, ScrubCounts, ScrubProgress};
-pub use objects::{Attachment, Folder, Listed, Page};
+pub use objects::{Attachment, Folder, ListedObject, Page};
 pub use url::BucketUrl;

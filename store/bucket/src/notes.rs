@@ -16,7 +16,7 @@ pub trait Note: Serialize + DeserializeOwned + Sync {
     const KEY: &'static str;
 }
 
-/// The only history that may remove objects. Another one does not know which of them forms name.
+/// The cluster and epoch that may remove objects. No other knows which objects its forms reference.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Owner {
     /// The cluster's identifier, hexadecimal.
@@ -42,7 +42,7 @@ pub struct ScrubCounts {
     pub damaged: u64,
 }
 
-/// Where the scrub stands, so that any node can continue it.
+/// The position of the scrub, so that any node can continue it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ScrubProgress {
     /// Completed passes.

@@ -42,7 +42,7 @@ pub struct Attachment {
 
 /// An entry of a list.
 #[derive(Clone, Copy, Debug)]
-pub struct Listed {
+pub struct ListedObject {
     /// The attachment.
     pub id: AttachmentId,
     /// When it was written, in seconds on the store's clock.
@@ -53,7 +53,7 @@ pub struct Listed {
 #[derive(Debug)]
 pub struct Page {
     /// In order.
-    pub objects: Vec<Listed>,
+    pub objects: Vec<ListedObject>,
     /// The last id of the range.
     pub through: AttachmentId,
 }
@@ -165,9 +165,9 @@ impl Bucket {
             let listed = self.list(&directory, offset.as_deref(), token).await?;
             let objects = listed.result.objects.iter().filter_map(|object| {
                 let id = parse_name(object.location.as_ref().strip_prefix(&prefix)?)?;
-                (id.0[0] == shard).then_some(Listed { id, written_s: object.last_modified.timestamp() })
+                (id.0[0] == shard).then_some(ListedObject { id, written_s: object.last_modified.timestamp() })
             });
-            let objects: Vec<Listed> = objects.collect();
+            let objects: Vec<ListedObject> = objects.collect();
             if !after
                 .into_iter()
                 .chain(objects.iter().map(|object| object.id))

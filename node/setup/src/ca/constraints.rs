@@ -13,7 +13,9 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::oid_registry::OID_X509_SERIALNUMBER;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::{AUTHORITY_CERTIFICATE, Authority, authority_parameters, first_of, rejected, save};
+use super::{
+    AUTHORITY_CERTIFICATE, Authority, authority_parameters, certificate_error, first_certificate, save,
+};
 use crate::durable::Access;
 use crate::failure::Failure;
 use crate::text;
@@ -130,13 +132,18 @@ impl Authority {
         if added.is_empty() {
             return Ok(added);
         }
-        let turn = self.inspect(|certificate| {
+        let rotation_id = self.inspect(|certificate| {
             Some(certificate.subject().iter_by_oid(&OID_X509_SERIALNUMBER).next()?.as_str().ok()?.to_owned())
         });
-        let parameters = authority_parameters(self.cluster, &self.name, turn.as_deref(), Some(permitted))?;
-        let certificate = parameters.self_signed(self.issuer.key()).map_err(|error| rejected(&error))?;
-        let bundle =
-            self.certificate_pem.replacen(first_of(&self.certificate_pem), certificate.pem().trim_end(), 1);
+        let parameters =
+            authority_parameters(self.cluster, &self.name, rotation_id.as_deref(), Some(permitted))?;
+        let certificate =
+            parameters.self_signed(self.issuer.key()).map_err(|error| certificate_error(&error))?;
+        let bundle = self.certificate_pem.replacen(
+            first_certificate(&self.certificate_pem),
+            certificate.pem().trim_end(),
+            1,
+        );
         save(directory, AUTHORITY_CERTIFICATE, bundle.as_bytes(), Access::Everyone)?;
         self.certificate_pem = bundle;
         Ok(added)

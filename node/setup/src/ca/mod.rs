@@ -77,7 +77,7 @@ impl Authority {
         fill(&mut cluster).map_err(|error| Failure::failed(error.to_string()))?;
         let key = new_key()?;
         let parameters = authority_parameters(cluster, name, None, Some(constraints::local()))?;
-        let certificate = parameters.self_signed(&key).map_err(|error| rejected(&error))?;
+        let certificate = parameters.self_signed(&key).map_err(|error| certificate_error(&error))?;
         save(directory, AUTHORITY_KEY, key.serialize_pem().as_bytes(), Access::Owner)?;
         save(directory, AUTHORITY_CERTIFICATE, certificate.pem().as_bytes(), Access::Everyone)?;
         let certificate_pem = certificate.pem();
@@ -102,7 +102,7 @@ impl Authority {
             })
         };
         let certificate_pem = read(AUTHORITY_CERTIFICATE)?;
-        let key = KeyPair::from_pem(&read(AUTHORITY_KEY)?).map_err(|error| rejected(&error))?;
+        let key = KeyPair::from_pem(&read(AUTHORITY_KEY)?).map_err(|error| certificate_error(&error))?;
         let certificate = CertificateDer::from_pem_slice(certificate_pem.as_bytes()).ok();
         let names = certificate
             .as_ref()
@@ -114,14 +114,14 @@ impl Authority {
                 "{shown}: this certificate is not the authority of a Rakit cluster"
             ))
         })?;
-        if !certificate.is_some_and(|certificate| is_of(&certificate, &key)) {
+        if !certificate.is_some_and(|certificate| matches_key(&certificate, &key)) {
             return Err(Failure::precondition(text!(
                 "{shown}: sertifikat dan kuncinya tidak sepasang; kalau pergantian otoritas terputus, ulangi `rakit ca rotate`",
                 "{shown}: certificate and key do not belong together; if a rotation was interrupted, run `rakit ca rotate` again"
             )));
         }
-        let issuer =
-            Issuer::from_ca_cert_pem(first_of(&certificate_pem), key).map_err(|error| rejected(&error))?;
+        let issuer = Issuer::from_ca_cert_pem(first_certificate(&certificate_pem), key)
+            .map_err(|error| certificate_error(&error))?;
         Ok(Self { cluster, name, certificate_pem, issuer })
     }
 
@@ -137,7 +137,7 @@ impl Authority {
         {
             let key = new_key()?;
             let certificate: Certificate =
-                parameters.signed_by(&key, &self.issuer).map_err(|error| rejected(&error))?;
+                parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
             save(directory, key_name, key.serialize_pem().as_bytes(), Access::Owner)?;
             save(directory, certificate_name, certificate.pem().as_bytes(), Access::Everyone)?;
         }
@@ -150,7 +150,7 @@ impl Authority {
         node: NodeName,
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
-        let uri = node.to_string().try_into().map_err(|error| rejected(&error))?;
+        let uri = node.to_string().try_into().map_err(|error| certificate_error(&error))?;
         // Peers ignore host names, but releases before 0.3.0 check them against the constraints in their copy of
         // `ca.pem`.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
@@ -178,27 +178,27 @@ fn refuse_existing(key: &Path) -> Result<(), Failure> {
 }
 
 /// Whether the certificate belongs to the key.
-fn is_of(certificate: &CertificateDer<'_>, key: &KeyPair) -> bool {
+fn matches_key(certificate: &CertificateDer<'_>, key: &KeyPair) -> bool {
     X509Certificate::from_der(certificate).is_ok_and(|(_, certificate)| {
         certificate.public_key().subject_public_key.data == key.public_key_raw()
     })
 }
 
-/// `turn` distinguishes an authority from its predecessor of the same name, because verifiers find revocation lists by
+/// `rotation_id` distinguishes an authority from its predecessor of the same name, because verifiers find revocation lists by
 /// issuer name.
 fn authority_parameters(
     cluster: [u8; 16],
     name: &str,
-    turn: Option<&str>,
+    rotation_id: Option<&str>,
     permitted: Option<Vec<GeneralSubtree>>,
 ) -> Result<CertificateParams, Failure> {
     let mut parameters = CertificateParams::default();
     parameters.distinguished_name = rcgen::DistinguishedName::new();
     parameters.distinguished_name.push(DnType::CommonName, name);
-    if let Some(turn) = turn {
-        parameters.distinguished_name.push(DnType::CustomDnType(SERIAL_NUMBER.into()), turn);
+    if let Some(rotation_id) = rotation_id {
+        parameters.distinguished_name.push(DnType::CustomDnType(SERIAL_NUMBER.into()), rotation_id);
     }
-    let uri = authority_uri(cluster).try_into().map_err(|error| rejected(&error))?;
+    let uri = authority_uri(cluster).try_into().map_err(|error| certificate_error(&error))?;
     parameters.subject_alt_names = vec![SanType::URI(uri)];
     parameters.name_constraints = permitted
         .map(|permitted_subtrees| NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
@@ -207,7 +207,7 @@ fn authority_parameters(
     parameters.serial_number = Some(serial.into());
     parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    valid(&mut parameters, jiff::Span::new().years(AUTHORITY_YEARS))?;
+    set_validity(&mut parameters, jiff::Span::new().years(AUTHORITY_YEARS))?;
     Ok(parameters)
 }
 
@@ -219,12 +219,12 @@ fn leaf(name: &str, hosts: &[String]) -> Result<CertificateParams, Failure> {
     parameters.distinguished_name.push(DnType::CommonName, name);
     parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     parameters.use_authority_key_identifier_extension = true;
-    valid(&mut parameters, jiff::Span::new().days(CERTIFICATE_DAYS))?;
+    set_validity(&mut parameters, jiff::Span::new().days(CERTIFICATE_DAYS))?;
     Ok(parameters)
 }
 
 /// Valid from yesterday, so that a clock that is a little behind accepts it.
-fn valid(parameters: &mut CertificateParams, span: jiff::Span) -> Result<(), Failure> {
+fn set_validity(parameters: &mut CertificateParams, span: jiff::Span) -> Result<(), Failure> {
     let (year, month, day) = date_in(jiff::Span::new().days(-1))?;
     parameters.not_before = rcgen::date_time_ymd(year, month, day);
     let (year, month, day) = date_in(span)?;
@@ -241,16 +241,16 @@ fn date_in(span: jiff::Span) -> Result<(i32, u8, u8), Failure> {
 }
 
 /// The first certificate of a bundle: the one that signs.
-fn first_of(bundle: &str) -> &str {
+fn first_certificate(bundle: &str) -> &str {
     const END: &str = "-----END CERTIFICATE-----";
     bundle.find(END).and_then(|place| bundle.get(..place.saturating_add(END.len()))).unwrap_or(bundle)
 }
 
 fn new_key() -> Result<KeyPair, Failure> {
-    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| rejected(&error))
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| certificate_error(&error))
 }
 
-fn rejected(error: &rcgen::Error) -> Failure {
+fn certificate_error(error: &rcgen::Error) -> Failure {
     Failure::precondition(text!("sertifikat: {error}", "certificate: {error}"))
 }
 

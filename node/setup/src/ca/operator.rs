@@ -7,7 +7,9 @@ use std::path::Path;
 use api_contract::credentials::operator::OperatorAccount;
 use rcgen::{ExtendedKeyUsagePurpose, SanType};
 
-use super::{AUTHORITY_CERTIFICATE, Authority, leaf, new_key, refuse_existing, rejected, save, valid};
+use super::{
+    AUTHORITY_CERTIFICATE, Authority, certificate_error, leaf, new_key, refuse_existing, save, set_validity,
+};
 use crate::durable::Access;
 use crate::failure::Failure;
 use crate::text;
@@ -35,12 +37,14 @@ impl Authority {
         }
         refuse_existing(&directory.join(OPERATOR_KEY))?;
         let mut parameters = leaf(&format!("rakit operator {name}"), &[])?;
-        let uri = operator_uri(self.cluster, account).try_into().map_err(|error| rejected(&error))?;
+        let uri =
+            operator_uri(self.cluster, account).try_into().map_err(|error| certificate_error(&error))?;
         parameters.subject_alt_names.push(SanType::URI(uri));
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        valid(&mut parameters, jiff::Span::new().days(days))?;
+        set_validity(&mut parameters, jiff::Span::new().days(days))?;
         let key = new_key()?;
-        let certificate = parameters.signed_by(&key, &self.issuer).map_err(|error| rejected(&error))?;
+        let certificate =
+            parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
         save(directory, OPERATOR_KEY, key.serialize_pem().as_bytes(), Access::Owner)?;
         save(directory, OPERATOR_CERTIFICATE, certificate.pem().as_bytes(), Access::Everyone)?;
         save(directory, AUTHORITY_CERTIFICATE, self.certificate_pem.as_bytes(), Access::Everyone)

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{
-    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, Authority, authority_parameters, constraints, date_in, first_of,
-    new_key, rejected, save,
+    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, Authority, authority_parameters, certificate_error, constraints,
+    date_in, first_certificate, new_key, save,
 };
 use crate::durable::{self, Access};
 use crate::failure::Failure;
@@ -54,13 +54,13 @@ impl Authority {
         }
         let old = Self::open(directory)?;
         let key = new_key()?;
-        let mut turn = [0; 8];
-        getrandom::fill(&mut turn).map_err(|error| Failure::failed(error.to_string()))?;
+        let mut rotation_id = [0; 8];
+        getrandom::fill(&mut rotation_id).map_err(|error| Failure::failed(error.to_string()))?;
         let mut permitted = old.permitted().or_else(|| (!hosts.is_empty()).then(constraints::local));
         permitted.as_mut().map(|permitted| constraints::widen(permitted, hosts)).transpose()?;
         let parameters =
-            authority_parameters(old.cluster, &old.name, Some(&tally::ids::hex(&turn)), permitted)?;
-        let certificate = parameters.self_signed(&key).map_err(|error| rejected(&error))?;
+            authority_parameters(old.cluster, &old.name, Some(&tally::ids::hex(&rotation_id)), permitted)?;
+        let certificate = parameters.self_signed(&key).map_err(|error| certificate_error(&error))?;
         let certificate_pem = certificate.pem();
         save(directory, OLD_KEY, &read(directory, AUTHORITY_KEY)?.unwrap_or_default(), Access::Owner)?;
         save(directory, OLD_CERTIFICATE, old.certificate_pem.as_bytes(), Access::Everyone)?;
@@ -82,7 +82,7 @@ impl Authority {
 
     /// Its own certificate (PEM), without that of a predecessor.
     pub fn own_certificate_pem(&self) -> String {
-        format!("{}\n", first_of(&self.certificate_pem))
+        format!("{}\n", first_certificate(&self.certificate_pem))
     }
 
     /// Takes the old authority out of the bundle. Every node must have certificates of the new one by then.
@@ -130,10 +130,10 @@ impl Authority {
         let bytes =
             serde_json::to_vec_pretty(&revoked).map_err(|error| Failure::failed(error.to_string()))?;
         save(directory, REVOKED, &bytes, Access::Everyone)?;
-        let mut pem = list_of(&revoked, &self.issuer)?;
+        let mut pem = signed_revocation_list(&revoked, &self.issuer)?;
         // During a rotation both authorities have issued certificates, and each signs its own list.
-        if let Some(old) = before(directory)? {
-            pem.push_str(&list_of(&revoked, &old)?);
+        if let Some(old) = previous_issuer(directory)? {
+            pem.push_str(&signed_revocation_list(&revoked, &old)?);
         }
         durable::write(list, pem.as_bytes(), Access::Everyone).map_err(|error| {
             let shown = list.display();
@@ -159,13 +159,15 @@ fn undo_interrupted(directory: &Path) -> Result<bool, Failure> {
 }
 
 /// The previous authority, while a rotation is under way.
-fn before(directory: &Path) -> Result<Option<Issuer<'static, KeyPair>>, Failure> {
+fn previous_issuer(directory: &Path) -> Result<Option<Issuer<'static, KeyPair>>, Failure> {
     let Some((certificate, key)) = read(directory, OLD_CERTIFICATE)?.zip(read(directory, OLD_KEY)?) else {
         return Ok(None);
     };
     let (certificate, key) = (String::from_utf8_lossy(&certificate), String::from_utf8_lossy(&key));
-    let key = KeyPair::from_pem(&key).map_err(|error| rejected(&error))?;
-    Issuer::from_ca_cert_pem(first_of(&certificate), key).map(Some).map_err(|error| rejected(&error))
+    let key = KeyPair::from_pem(&key).map_err(|error| certificate_error(&error))?;
+    Issuer::from_ca_cert_pem(first_certificate(&certificate), key)
+        .map(Some)
+        .map_err(|error| certificate_error(&error))
 }
 
 /// A file of the directory; `None` when it is not there.
@@ -179,7 +181,10 @@ fn read(directory: &Path, name: &str) -> Result<Option<Vec<u8>>, Failure> {
 }
 
 /// The revocation list, signed by one authority.
-fn list_of(revoked: &RevocationRecord, issuer: &Issuer<'_, KeyPair>) -> Result<String, Failure> {
+fn signed_revocation_list(
+    revoked: &RevocationRecord,
+    issuer: &Issuer<'_, KeyPair>,
+) -> Result<String, Failure> {
     let (year, month, day) = date_in(jiff::Span::new().days(-1))?;
     let this_update = rcgen::date_time_ymd(year, month, day);
     let (year, month, day) = date_in(jiff::Span::new().years(LIST_YEARS))?;
@@ -201,8 +206,8 @@ fn list_of(revoked: &RevocationRecord, issuer: &Issuer<'_, KeyPair>) -> Result<S
         revoked_certs: revoked.serials.iter().map(entry).collect::<Result<_, Failure>>()?,
         key_identifier_method: KeyIdMethod::Sha256,
     };
-    let list = parameters.signed_by(issuer).map_err(|error| rejected(&error))?;
-    list.pem().map_err(|error| rejected(&error))
+    let list = parameters.signed_by(issuer).map_err(|error| certificate_error(&error))?;
+    list.pem().map_err(|error| certificate_error(&error))
 }
 
 fn unhex(text: &str) -> Option<Vec<u8>> {

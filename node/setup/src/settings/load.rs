@@ -81,7 +81,7 @@ pub fn load(path: &Path, flags: &[String]) -> Result<Settings, Failure> {
 
 /// Reads settings from text; `name` stands for the file in errors.
 pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settings, Failure> {
-    let mut table: Table = toml::from_str(content).map_err(|error| located(&error, content, name))?;
+    let mut table: Table = toml::from_str(content).map_err(|error| error_with_line(&error, content, name))?;
     for change in overrides {
         apply(&mut table, change)?;
     }
@@ -90,7 +90,7 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
         // Parse the file alone to get a line number. If the file is valid, an override is at fault.
         Err(fault) => {
             if let Err(error) = toml::from_str::<Settings>(content) {
-                return Err(located(&error, content, name));
+                return Err(error_with_line(&error, content, name));
             }
             let origins: Vec<&str> = overrides.iter().map(|change| change.origin.as_str()).collect();
             let origins = origins.join(", ");
@@ -147,7 +147,7 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
             .iter()
             .any(|section| change.key.starts_with(section));
             let number = numeric.then(|| change.value.parse::<i64>().ok()).flatten().map(Value::Integer);
-            let answer = [
+            let boolean = [
                 "tls.public",
                 "site.leader_map",
                 "bucket.virtual_hosted",
@@ -155,12 +155,12 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
                 "listeners.public.proxy_protocol",
                 "listeners.officer.proxy_protocol",
             ];
-            let answer = answer
+            let boolean = boolean
                 .contains(&change.key.as_str())
                 .then(|| change.value.parse::<bool>().ok())
                 .flatten()
                 .map(Value::Boolean);
-            let value = number.or(answer).unwrap_or_else(|| Value::String(change.value.clone()));
+            let value = number.or(boolean).unwrap_or_else(|| Value::String(change.value.clone()));
             place.insert(part.to_owned(), value);
             break;
         }
@@ -174,7 +174,7 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
 }
 
 /// Turns a parser's error into `FILE:LINE: what is wrong`, with the key that may have been meant.
-fn located(error: &toml::de::Error, content: &str, name: &str) -> Failure {
+fn error_with_line(error: &toml::de::Error, content: &str, name: &str) -> Failure {
     let start = error.span().map_or(0, |span| span.start);
     let line = content.get(..start).map_or(1, |before| before.matches('\n').count().saturating_add(1));
     let message = error.message();
@@ -222,7 +222,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
             "{name}: telemetry.otlp_percent = {percent}; must be 0 to 100"
         )));
     }
-    common(settings, name)?;
+    check_common_name(settings, name)?;
     let limits = &settings.limits;
     let (of_address, count) =
         (limits.of_address(), |count: u32| usize::try_from(count).unwrap_or(usize::MAX));
@@ -242,19 +242,19 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
             )));
         }
     }
-    scrub(settings, name)?;
-    scanner(settings, name)?;
-    sms(settings, name)?;
+    check_scrub(settings, name)?;
+    check_scanner(settings, name)?;
+    check_sms(settings, name)?;
     settings.bucket.check(name)?;
     let listeners = &settings.listeners;
     let public = ("public", &listeners.public, &["http://", "https://"][..]);
     let officer = listeners.officer.as_ref().map(|officer| ("officer", officer, &["https://"][..]));
     for (which, listener, schemes) in std::iter::once(public).chain(officer) {
-        url(name, which, &listener.url, schemes)?;
-        proxies(name, which, listener)?;
+        check_url(name, which, &listener.url, schemes)?;
+        check_proxies(name, which, listener)?;
     }
     let ops: &[&str] = if listeners.ops.address.ip().is_loopback() { &["http://"] } else { &["https://"] };
-    url(name, "ops", &listeners.ops.url, ops)?;
+    check_url(name, "ops", &listeners.ops.url, ops)?;
     let advertised = listeners.peer.advertised.as_str();
     let port = advertised.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
     if port.is_none_or(|port| port == 0) {
@@ -266,7 +266,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn scrub(settings: &Settings, name: &str) -> Result<(), Failure> {
+fn check_scrub(settings: &Settings, name: &str) -> Result<(), Failure> {
     for (key, value, most) in [
         // Every row at least once a day.
         ("interval_s", settings.scrub.interval_s, 86_400),
@@ -282,7 +282,7 @@ fn scrub(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn common(settings: &Settings, name: &str) -> Result<(), Failure> {
+fn check_common_name(settings: &Settings, name: &str) -> Result<(), Failure> {
     let tls = &settings.tls;
     let origin = |url: &String| {
         let uri = url.parse::<http::Uri>();
@@ -313,7 +313,7 @@ fn common(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn sms(settings: &Settings, name: &str) -> Result<(), Failure> {
+fn check_sms(settings: &Settings, name: &str) -> Result<(), Failure> {
     let is_number = |number: &String| {
         let digits = number.strip_prefix('+').unwrap_or(number);
         (3..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
@@ -328,7 +328,7 @@ fn sms(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
+fn check_scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
     let scanner = &settings.scanner;
     if let Err(address) = ScannerAddress::parse_list(&scanner.address) {
         return Err(Failure::usage(text!(
@@ -348,7 +348,7 @@ fn scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<(), Failure> {
+fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<(), Failure> {
     let wrong = match listener.in_front() {
         Err(wrong) => wrong,
         Ok(_) if listener.proxy_protocol && listener.proxies.is_empty() => {
@@ -373,7 +373,7 @@ impl ProxiedListener {
     }
 }
 
-fn url(name: &str, which: &str, url: &str, schemes: &[&str]) -> Result<(), Failure> {
+fn check_url(name: &str, which: &str, url: &str, schemes: &[&str]) -> Result<(), Failure> {
     if schemes.iter().any(|scheme| url.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty())) {
         return Ok(());
     }

@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use tally::units;
 
 use super::validity::Validity;
-use super::{NodeTls, certificates, wrong};
+use super::{NodeTls, certificate_error, certificates};
 use crate::failure::Failure;
 use crate::settings;
 use crate::text;
@@ -24,7 +24,7 @@ pub struct LiveTls {
     files: settings::Tls,
     current: ArcSwap<NodeTls>,
     /// Hash of the files at the last check, valid or not.
-    seen: Mutex<[u8; 32]>,
+    checked_hash: Mutex<[u8; 32]>,
 }
 
 impl std::fmt::Debug for LiveTls {
@@ -36,9 +36,9 @@ impl std::fmt::Debug for LiveTls {
 impl LiveTls {
     /// Reads and checks the files of `[tls]`.
     pub fn load(files: &settings::Tls) -> Result<Arc<Self>, Failure> {
-        let seen = Mutex::new(hash(files));
+        let checked_hash = Mutex::new(hash(files));
         let current = ArcSwap::from_pointee(NodeTls::load(files)?);
-        Ok(Arc::new(Self { files: files.clone(), current, seen }))
+        Ok(Arc::new(Self { files: files.clone(), current, checked_hash }))
     }
 
     /// The active configuration.
@@ -50,11 +50,11 @@ impl LiveTls {
     pub fn refresh(&self) -> Result<bool, Failure> {
         let found = hash(&self.files);
         {
-            let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-            if *seen == found {
+            let mut checked_hash = self.checked_hash.lock().unwrap_or_else(PoisonError::into_inner);
+            if *checked_hash == found {
                 return Ok(false);
             }
-            *seen = found;
+            *checked_hash = found;
         }
         let fresh = NodeTls::load(&self.files)?;
         // The chain of trust may change while the own certificate stays expired.
@@ -62,7 +62,7 @@ impl LiveTls {
         if let Some(fault) =
             fresh.peer_validity.early().or(fresh.peer_validity.expired()).filter(|_| !same_peer)
         {
-            return Err(wrong(&self.files.peer_certificate, &fault));
+            return Err(certificate_error(&self.files.peer_certificate, &fault));
         }
         let (found, expected) = (fresh.name, self.now().name);
         if (found.cluster, found.node) != (expected.cluster, expected.node) {

@@ -4,11 +4,11 @@
 //! configuration of the workspace is here.
 
 pub mod accept;
-mod by_name;
 pub mod dial;
 pub mod faults;
 pub mod identity;
 pub mod live;
+mod sni;
 pub mod validity;
 mod verify;
 
@@ -77,10 +77,11 @@ impl NodeTls {
     /// checked, so a node with expired certificates still serves plain HTTP pages.
     pub fn load(files: &settings::Tls) -> Result<Self, Failure> {
         let authority = certificates(&files.ca)?;
-        let cluster = authority.first().and_then(authority_cluster).ok_or_else(|| {
-            wrong(&files.ca, &text!("bukan otoritas klaster Rakit", "not the authority of a Rakit cluster"))
-        })?;
-        let mut ends = vec![end("authority", &files.ca, &authority)?];
+        let cluster = authority
+            .first()
+            .and_then(authority_cluster)
+            .ok_or_else(|| foreign_authority_error(&files.ca))?;
+        let mut ends = vec![expiry("authority", &files.ca, &authority)?];
         let roots = Arc::new(roots(&files.ca, authority)?);
         let revoked = files.crl.as_deref().map(revocations).transpose()?.unwrap_or_default();
         let peer = certificates(&files.peer_certificate)?;
@@ -90,49 +91,50 @@ impl NodeTls {
                 "tidak menyebut simpul klaster ini; buat lagi dengan `rakit ca issue`",
                 "does not name a node of this cluster; issue it again with `rakit ca issue`"
             );
-            wrong(&files.peer_certificate, &fault)
+            certificate_error(&files.peer_certificate, &fault)
         })?;
-        signed(&peer, &roots).map_err(|_| unsigned(&files.peer_certificate))?;
+        verify_chain(&peer, &roots).map_err(|_| untrusted_error(&files.peer_certificate))?;
         let peer_validity = Validity::of(&peer).unwrap_or_default();
         let peer_key = key(&files.peer_key)?;
         let server = certificates(&files.server_certificate)?;
-        undamaged(&server, &roots).map_err(|_| unsigned(&files.server_certificate))?;
+        verify_intact(&server, &roots).map_err(|_| untrusted_error(&files.server_certificate))?;
         let server_key = key(&files.server_key)?;
-        ends.push(end("peer", &files.peer_certificate, &peer)?);
-        ends.push(end("server", &files.server_certificate, &server)?);
+        ends.push(expiry("peer", &files.peer_certificate, &peer)?);
+        ends.push(expiry("server", &files.server_certificate, &server)?);
         let provider = provider();
-        let clients = clients(roots, revoked, &provider).map_err(|error| wrong(&files.ca, &error))?;
+        let clients = client_verifier(roots, revoked, &provider)
+            .map_err(|error| certificate_error(&files.ca, &error))?;
         let verifier = Arc::new(ClusterVerifier::new(cluster, Arc::clone(&clients), Arc::clone(&provider)));
         let mut peer_client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(MODERN)
-            .map_err(unfit(&files.peer_certificate))?
+            .map_err(config_error(&files.peer_certificate))?
             .dangerous()
             .with_custom_certificate_verifier(verifier.clone())
             .with_client_auth_cert(peer.clone(), peer_key.clone_key())
-            .map_err(unfit(&files.peer_key))?;
+            .map_err(config_error(&files.peer_key))?;
         // A resumed session would skip the certificate check, which must run on every connection.
         peer_client.resumption = rustls::client::Resumption::disabled();
         peer_client.alpn_protocols = vec![b"h2".to_vec()];
         let mut peer_server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(MODERN)
-            .map_err(unfit(&files.peer_certificate))?
+            .map_err(config_error(&files.peer_certificate))?
             .with_client_cert_verifier(verifier)
             .with_single_cert(peer, peer_key)
-            .map_err(unfit(&files.peer_key))?;
+            .map_err(config_error(&files.peer_key))?;
         peer_server.alpn_protocols = vec![b"h2".to_vec()];
         peer_server.send_tls13_tickets = 0;
         let mut officer = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(COMPATIBLE)
-            .map_err(unfit(&files.server_certificate))?
+            .map_err(config_error(&files.server_certificate))?
             .with_no_client_auth()
-            .with_cert_resolver(Arc::new(by_name::ByName::load(files, &mut ends)?));
+            .with_cert_resolver(Arc::new(sni::SniResolver::load(files, &mut ends)?));
         officer.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let mut operators = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(MODERN)
-            .map_err(unfit(&files.server_certificate))?
+            .map_err(config_error(&files.server_certificate))?
             .with_client_cert_verifier(clients)
             .with_single_cert(server, server_key)
-            .map_err(unfit(&files.server_key))?;
+            .map_err(config_error(&files.server_key))?;
         operators.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         // A resumed session would skip the certificate.
         operators.send_tls13_tickets = 0;
@@ -149,7 +151,9 @@ impl NodeTls {
 
     /// Fails while the peer certificate is not yet valid by this machine's clock.
     pub fn begun(&self, files: &settings::Tls) -> Result<(), Failure> {
-        self.peer_validity.early().map_or(Ok(()), |fault| Err(wrong(&files.peer_certificate, &fault)))
+        self.peer_validity
+            .early()
+            .map_or(Ok(()), |fault| Err(certificate_error(&files.peer_certificate, &fault)))
     }
 }
 
@@ -162,10 +166,10 @@ pub fn present(files: &settings::Tls) -> Result<(), Failure> {
         "tidak ada; pasang diskanya, atau perbaiki [tls] di pengaturan",
         "is missing; mount its disk, or correct [tls] in the settings"
     );
-    Err(wrong(missing, &fault))
+    Err(certificate_error(missing, &fault))
 }
 
-fn unfit(path: &Path) -> impl FnOnce(rustls::Error) -> Failure + '_ {
+fn config_error(path: &Path) -> impl FnOnce(rustls::Error) -> Failure + '_ {
     move |error| {
         let fault = if matches!(error, rustls::Error::InconsistentKeys(_)) {
             text!(
@@ -175,22 +179,26 @@ fn unfit(path: &Path) -> impl FnOnce(rustls::Error) -> Failure + '_ {
         } else {
             error.to_string()
         };
-        wrong(path, &fault)
+        certificate_error(path, &fault)
     }
 }
 
-fn unsigned(path: &Path) -> Failure {
+fn foreign_authority_error(ca: &Path) -> Failure {
+    certificate_error(ca, &text!("bukan otoritas klaster Rakit", "not the authority of a Rakit cluster"))
+}
+
+fn untrusted_error(path: &Path) -> Failure {
     let fault = text!(
         "rusak, atau bukan dari otoritas di tls.ca; salin ca.pem terbaru, atau buat lagi dengan `rakit ca issue`",
         "is damaged, or not of an authority in tls.ca; copy the current ca.pem, or issue it again with `rakit ca issue`"
     );
-    wrong(path, &fault)
+    certificate_error(path, &fault)
 }
 
 /// Whether the authority in `ca` signed the first certificate of a chain.
 pub(crate) fn is_issued_by(chain: &[CertificateDer<'static>], ca: &Path) -> bool {
     let roots = certificates(ca).and_then(|authority| roots(ca, authority));
-    roots.is_ok_and(|roots| signed(chain, &roots).is_ok())
+    roots.is_ok_and(|roots| verify_chain(chain, &roots).is_ok())
 }
 
 /// A client's configuration that trusts one authority's servers, by host name; for the command line.
@@ -201,18 +209,18 @@ pub fn client_config(ca: &Path, identity: Option<(&Path, &Path)>) -> Result<Clie
     let roots = roots(ca, authority)?;
     let builder = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(COMPATIBLE)
-        .map_err(|error| wrong(ca, &error.to_string()))?
+        .map_err(|error| certificate_error(ca, &error.to_string()))?
         .with_root_certificates(roots);
-    let Some((shown, shown_key)) = identity else { return Ok(builder.with_no_client_auth()) };
-    let configured = builder.with_client_auth_cert(certificates(shown)?, key(shown_key)?);
-    configured.map_err(|error| wrong(shown, &error.to_string()))
+    let Some((shown, client_key)) = identity else { return Ok(builder.with_no_client_auth()) };
+    let configured = builder.with_client_auth_cert(certificates(shown)?, key(client_key)?);
+    configured.map_err(|error| certificate_error(shown, &error.to_string()))
 }
 
 /// Like [`client_config`], with the authority given as PEM.
 pub fn client_config_of(authority: &[u8]) -> Result<ClientConfig, Failure> {
     let invitation = Path::new("authority");
     let read = CertificateDer::pem_slice_iter(authority).collect::<Result<Vec<_>, _>>();
-    let read = read.map_err(|error| wrong(invitation, &error.to_string()))?;
+    let read = read.map_err(|error| certificate_error(invitation, &error.to_string()))?;
     let roots = roots(invitation, read)?;
     let builder = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(MODERN)
@@ -231,29 +239,27 @@ pub fn plain_client_config() -> Result<ClientConfig, Failure> {
 /// The name of the cluster that an authority is for.
 pub fn authority_name(ca: &Path) -> Result<String, Failure> {
     let authority = certificates(ca)?;
-    authority.first().and_then(identity::common_name).ok_or_else(|| {
-        wrong(ca, &text!("bukan otoritas klaster Rakit", "not the authority of a Rakit cluster"))
-    })
+    authority.first().and_then(identity::common_name).ok_or_else(|| foreign_authority_error(ca))
 }
 
 pub(crate) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
     let read = CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let certificates = read.map_err(|error| wrong(path, &error.to_string()))?;
+    let certificates = read.map_err(|error| certificate_error(path, &error.to_string()))?;
     if certificates.is_empty() {
-        return Err(wrong(path, &text!("tidak memuat sertifikat", "holds no certificate")));
+        return Err(certificate_error(path, &text!("tidak memuat sertifikat", "holds no certificate")));
     }
     Ok(certificates)
 }
 
 fn key(path: &Path) -> Result<PrivateKeyDer<'static>, Failure> {
-    PrivateKeyDer::from_pem_file(path).map_err(|error| wrong(path, &error.to_string()))
+    PrivateKeyDer::from_pem_file(path).map_err(|error| certificate_error(path, &error.to_string()))
 }
 
 fn roots(path: &Path, authority: Vec<CertificateDer<'static>>) -> Result<RootCertStore, Failure> {
     let mut roots = RootCertStore::empty();
     for certificate in authority {
         let own = authority_cluster(&certificate).is_some();
-        roots.add(certificate).map_err(|error| wrong(path, &error.to_string()))?;
+        roots.add(certificate).map_err(|error| certificate_error(path, &error.to_string()))?;
         // The constraints protect other sites on a phone. Here an older copy of `ca.pem` must accept a newer node.
         if let Some(root) = roots.roots.last_mut().filter(|_| own) {
             root.name_constraints = None;
@@ -263,7 +269,7 @@ fn roots(path: &Path, authority: Vec<CertificateDer<'static>>) -> Result<RootCer
 }
 
 /// A verifier for client certificates: signed by the authority, valid now, not revoked.
-fn clients(
+fn client_verifier(
     roots: Arc<RootCertStore>,
     revoked: Vec<CertificateRevocationListDer<'static>>,
     provider: &Arc<CryptoProvider>,
@@ -280,19 +286,20 @@ fn clients(
 fn revocations(path: &Path) -> Result<Vec<CertificateRevocationListDer<'static>>, Failure> {
     let read = CertificateRevocationListDer::pem_file_iter(path);
     let read = read.and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    read.map_err(|error| wrong(path, &error.to_string()))
+    read.map_err(|error| certificate_error(path, &error.to_string()))
 }
 
 /// The expiry of the first certificate of a chain.
-fn end(name: &'static str, path: &Path, chain: &[CertificateDer<'_>]) -> Result<CertificateEnd, Failure> {
+fn expiry(name: &'static str, path: &Path, chain: &[CertificateDer<'_>]) -> Result<CertificateEnd, Failure> {
     let read =
         chain.first().and_then(|first| Some((Validity::of(chain)?.until_s, Sha256::digest(first).into())));
-    let (at_s, sha256) = read.ok_or_else(|| wrong(path, &text!("tidak terbaca", "cannot be read")))?;
+    let (at_s, sha256) =
+        read.ok_or_else(|| certificate_error(path, &text!("tidak terbaca", "cannot be read")))?;
     Ok(CertificateEnd { name, at_s, sha256 })
 }
 
 /// Whether the authority signed the first certificate of a chain, whatever the clock says.
-fn signed(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
+fn verify_chain(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     let (first, rest) = chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
     let parsed = rustls::server::ParsedCertificate::try_from(first)?;
     let algorithms = provider().signature_verification_algorithms.all;
@@ -303,15 +310,15 @@ fn signed(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<()
 
 /// Rejects only a bad encoding or signature. A public authority may have signed the certificate, and an expired one is
 /// accepted so that the node's other work continues.
-fn undamaged(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
+fn verify_intact(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     use rustls::CertificateError::{BadEncoding, BadSignature};
-    match signed(chain, roots) {
+    match verify_chain(chain, roots) {
         Err(error @ rustls::Error::InvalidCertificate(BadEncoding | BadSignature)) => Err(error),
         Err(_) | Ok(()) => Ok(()),
     }
 }
 
-pub(crate) fn wrong(path: &Path, fault: &str) -> Failure {
+pub(crate) fn certificate_error(path: &Path, fault: &str) -> Failure {
     let shown = path.display();
     Failure::precondition(text!("sertifikat {shown}: {fault}", "certificate {shown}: {fault}"))
 }

@@ -6,7 +6,7 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use crate::text;
 
-/// A certificate with fewer days left is warned of.
+/// The node warns about a certificate with fewer days left.
 pub const WARNING_DAYS: i64 = 30;
 
 /// The first and the last second of a certificate, since 1970.

@@ -32,7 +32,7 @@ impl ClusterVerifier {
         Self { cluster, provider, clients }
     }
 
-    fn belongs(&self, certificate: &CertificateDer<'_>) -> Result<(), Error> {
+    fn check_cluster(&self, certificate: &CertificateDer<'_>) -> Result<(), Error> {
         let name = NodeName::of_certificate(certificate);
         if name.is_some_and(|name| name.cluster == self.cluster) {
             return Ok(());
@@ -51,7 +51,7 @@ impl ServerCertVerifier for ClusterVerifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         self.clients.verify_client_cert(end_entity, intermediates, now)?;
-        self.belongs(end_entity)?;
+        self.check_cluster(end_entity)?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -92,7 +92,7 @@ impl ClientCertVerifier for ClusterVerifier {
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
         let verified = self.clients.verify_client_cert(end_entity, intermediates, now)?;
-        self.belongs(end_entity)?;
+        self.check_cluster(end_entity)?;
         Ok(verified)
     }
 

@@ -10,13 +10,13 @@ use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::ServerName;
 
-use super::{CertificateEnd, certificates, end, key, provider, unfit, wrong};
+use super::{CertificateEnd, certificate_error, certificates, config_error, expiry, key, provider};
 use crate::failure::Failure;
 use crate::{settings, text};
 
 /// Chooses a certificate by the name that the client asks for (SNI).
 #[derive(Debug)]
-pub(super) struct ByName {
+pub(super) struct SniResolver {
     own: Arc<CertifiedKey>,
     /// The shared certificate and its host name.
     common: Option<(Arc<CertifiedKey>, String)>,
@@ -24,7 +24,7 @@ pub(super) struct ByName {
 
 fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>, Failure> {
     let pair = CertifiedKey::from_der(certificates(certificate)?, key(private_key)?, &provider());
-    pair.map(Arc::new).map_err(unfit(private_key))
+    pair.map(Arc::new).map_err(config_error(private_key))
 }
 
 fn covers(pair: &CertifiedKey, name: &str) -> bool {
@@ -34,7 +34,7 @@ fn covers(pair: &CertifiedKey, name: &str) -> bool {
         .is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
 }
 
-impl ByName {
+impl SniResolver {
     /// Reads the certificates, and adds the expiry of the shared one to `ends`.
     pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
         let own = certified(&files.server_certificate, &files.server_key)?;
@@ -48,14 +48,14 @@ impl ByName {
                 "tidak berlaku untuk {name}, nama di tls.common_url; minta sertifikat untuk nama itu",
                 "is not valid for {name}, the name in tls.common_url; get a certificate for that name"
             );
-            return Err(wrong(path, &fault));
+            return Err(certificate_error(path, &fault));
         }
-        ends.push(end("common", path, &pair.cert)?);
+        ends.push(expiry("common", path, &pair.cert)?);
         Ok(Self { own, common: Some((pair, name)) })
     }
 }
 
-impl ResolvesServerCert for ByName {
+impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
             // A wildcard may cover the node's own name too.
