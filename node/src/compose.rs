@@ -88,7 +88,7 @@ impl Runtimes {
         let start = |name: &'static str, threads: usize, niceness: i32| {
             Builder::new_multi_thread()
                 .worker_threads(threads)
-                .max_blocking_threads(threads.saturating_mul(4))
+                .max_blocking_threads(threads * 4)
                 .thread_name(name)
                 .on_thread_start(move || nice(niceness))
                 .enable_all()
@@ -135,7 +135,7 @@ impl Runtimes {
 /// One thread per `cores_per_thread` cores, from 1 to `threads_max`.
 fn threads(cores_per_thread: usize, threads_max: usize) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    cores.checked_div(cores_per_thread).unwrap_or(1).clamp(1, threads_max)
+    (cores / cores_per_thread).clamp(1, threads_max)
 }
 
 /// Lowers the priority of the calling thread. On Linux, a process id of `None` affects only this thread.
@@ -166,7 +166,7 @@ pub fn start(
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();
     // The other half is left for the network round trip to the peers.
-    let enough = configuration.timers.answer_max().checked_div(2).unwrap_or_default();
+    let enough = configuration.timers.answer_max() / 2;
     let flush = store::slowest_flush(&settings.node.data, enough);
     configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;
     configuration.log_retention.entries_kept = settings.log.entries_kept;

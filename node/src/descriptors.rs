@@ -61,7 +61,7 @@ fn fit(limits: &mut Limits, descriptors: u64) -> bool {
     let available = descriptors.saturating_sub(RESERVED);
     let available = usize::try_from(available).unwrap_or(usize::MAX).saturating_sub(limits.ops_connections);
     let officer = limits.officer_connections.min(available.saturating_sub(CONNECTIONS_MIN));
-    let public = limits.public_connections.min(available.saturating_sub(officer));
+    let public = limits.public_connections.min(available - officer);
     if officer < CONNECTIONS_MIN.min(limits.officer_connections)
         || public < CONNECTIONS_MIN.min(limits.public_connections)
     {

@@ -81,14 +81,14 @@ fn sent_once(register: Register) {
     let Some(Ok(comparison)) = Comparison::of(register, empty_cluster).now_or_never() else { return };
     let whole = comparison.orphans.is_empty();
     let sizes = comparison.bodies().flat_map(|body| [body.regions.len(), body.stations.len()]);
-    let sent = sizes.fold(0_usize, usize::saturating_add);
-    assert_eq!(sent == regions.saturating_add(stations), whole, "every row is sent once, or named");
+    let sent = sizes.sum::<usize>();
+    assert_eq!(sent == regions + stations, whole, "every row is sent once, or named");
 }
 
 fn account_table(file: &TableFile, rejects: &mut Rejects) {
     let Ok(list) = accounts::read(file, true, rejects) else { return };
     let Ok(bodies) = accounts::bodies(&list.rows, false, &mut codes::CodeStore::default()) else { return };
-    let sent = bodies.iter().map(|body| body.accounts.len()).fold(0_usize, usize::saturating_add);
+    let sent = bodies.iter().map(|body| body.accounts.len()).sum::<usize>();
     assert_eq!(sent, list.rows.len(), "every account is sent");
 }
 

@@ -91,7 +91,7 @@ fn warn_if_port_differs(name: &str, listener: &TcpListener, configured: SocketAd
 }
 
 fn unnamed_socket_error(position: usize) -> Failure {
-    let number = position.saturating_add(1);
+    let number = position + 1;
     let names = NAMES.join(", ");
     Failure::precondition(text!(
         "soket ke-{number} dari pengelola layanan tidak bernama {names}; beri FileDescriptorName di unit soketnya",

@@ -137,7 +137,7 @@ fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
     for (place, (address, _)) in unfinished.iter().enumerate() {
         let (count, _) = sources.entry(*address).or_insert((0, Reverse(place)));
-        *count = count.saturating_add(1);
+        *count += 1;
     }
     sources.into_values().max().map(|(_, oldest)| oldest.0)
 }

@@ -22,7 +22,7 @@ pub struct Process {
 impl Process {
     /// This process; `now` is the current wall-clock time.
     pub fn of(now: LogTime) -> Self {
-        let since_boot_ms = micros(clock_gettime(ClockId::Boottime)).div_euclid(1_000);
+        let since_boot_ms = micros(clock_gettime(ClockId::Boottime)) / 1_000;
         let age_ms = started_after_boot_ms().map_or(0, |started_ms| since_boot_ms.saturating_sub(started_ms));
         Self { started_ms: now.0.saturating_sub(age_ms) }
     }
@@ -34,7 +34,7 @@ impl Process {
         let used = Figure::Microseconds(micros(clock_gettime(ClockId::ProcessCPUTime)));
         figures.counter("process_cpu_seconds_total", "Processor time used, user and system").is(used);
         if let Some(kib) = resident_kib() {
-            let bytes = kib.saturating_mul(1_024);
+            let bytes = kib * 1_024;
             figures.gauge("process_resident_memory_bytes", "Resident memory").is(bytes);
         }
         if let Ok(open) = std::fs::read_dir("/proc/self/fd") {
@@ -52,19 +52,19 @@ pub fn io_bytes() -> u64 {
     let counters = std::fs::read_to_string("/proc/self/io").unwrap_or_default();
     let moved =
         counters.lines().filter_map(|line| line.strip_prefix("rchar: ").or(line.strip_prefix("wchar: ")));
-    moved.filter_map(|bytes| bytes.parse().ok()).fold(0, u64::saturating_add)
+    moved.filter_map(|bytes| bytes.parse::<u64>().ok()).sum()
 }
 
 fn micros(time: Timespec) -> u64 {
     let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
     let nanos = u64::try_from(time.tv_nsec).unwrap_or_default();
-    seconds.saturating_mul(1_000_000).saturating_add(nanos.div_euclid(1_000))
+    seconds * 1_000_000 + nanos / 1_000
 }
 
 fn started_after_boot_ms() -> Option<u64> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
     let ticks: u64 = stat.rsplit(") ").next()?.split(' ').nth(START_FIELD)?.parse().ok()?;
-    ticks.saturating_mul(1_000).checked_div(clock_ticks_per_second())
+    (ticks * 1_000).checked_div(clock_ticks_per_second())
 }
 
 fn resident_kib() -> Option<u64> {

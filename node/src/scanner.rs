@@ -2,7 +2,6 @@
 //!
 //! Invariant: a verdict is returned only if all bytes were sent and `clamd` replied with one. A broken connection, an
 //! unknown reply or a timeout is an error.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::cmp::Reverse;
 use std::io;
@@ -103,9 +102,8 @@ impl Scanner for Clamd {
             let mut verdict = Err(ScannerError(NO_SCANNER.to_owned()));
             for (tried, daemon) in daemons.iter().enumerate() {
                 // A scanner that hangs must leave time for a second one.
-                let shares = if tried.saturating_add(1) < daemons.len() { 2 } else { 1 };
-                let time =
-                    self.deadline.saturating_sub(began.elapsed()).checked_div(shares).unwrap_or_default();
+                let shares = if tried + 1 < daemons.len() { 2 } else { 1 };
+                let time = self.deadline.saturating_sub(began.elapsed()) / shares;
                 verdict = daemon.scan(content, time).await;
                 if verdict.is_ok() {
                     break;
@@ -203,7 +201,7 @@ async fn send<W: AsyncWrite + Unpin>(
         if length == 0 {
             return Ok(Ok(()));
         }
-        offset = offset.saturating_add(u64::from(length));
+        offset += u64::from(length);
     }
 }
 

@@ -11,7 +11,7 @@ struct Memory(Bytes);
 impl Content for Memory {
     fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
         let first = usize::try_from(offset).unwrap().min(self.0.len());
-        let part = self.0.slice(first..first.saturating_add(length).min(self.0.len()));
+        let part = self.0.slice(first..(first + length).min(self.0.len()));
         Box::pin(async move { Ok(part) })
     }
 }

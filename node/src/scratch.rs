@@ -75,7 +75,7 @@ impl ScratchFile for AnonymousFile {
             let (file, place) = (Arc::clone(&self.file), self.size);
             let length = units::to_u64(bytes.len());
             on_disk(move || file.write_all_at(&bytes, place)).await?;
-            self.size = place.saturating_add(length);
+            self.size = place + length;
             Ok(())
         })
     }

@@ -68,13 +68,13 @@ fn send_states(what: &[NotifyState<'_>]) {
 
 /// Sends watchdog pings. `timeout` is the service manager's watchdog timeout; Raft must respond within half of it.
 async fn ping_watchdog(cluster: Cluster<RocksEngine>, timeout: Duration) {
-    let pause = timeout.checked_div(2).unwrap_or(timeout);
+    let pause = timeout / 2;
     while cluster.failure().is_none() {
         if cluster.answers(pause).await {
             send_states(&[NotifyState::Watchdog]);
         } else {
             tracing::error!("Raft does not respond; skipping the watchdog ping");
         }
-        tokio::time::sleep(pause.checked_div(2).unwrap_or(pause)).await;
+        tokio::time::sleep(pause / 2).await;
     }
 }

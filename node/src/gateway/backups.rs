@@ -227,10 +227,7 @@ impl Gateway {
         let bytes = read
             .map_err(|error| OperationError::Failed(error.to_string()))?
             .map_err(|error| operation_error(&error))?;
-        let microseconds = units::to_u64(bytes.len())
-            .saturating_mul(1_000_000)
-            .checked_div(BYTES_PER_SECOND_MAX)
-            .unwrap_or_default();
+        let microseconds = units::to_u64(bytes.len()) * 1_000_000 / BYTES_PER_SECOND_MAX;
         tokio::time::sleep(Duration::from_micros(microseconds)).await;
         Ok(bytes)
     }

@@ -26,8 +26,8 @@ const RAFT_ANSWER_MAX: Duration = Duration::from_secs(1);
 impl Gateway {
     /// Days until each certificate of this node expires.
     fn certificates(&self) -> Vec<CertificateLife> {
-        let now_s = i64::try_from(self.cluster.now().0.div_euclid(1_000)).unwrap_or(i64::MAX);
-        let days = |at_s: i64| at_s.saturating_sub(now_s).div_euclid(24 * 60 * 60);
+        let now_s = (self.cluster.now().0 / 1_000).cast_signed();
+        let days = |at_s: i64| (at_s - now_s).div_euclid(24 * 60 * 60);
         let tls = self.tls.now();
         let life = |end: &CertificateEnd| CertificateLife {
             name: end.name.to_owned(),

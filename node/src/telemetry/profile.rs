@@ -31,8 +31,7 @@ fn fold(report: &Report) -> String {
         (std::iter::once(frames.thread_name_or_id()).chain(functions).collect::<Vec<_>>().join(";"), *count)
     });
     let counts = stacks.fold(BTreeMap::<String, isize>::new(), |mut counts, (stack, count)| {
-        let sum = counts.entry(stack).or_default();
-        *sum = sum.saturating_add(count);
+        *counts.entry(stack).or_default() += count;
         counts
     });
     counts.into_iter().fold(String::new(), |mut text, (stack, count)| {

@@ -154,7 +154,7 @@ struct OpenSpan {
 impl OpenSpan {
     fn time(&self, at: Instant) -> SystemTime {
         let (wall, first) = self.first;
-        wall.checked_add(at.saturating_duration_since(first)).unwrap_or(wall)
+        wall.checked_add(at.duration_since(first)).unwrap_or(wall)
     }
 }
 
@@ -235,8 +235,7 @@ fn is_sampled(trace: TraceId, percent: u8) -> bool {
     // A version 1 UUID ends with a MAC address and begins with a fast clock. Other versions end with random bytes.
     let [_, _, clock_high, clock_low, _, _, version, .., high, low] = trace.to_bytes();
     let (high, low) = if version >> 4 == 1 { (high ^ clock_high, low ^ clock_low) } else { (high, low) };
-    u32::from(u16::from_be_bytes([high, low])).saturating_mul(100)
-        < u32::from(percent).saturating_mul(1 << 16)
+    u32::from(u16::from_be_bytes([high, low])) * 100 < u32::from(percent) * (1 << 16)
 }
 
 impl<S> Layer<S> for SpanLayer
@@ -267,7 +266,7 @@ where
     fn on_event(&self, event: &tracing::Event<'_>, context: Context<'_, S>) {
         with_open(context.event_span(event), |open| {
             if open.events.len() >= EVENTS_MAX {
-                open.events_dropped = open.events_dropped.saturating_add(1);
+                open.events_dropped += 1;
                 return;
             }
             let mut fields = Fields::default();

@@ -91,7 +91,7 @@ fn subtree(name: &GeneralName<'_>) -> Option<GeneralSubtree> {
         return Some(GeneralSubtree::DnsName((*name).to_owned()));
     }
     let GeneralName::IPAddress(bytes) = name else { return None };
-    let (address, mask) = bytes.split_at_checked(bytes.len().div_euclid(2))?;
+    let (address, mask) = bytes.split_at_checked(bytes.len() / 2)?;
     let short = address
         .try_into()
         .ok()

@@ -243,7 +243,7 @@ fn date_in(span: jiff::Span) -> Result<(i32, u8, u8), Failure> {
 /// The first certificate of a bundle: the one that signs.
 fn first_certificate(bundle: &str) -> &str {
     const END: &str = "-----END CERTIFICATE-----";
-    bundle.find(END).and_then(|place| bundle.get(..place.saturating_add(END.len()))).unwrap_or(bundle)
+    bundle.find(END).and_then(|place| bundle.get(..place + END.len())).unwrap_or(bundle)
 }
 
 fn new_key() -> Result<KeyPair, Failure> {

@@ -176,7 +176,7 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
 /// Turns a parser's error into `FILE:LINE: what is wrong`, with the key that may have been meant.
 fn error_with_line(error: &toml::de::Error, content: &str, name: &str) -> Failure {
     let start = error.span().map_or(0, |span| span.start);
-    let line = content.get(..start).map_or(1, |before| before.matches('\n').count().saturating_add(1));
+    let line = content.get(..start).map_or(1, |before| before.matches('\n').count() + 1);
     let message = error.message();
     let mut words = message.split('`').skip(1).step_by(2);
     if let (true, Some(wrong)) = (message.starts_with("unknown field"), words.next()) {

@@ -2,7 +2,6 @@
 //!
 //! Invariant: settings are plain values. In a loaded [`Settings`] every key is known, every address parses and all
 //! relations between values hold. Flags override the environment, which overrides the file.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod bucket;
 mod keys;

@@ -46,12 +46,12 @@ impl Validity {
 
 /// This machine's clock, in seconds since 1970.
 pub fn now_s() -> i64 {
-    i64::try_from(SystemClock.now().0.div_euclid(1_000)).unwrap_or(i64::MAX)
+    (SystemClock.now().0 / 1_000).cast_signed()
 }
 
 /// Whole days until then; negative afterwards.
 pub fn days_until(at_s: i64) -> i64 {
-    at_s.saturating_sub(now_s()).div_euclid(24 * 60 * 60)
+    (at_s - now_s()).div_euclid(24 * 60 * 60)
 }
 
 /// A time for people: `2024-02-14 06:00 UTC`.
