@@ -155,7 +155,7 @@ impl AttachmentStore {
         if self.choice().storage == Storage::Nodes {
             return local;
         }
-        let lost = self.scrub_summary().map_or(0, |scrub| scrub.missing + scrub.damaged);
+        let lost = self.scrub_summary().map_or(0, |scrub| scrub.missing.saturating_add(scrub.damaged));
         BlobStatus { lost, missing: local.missing.max(lost), ..local }
     }
 

@@ -141,7 +141,7 @@ impl Pass<'_> {
             (None, Folder::Photos) => {
                 progress.folder = None;
                 progress.last = std::mem::take(&mut progress.running);
-                progress.passes += 1;
+                progress.passes = progress.passes.saturating_add(1);
             }
         }
         Ok(())
@@ -157,17 +157,18 @@ impl Pass<'_> {
         Ok(named)
     }
 
+    /// The counts continue those of a note in the bucket, which may hold any number.
     fn count(&mut self, id: AttachmentId, finding: &Finding) {
         let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), &mut self.progress);
         damaged.remove(&name);
         match finding {
             Finding::Intact(bytes) => {
-                running.intact += 1;
-                running.bytes += bytes;
+                running.intact = running.intact.saturating_add(1);
+                running.bytes = running.bytes.saturating_add(*bytes);
             }
-            Finding::Missing => running.missing += 1,
+            Finding::Missing => running.missing = running.missing.saturating_add(1),
             Finding::Damaged => {
-                running.damaged += 1;
+                running.damaged = running.damaged.saturating_add(1);
                 damaged.extend((damaged.len() < DAMAGED_MAX).then(|| name.clone()));
             }
             Finding::Other => {}
