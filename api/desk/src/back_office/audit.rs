@@ -42,7 +42,7 @@ async fn lines(visitor: &Visitor, (after, upto): (u64, u64)) -> Result<(Vec<Audi
     while let Some(place) = next {
         let page =
             visitor.client.read::<AuditPage>(format!("/api/v1/audit?limit={PAGE}&next={place}")).await?.value;
-        read = read.saturating_add(page.records.len());
+        read += page.records.len();
         let past = page.records.last().is_some_and(|line| line.index > upto);
         records.extend(page.records.into_iter().filter(|line| line.index <= upto && fits(line)));
         next = page.next.filter(|_| !past);
@@ -72,7 +72,7 @@ async fn newest_lines(
             continue;
         }
         found.extend(window.into_iter().rev());
-        (after, size, is_cut) = (from, size.saturating_mul(4), is_cut || cut);
+        (after, size, is_cut) = (from, size * 4, is_cut || cut);
     }
     Ok((found, after, is_cut))
 }
@@ -105,7 +105,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let cursor =
         cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));
     let (upto, skipped) = cursor.map_or((upto, 0), |(index, shown)| (index.min(upto), shown.min(LINES_MAX)));
-    let (floor, wanted) = (floor.unwrap_or(0), skipped.saturating_add(SHOWN));
+    let (floor, wanted) = (floor.unwrap_or(0), skipped + SHOWN);
     let (records, after, cut) = newest_lines(&visitor, (floor, upto), wanted).await?;
     let (after, next) = match records.get(wanted).map(|line| line.index) {
         Some(index) => {
@@ -162,7 +162,7 @@ fn page_row(line: &AuditLine) -> Row {
 
 fn table(rows: impl Iterator<Item = Row>, (after, upto): (u64, u64)) -> Table {
     Table {
-        caption: format!("Log audit, indeks {} sampai {upto}, yang terbaru di atas", after.saturating_add(1)),
+        caption: format!("Log audit, indeks {} sampai {upto}, yang terbaru di atas", after + 1),
         columns: columns(&["Waktu", "Pelaku", "Kejadian", "Tentang", "Rincian", "#Indeks"]),
         rows: rows.collect(),
         empty: "Tidak ada catatan seperti itu di jendela indeks ini.".to_owned(),

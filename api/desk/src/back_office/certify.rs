@@ -124,7 +124,7 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         )
         .await
         {
-            Ok(()) => done = done.saturating_add(1),
+            Ok(()) => done += 1,
             Err(failure) => results.push((station.to_owned(), failure.text())),
         }
     }

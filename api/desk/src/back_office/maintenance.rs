@@ -11,6 +11,7 @@ use api_site::export::Value;
 use api_site::web::when;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
+use tally::units::to_u64;
 
 use super::blocks::{Block, Field, Form, Link, Row, Section, Table, columns};
 use super::failure::Failure;
@@ -63,7 +64,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
             contest.name.as_str().into(),
             contest.kind.as_str().into(),
             contest.region.as_str().into(),
-            u64::try_from(contest.option_count).unwrap_or(u64::MAX).into(),
+            to_u64(contest.option_count).into(),
             contest.poll_day.clone().map_or(Value::Unknown, Value::Text),
         ],
         address: Some(format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, contest.region)),

@@ -45,7 +45,7 @@ pub(super) fn of(contest: &Contest) -> Vec<Sum> {
 pub(super) fn faults(sums: &[Sum], typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
     let count = |pointer: &str| typed(pointer).parse::<u32>().ok().map(u64::from);
     let fault = |Sum { total, parts, words }: &Sum| {
-        let sum = parts.iter().try_fold(0_u64, |sum, part| sum.checked_add(count(part)?))?;
+        let sum = parts.iter().map(|part| count(part)).sum::<Option<u64>>()?;
         let written = count(total).filter(|written| *written != sum)?;
         Some((total.clone(), format!("{words} = {sum}, tetapi kotak ini berisi {written}.")))
     };

@@ -4,10 +4,12 @@
 
 use std::io::Read as _;
 
+use api_contract::limits::BULK_BYTES_MAX;
 use api_contract::loading::accounts::{self, AccountList};
 use api_contract::loading::register::{Register, regions_shape, stations_shape};
 use bytes::Bytes;
 use table::{Fault, Input, Row, Shape, cause};
+use tally::units::to_u64;
 
 use super::failure::Failure;
 
@@ -86,11 +88,10 @@ fn rows(
 /// Accepts a list of contests, a single contest, or a `/contests` response.
 fn contests(input: &Input) -> Result<serde_json::Value, Failure> {
     // The API accepts no more than this, and parsed JSON takes many times the memory of its text.
-    let text = input.text().take(u64::try_from(api_contract::limits::BULK_BYTES_MAX).unwrap_or(0));
+    let text = input.text().take(to_u64(BULK_BYTES_MAX));
     let value: serde_json::Value = serde_json::from_reader(text).map_err(|error| {
-        let line = u64::try_from(error.line()).unwrap_or(0);
         failure([Fault::of_line(
-            line,
+            to_u64(error.line()),
             cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB"),
         )])
     })?;

@@ -28,14 +28,14 @@ struct UploadDeadline {
     window_bytes: u64,
 }
 
-fn later(from: Instant, milliseconds: u64) -> Instant {
-    from.checked_add(Duration::from_millis(milliseconds)).unwrap_or(from)
-}
-
 impl UploadDeadline {
     fn new() -> Self {
         let now = Instant::now();
-        Self { ends: later(now, UPLOAD_MS_MAX), window_end: later(now, UPLOAD_PACE_MS), window_bytes: 0 }
+        Self {
+            ends: now + Duration::from_millis(UPLOAD_MS_MAX),
+            window_end: now + Duration::from_millis(UPLOAD_PACE_MS),
+            window_bytes: 0,
+        }
     }
 
     /// Fails if the deadline has passed or the last window brought too few bytes.
@@ -47,7 +47,7 @@ impl UploadDeadline {
             if self.window_bytes < UPLOAD_PACE_BYTES {
                 return Err(too_slow());
             }
-            self.window_end = later(now, UPLOAD_PACE_MS);
+            self.window_end = now + Duration::from_millis(UPLOAD_PACE_MS);
             self.window_bytes = 0;
         }
         Ok(())
@@ -88,7 +88,7 @@ pub(super) async fn receive(
         if size > UPLOAD_BYTES_MAX {
             return Err(too_large());
         }
-        pace.window_bytes = pace.window_bytes.saturating_add(length);
+        pace.window_bytes += length;
         pace.check(Instant::now())?;
         part.extend_from_slice(&data);
         if part.len() >= PART_BYTES {

@@ -34,7 +34,7 @@ impl Default for Decoders {
 
 impl Decoders {
     fn new(threads: usize) -> Self {
-        let memory = Semaphore::new(usize::try_from(MEMORY_BYTES_MAX).unwrap_or_default());
+        let memory = Semaphore::new(MEMORY_BYTES_MAX as usize);
         Self { threads: Arc::new(Semaphore::new(threads)), memory: Arc::new(memory) }
     }
 

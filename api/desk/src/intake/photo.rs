@@ -2,6 +2,7 @@
 //!
 //! No input byte is copied to the output, which removes metadata, trailing data and hidden payloads. The dimensions in
 //! the header are checked before decoding.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::io::{self, Cursor, Write};
 
@@ -60,20 +61,19 @@ fn unreadable(error: &ImageError) -> PhotoFault {
 
 /// Checks the dimensions in the header against the limits, and returns the bytes that [`rewrite`] needs. An unreadable
 /// header passes here and fails later.
+#[expect(clippy::arithmetic_side_effects, reason = "`open_decoder` has checked both limits")]
 pub(super) fn measure(media_type: MediaType, bytes: &[u8]) -> Result<u64, PhotoFault> {
     match open_decoder(format_of(media_type)?, bytes) {
-        Ok(decoder) => {
-            let by_pixels = pixels_of(&decoder).saturating_mul(MEMORY_BYTES_PER_PIXEL);
-            Ok(by_pixels.max(decoder.total_bytes().saturating_mul(3)))
-        }
+        Ok(decoder) => Ok((pixels_of(&decoder) * MEMORY_BYTES_PER_PIXEL).max(decoder.total_bytes() * 3)),
         Err(PhotoFault::Pixels) => Err(PhotoFault::Pixels),
         Err(PhotoFault::Unreadable | PhotoFault::Large) => Ok(0),
     }
 }
 
+#[expect(clippy::arithmetic_side_effects, reason = "the product of two `u32` fits in a `u64`")]
 fn pixels_of(decoder: &impl ImageDecoder) -> u64 {
     let (width, height) = decoder.dimensions();
-    u64::from(width).saturating_mul(u64::from(height))
+    u64::from(width) * u64::from(height)
 }
 
 const fn format_of(media_type: MediaType) -> Result<ImageFormat, PhotoFault> {
@@ -154,7 +154,7 @@ struct BoundedBuffer {
 
 impl Write for BoundedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.bytes.len().saturating_add(bytes.len()) > WRITTEN_BYTES_MAX {
+        if self.bytes.len().checked_add(bytes.len()).is_none_or(|length| length > WRITTEN_BYTES_MAX) {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
         self.bytes.extend_from_slice(bytes);

@@ -97,11 +97,11 @@ impl Rescan {
 
     fn note(&self, info: &AttachmentInfo, finding: &Finding) {
         let mut status = self.status();
-        status.scanned = status.scanned.saturating_add(1);
+        status.scanned += 1;
         status.bytes = status.bytes.saturating_add(info.size);
         status.engine = Some(finding.engine.clone());
         if finding.found.is_some() {
-            status.infected = status.infected.saturating_add(1);
+            status.infected += 1;
             if status.found.len() < FOUND_MAX {
                 status.found.push(hex(&info.id.0));
             }

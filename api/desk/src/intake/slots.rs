@@ -45,8 +45,8 @@ impl UploadSlots {
         if usage.uploads >= self.uploads_max || own >= UPLOADS_PER_ACCOUNT_MAX {
             return Err(Problem::new(Code::Overloaded));
         }
-        usage.uploads = usage.uploads.saturating_add(1);
-        usage.by_account.insert(account, own.saturating_add(1));
+        usage.uploads += 1;
+        usage.by_account.insert(account, own + 1);
         Ok(UploadSlot { slots: Arc::clone(self), account, bytes: 0 })
     }
 }
@@ -58,7 +58,7 @@ impl UploadSlot {
         let mut usage = self.slots.usage();
         let total = usage.bytes.checked_add(bytes).filter(|total| *total <= UPLOADS_BYTES_MAX.into());
         usage.bytes = total.ok_or_else(|| Problem::new(Code::Overloaded))?;
-        self.bytes = self.bytes.saturating_add(bytes);
+        self.bytes += bytes;
         Ok(self.bytes)
     }
 }
@@ -66,10 +66,10 @@ impl UploadSlot {
 impl Drop for UploadSlot {
     fn drop(&mut self) {
         let mut usage = self.slots.usage();
-        usage.uploads = usage.uploads.saturating_sub(1);
-        usage.bytes = usage.bytes.saturating_sub(self.bytes);
+        usage.uploads -= 1;
+        usage.bytes -= self.bytes;
         if let Some(own @ 2..) = usage.by_account.remove(&self.account) {
-            usage.by_account.insert(self.account, own.saturating_sub(1));
+            usage.by_account.insert(self.account, own - 1);
         }
     }
 }

@@ -78,15 +78,15 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
     }
     let mut kids = Vec::with_capacity(pages.len());
     for (position, shown) in pages.iter().enumerate() {
-        let number = position.saturating_mul(2).saturating_add(5);
-        let (page, content) = (reference(number), reference(number.saturating_add(1)));
+        let number = 2 * position + 5;
+        let (page, content) = (reference(number), reference(number + 1));
         kids.push(page);
         {
             let mut written = pdf.page(page);
             written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(content);
             written.resources().fonts().pair(PLAIN, plain).pair(BOLD, bold);
         }
-        let drawing = draw_page(shown, (position.saturating_add(1), pages.len()));
+        let drawing = draw_page(shown, (position + 1, pages.len()));
         let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
         let compressed = encoder.write_all(&drawing).and_then(|()| encoder.finish());
         let compressed = compressed.map_err(|error| ExportError(error.to_string()))?;

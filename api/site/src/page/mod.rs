@@ -166,13 +166,11 @@ impl Page {
 
     /// Approximate memory use, in bytes. An encoding that is not made yet counts as a quarter of the page.
     pub fn size(&self) -> usize {
-        let size = |variant: &Variant| {
-            variant.body.size().saturating_add(variant.head_200.len()).saturating_add(variant.head_304.len())
-        };
+        let size = |variant: &Variant| variant.body.size() + variant.head_200.len() + variant.head_304.len();
         let plain = size(&self.identity);
         let packed = [&self.gzip, &self.brotli]
             .map(|packed| packed.get().map_or(plain / 4, |made| made.as_ref().map_or(0, size)));
-        packed.into_iter().fold(plain.saturating_add(OVERHEAD_BYTES), usize::saturating_add)
+        OVERHEAD_BYTES + plain + packed.iter().sum::<usize>()
     }
 
     /// The same content with the headers of another kind.

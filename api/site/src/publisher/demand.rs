@@ -74,7 +74,7 @@ impl Demand {
     /// Starts a round and returns the pages rendered since the last one.
     pub(super) fn begin_round(&self) -> Pages {
         let mut pending = lock(&self.pending);
-        pending.round = pending.round.saturating_add(1);
+        pending.round += 1;
         pending.bytes = 0;
         pending.missing.clear();
         std::mem::take(&mut pending.pages)
@@ -138,7 +138,7 @@ impl Demand {
             }
             return;
         };
-        let bytes = pending.bytes.saturating_add(cached.page.size());
+        let bytes = pending.bytes + cached.page.size();
         if pending.round == round && bytes <= BYTES_MAX / 4 {
             pending.bytes = bytes;
             pending.pages.insert(path.into(), Arc::clone(cached));

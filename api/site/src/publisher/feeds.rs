@@ -78,7 +78,7 @@ impl Event {
 
     fn new(id: u64, seen_at: u64, state: &str) -> Self {
         let bytes = Bytes::from(format!("id: {id}\n{state}"));
-        let state_from = bytes.len().saturating_sub(state.len());
+        let state_from = bytes.len() - state.len();
         Self { id, seen_at, bytes, state_from }
     }
 

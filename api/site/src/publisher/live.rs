@@ -44,8 +44,8 @@ impl RequestIds {
         let mut number = self.next.fetch_add(1, Ordering::Relaxed);
         *buffer = self.process;
         for place in buffer.iter_mut().rev().take(COUNTING_DIGITS) {
-            let digit = u8::try_from(number & 15).unwrap_or_default();
-            *place = digit.saturating_add(if digit < 10 { b'0' } else { b'a' - 10 });
+            let digit = (number & 15) as u8;
+            *place = digit + if digit < 10 { b'0' } else { b'a' - 10 };
             number >>= 4;
         }
         buffer

@@ -27,17 +27,16 @@ impl PollInterval {
         let fresh = answered.saturating_sub(self.answered);
         self.answered = answered;
         let elapsed_ms = units::millis(since).max(1);
-        let rate =
-            fresh.saturating_mul(1_000).checked_div(elapsed_ms.saturating_mul(cores.max(1))).unwrap_or(0);
+        let rate = fresh * 1_000 / elapsed_ms / cores.max(1);
         let due = STEPS.iter().rposition(|(least, _)| rate >= *least).unwrap_or(0);
         if due >= self.step {
             self.step = due;
             self.quiet_checks = 0;
             return;
         }
-        self.quiet_checks = self.quiet_checks.saturating_add(1);
+        self.quiet_checks += 1;
         if self.quiet_checks >= QUIET_ROUNDS {
-            self.step = self.step.saturating_sub(1);
+            self.step -= 1;
             self.quiet_checks = 0;
         }
     }

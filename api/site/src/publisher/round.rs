@@ -14,6 +14,7 @@ use api_contract::dto::catalog::ballots;
 use api_reads::ports::{DirtyPages, ReadError, StateView};
 use http::HeaderValue;
 use tally::region::{Level, RegionCode};
+use tally::units::to_u64;
 use tokio::time::Instant;
 
 use super::cache::Publisher;
@@ -58,7 +59,7 @@ impl Publisher {
             }
             // A long first round must not freeze the pages of a node that has just become ready.
             let worked = if whole { Duration::ZERO } else { began.elapsed() };
-            let rest = worked.saturating_mul(REST_FACTOR).max(ROUND_INTERVAL);
+            let rest = (worked * REST_FACTOR).max(ROUND_INTERVAL);
             tokio::select! {
                 biased;
                 () = stop.as_mut() => {
@@ -98,13 +99,12 @@ impl RoundState {
     /// Adjusts the poll interval to the number of cache hits since the last round.
     fn adjust_to_load(&mut self, publisher: &Publisher) {
         let now = Instant::now();
-        let since =
-            self.load_checked_at.replace(now).map_or(Duration::MAX, |at| now.saturating_duration_since(at));
+        let since = self.load_checked_at.replace(now).map_or(Duration::MAX, |at| now.duration_since(at));
         // Asking reads several files of the control group.
         let cores = *self
             .cores
             .get_or_insert_with(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
-        self.poll_interval.adjust(publisher.hits(), since, u64::try_from(cores).unwrap_or(1));
+        self.poll_interval.adjust(publisher.hits(), since, to_u64(cores));
         publisher.next_poll_ms.store(self.poll_interval.next_poll_ms(), Ordering::Relaxed);
     }
 }
@@ -134,7 +134,7 @@ fn run_round(
         before: &state.before,
         top: &state.top,
         conditions: publisher.conditions(),
-        number: current.round.saturating_add(1),
+        number: current.round + 1,
     };
     let (pages, bytes) = round.pages(&current, demanded, more)?;
     publisher.snapshot.store(Arc::new(Snapshot {
@@ -252,7 +252,7 @@ impl Round<'_> {
 
     /// Whether a page that was last read in that round counts as having readers.
     const fn is_warm(&self, read: u64) -> bool {
-        read.saturating_add(WARM_ROUNDS) >= self.number
+        read + WARM_ROUNDS >= self.number
     }
 
     /// The top pages that are not cached.

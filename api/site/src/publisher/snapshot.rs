@@ -118,7 +118,7 @@ impl Snapshot {
 /// Evicts the least recently read pages until the rest fit in `bytes_max`; pages for which `stays` is true go last.
 /// Returns the remaining size in bytes.
 pub(super) fn shrink(pages: &mut Pages, stays: impl Fn(&str) -> bool, bytes_max: usize) -> usize {
-    let mut bytes = pages.values().fold(0_usize, |sum, cached| sum.saturating_add(cached.page.size()));
+    let mut bytes: usize = pages.values().map(|cached| cached.page.size()).sum();
     if bytes <= bytes_max {
         return bytes;
     }
@@ -130,6 +130,7 @@ pub(super) fn shrink(pages: &mut Pages, stays: impl Fn(&str) -> bool, bytes_max:
             break;
         }
         if let Some(cached) = pages.remove(&path) {
+            // A request may have compressed the page since the sum, which changes its size.
             bytes = bytes.saturating_sub(cached.page.size());
         }
     }

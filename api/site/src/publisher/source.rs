@@ -192,7 +192,7 @@ pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, Rea
             let mut version = view.complaint_counts(&contest, station)?.version();
             for other in view.catalog().contests_in(station.village()) {
                 let events = view.tally(&other.id, station)?.map_or(0, |tally| tally.events);
-                version = version.saturating_add(u64::from(events));
+                version += u64::from(events);
             }
             Ok(version)
         }

@@ -85,8 +85,8 @@ fn digits(number: i64, buffer: &mut [u8; 20]) -> &[u8] {
     let mut first = buffer.len();
     for place in buffer.iter_mut().rev() {
         let digit = (rest % 10) as u8;
-        *place = b'0'.saturating_add(digit);
-        first = first.saturating_sub(1);
+        *place = b'0' + digit;
+        first -= 1;
         rest /= 10;
         if rest == 0 {
             break;
@@ -94,7 +94,7 @@ fn digits(number: i64, buffer: &mut [u8; 20]) -> &[u8] {
     }
     if number < 0 {
         // An `i64` has at most 19 digits, so the sign fits.
-        first = first.saturating_sub(1);
+        first -= 1;
         if let Some(sign) = buffer.get_mut(first) {
             *sign = b'-';
         }
@@ -113,7 +113,7 @@ fn with_date(at: Duration, now_ms: impl FnOnce() -> u64, take: impl FnOnce(&[u8]
             let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(now_ms / DATE_MS));
             date.text = time.map(httpdate::fmt_http_date).unwrap_or_default();
             date.since = Some(at);
-            date.lasts = Duration::from_millis(DATE_MS.saturating_sub(now_ms % DATE_MS));
+            date.lasts = Duration::from_millis(DATE_MS - now_ms % DATE_MS);
         }
         take(date.text.as_bytes());
     });

@@ -63,7 +63,7 @@ impl Candidates {
         let (mut exact, mut partial) = (Vec::new(), Vec::new());
         let hits = self.ballots.iter().flat_map(|(contest, names)| {
             finder.find_iter(names.as_bytes()).filter_map(move |offset| {
-                let start = names.get(..offset)?.rfind('\n').map_or(0, |end| end.saturating_add(1));
+                let start = names.get(..offset)?.rfind('\n').map_or(0, |end| end + 1);
                 let (before, rest) = names.split_at_checked(start)?;
                 Some((contest, before, rest.lines().next()?))
             })

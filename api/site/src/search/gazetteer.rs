@@ -95,7 +95,6 @@ impl Gazetteer {
 
     /// Approximate memory use, in bytes.
     pub(super) fn size(&self) -> usize {
-        let places = self.places.len().saturating_mul(size_of::<IndexedRegion>());
-        places.saturating_add(self.words.size()).saturating_add(self.names.size())
+        size_of_val(self.places.as_slice()) + self.words.size() + self.names.size()
     }
 }

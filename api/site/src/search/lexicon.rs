@@ -62,13 +62,13 @@ impl Lexicon {
 
     /// The word at this index.
     pub(super) fn word(&self, word: u32) -> &str {
-        self.words.get(index(word)).map_or("", |word| word)
+        self.words.get(word as usize).map_or("", |word| word)
     }
 
     /// The regions whose names contain a word.
     pub(super) fn places(&self, word: u32) -> &[u32] {
-        let at = |word: u32| self.starts.get(index(word)).map(|start| index(*start));
-        let range = at(word).zip(at(word.saturating_add(1)));
+        let at = |word: u32| self.starts.get(word as usize).map(|start| *start as usize);
+        let range = at(word).zip(at(word + 1));
         range.and_then(|(first, end)| self.places.get(first..end)).unwrap_or_default()
     }
 
@@ -97,16 +97,16 @@ impl Lexicon {
     pub(super) fn with_prefix(&self, start: &str) -> impl Iterator<Item = u32> {
         let first = self.words.partition_point(|word| &**word <= start);
         let words = self.words.iter().skip(first).take_while(move |word| word.starts_with(start));
-        words.take(PREFIX_MATCHES_MAX).enumerate().map(move |(place, _)| number(first.saturating_add(place)))
+        words.take(PREFIX_MATCHES_MAX).enumerate().map(move |(place, _)| number(first + place))
     }
 
     /// Approximate memory use, in bytes.
     pub(super) fn size(&self) -> usize {
-        let letters = self.words.iter().fold(0_usize, |sum, word| sum.saturating_add(word.len()));
-        let words = letters.saturating_add(self.words.len().saturating_mul(size_of::<Box<str>>()));
-        let numbers = self.starts.len().saturating_add(self.places.len()).saturating_mul(size_of::<u32>());
-        let deletes = self.deletes.len().saturating_mul(size_of::<(u32, u32)>());
-        words.saturating_add(numbers).saturating_add(deletes)
+        let letters: usize = self.words.iter().map(|word| word.len()).sum();
+        let words = letters + size_of_val(self.words.as_slice());
+        words
+            + (self.starts.len() + self.places.len()) * size_of::<u32>()
+            + size_of_val(self.deletes.as_slice())
     }
 }
 
@@ -143,10 +143,6 @@ fn hash(word: &[u8], left_out: usize) -> u32 {
 
 fn number(position: usize) -> u32 {
     u32::try_from(position).unwrap_or(u32::MAX)
-}
-
-fn index(number: u32) -> usize {
-    usize::try_from(number).unwrap_or(usize::MAX)
 }
 
 #[cfg(test)]

@@ -63,7 +63,7 @@ impl Gazetteer {
                 if found.len() >= limit {
                     break;
                 }
-                let code = village.number().saturating_mul(1_000).saturating_add(u64::from(number));
+                let code = village.number() * 1_000 + u64::from(number);
                 let station = StationCode::new(code).map(|code| view.station(code)).transpose()?.flatten();
                 found.extend(
                     station
@@ -72,9 +72,10 @@ impl Gazetteer {
                 );
             }
         }
-        let remaining = limit.saturating_sub(found.len());
+
         let others = regions.into_iter().filter(|region| !numbered.contains(region));
-        found.extend(others.take(remaining).map(SearchMatch::Region));
+        found.extend(others.map(SearchMatch::Region));
+        found.truncate(limit);
         Ok(found)
     }
 }
@@ -159,7 +160,7 @@ impl Search {
             if let Some(error) = failure {
                 tracing::warn!(error, "cannot build the search index");
             }
-            let rest = began.elapsed().saturating_mul(REST_FACTOR).clamp(REST_MIN, REST_MAX);
+            let rest = (began.elapsed() * REST_FACTOR).clamp(REST_MIN, REST_MAX);
             tokio::time::sleep(if whole { rest } else { REST_MAX }).await;
             if whole && changed.changed().await.is_err() {
                 return;

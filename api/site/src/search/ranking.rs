@@ -8,6 +8,7 @@
 //! for its best match, in the region's own name or an ancestor's. Ancestor matches distinguish the many villages that
 //! share a name.
 
+use std::cmp::Reverse;
 use std::collections::HashMap;
 
 use tally::region::{Level, RegionCode};
@@ -41,7 +42,7 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     let scores = Scores::of(gazetteer, query);
     let mut ranked = scores.ranked(gazetteer, query);
     let order = |(points, place): &(u32, &IndexedRegion)| {
-        (u32::MAX.saturating_sub(*points), place.code.level(), place.letters, place.code)
+        (Reverse(*points), place.code.level(), place.letters, place.code)
     };
     if ranked.len() > limit {
         ranked.select_nth_unstable_by_key(limit, order);
@@ -51,10 +52,10 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     let mut seen: HashMap<(u32, u32), usize> = HashMap::new();
     let time = |(points, place): (u32, &IndexedRegion)| {
         let times = seen.entry((points, place.name)).or_default();
-        *times = times.saturating_add(1);
-        (u32::MAX.saturating_sub(points), *times, place.code)
+        *times += 1;
+        (Reverse(points), *times, place.code)
     };
-    let mut turns: Vec<(u32, usize, RegionCode)> = ranked.into_iter().map(time).collect();
+    let mut turns: Vec<_> = ranked.into_iter().map(time).collect();
     turns.sort_by_key(|(points, times, _)| (*points, *times));
     turns.into_iter().map(|(.., code)| code).collect()
 }
@@ -97,7 +98,7 @@ impl Scores {
             scores.record_similar(&gazetteer.words, word, (position, 1), PART);
         }
         if let Some(last) = words.last().filter(|word| query.open && word.len() > 1) {
-            let position = words.len().saturating_sub(1);
+            let position = words.len() - 1;
             for lexicon in [&gazetteer.names, &gazetteer.words] {
                 for word in lexicon.with_prefix(last) {
                     scores.record(lexicon.places(word), (position, 1), PREFIX);
@@ -109,7 +110,7 @@ impl Scores {
 
     fn record_similar(&mut self, lexicon: &Lexicon, word: &str, run: (usize, usize), whole: u32) {
         for FuzzyMatch { word, errors } in lexicon.similar(word) {
-            let points = whole.saturating_sub(TYPO_PENALTY.saturating_mul(u32::from(errors)));
+            let points = whole - TYPO_PENALTY * u32::from(errors);
             self.record(lexicon.places(word), run, points);
         }
     }
@@ -120,7 +121,7 @@ impl Scores {
             if self.records >= RECORDS_MAX {
                 return;
             }
-            self.records = self.records.saturating_add(1);
+            self.records += 1;
             let fit = self.by_place.entry(*place).or_default();
             for word in fit.iter_mut().skip(first).take(length) {
                 *word = (*word).max(points);
@@ -142,7 +143,7 @@ impl Scores {
         while let Some(number) = above {
             if let Some(fit) = self.by_place.get(&number) {
                 for (best, fit) in best.iter_mut().zip(fit) {
-                    *best = (*best).max(fit.saturating_mul(ANCESTOR_PERCENT) / 100);
+                    *best = (*best).max(fit * ANCESTOR_PERCENT / 100);
                 }
             }
             above = at(gazetteer, number).and_then(|place| place.parent);
@@ -154,13 +155,13 @@ impl Scores {
             .map(|(word, points)| if points == 0 && Query::is_kind(word) { KIND } else { points });
         // If a word matches both a region and its ancestor, prefer the region that has it in its own name.
         let own: u32 = own.iter().sum();
-        let points = words.sum::<u32>().saturating_mul(4).saturating_add(own);
+        let points = words.sum::<u32>() * 4 + own;
         // A query with a station number is looking for a village.
         let meant = query.station.is_none() || place.code.level() == Level::Village;
-        if meant { points.saturating_mul(2) } else { points }
+        if meant { points * 2 } else { points }
     }
 }
 
 fn at(gazetteer: &Gazetteer, number: u32) -> Option<&IndexedRegion> {
-    gazetteer.places.get(usize::try_from(number).ok()?)
+    gazetteer.places.get(number as usize)
 }

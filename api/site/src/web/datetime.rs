@@ -77,7 +77,7 @@ fn local(time: LogTime, zone: Zone) -> Option<Zoned> {
 
 fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
     let Some(local) = local(time, zone) else { return "\u{2013}".to_owned() };
-    let month = usize::try_from(local.month().saturating_sub(1)).ok().and_then(|place| MONTHS.get(place));
+    let month = usize::try_from(local.month() - 1).ok().and_then(|place| MONTHS.get(place));
     format!(
         "{} {} {} {} {}",
         local.day(),

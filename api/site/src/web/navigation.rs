@@ -90,7 +90,7 @@ pub(super) fn choices(
     let mut choices: Vec<Choice> =
         ballots(view.catalog(), region).iter().map(|ballot| choice(ballot.contest, ballot.label)).collect();
     if !choices.iter().any(|choice| choice.current) {
-        choices.truncate(BALLOTS_MAX.saturating_sub(1));
+        choices.truncate(BALLOTS_MAX - 1);
         choices.push(choice(current, &current.name));
     }
     if choices.len() > 1 { choices } else { Vec::new() }

@@ -14,10 +14,8 @@ pub(super) struct Share {
 impl Share {
     /// `part` of `whole`, rounded half up to a hundredth of a percent. `None` if `whole` is zero.
     pub(super) fn of(part: u64, whole: u64) -> Option<Self> {
-        let twice = u128::from(whole).checked_mul(2)?;
-        let scaled = u128::from(part).checked_mul(WHOLE)?.checked_mul(2)?;
-        let basis_points = scaled.checked_add(u128::from(whole))?.checked_div(twice)?;
-        Some(Self { basis_points })
+        let (part, whole) = (u128::from(part), u128::from(whole));
+        Some(Self { basis_points: (2 * part * WHOLE + whole).checked_div(2 * whole)? })
     }
 
     /// `part` of `whole` as progress: 100 % only when complete, and 0 % only when `part` is zero.

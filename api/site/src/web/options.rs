@@ -51,7 +51,7 @@ impl List<'_> {
     }
 
     pub(super) fn votes(&self, totals: &Totals) -> u64 {
-        self.positions().map(|position| votes_at(totals, position)).fold(0, u64::saturating_add)
+        self.positions().map(|position| votes_at(totals, position)).sum()
     }
 }
 

@@ -17,7 +17,7 @@ fn shortened(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
         return text.to_owned();
     }
-    let kept: String = text.chars().take(chars_max.saturating_sub(3)).collect();
+    let kept: String = text.chars().take(chars_max - 3).collect();
     format!("{}...", kept.trim_end())
 }
 

@@ -127,7 +127,7 @@ fn proof(
         revision: entry.revision,
         digest: hex(&entry.digest.0),
         photos: form::photos(&events),
-        line: grouped(receipt.position.saturating_add(1)),
+        line: grouped(receipt.position + 1),
         event: labels::event(entry.kind),
         state: labels::state(Some(entry.state)),
         time: datetime::format(entry.at, zone),

@@ -72,8 +72,7 @@ impl EstimatePage {
 
     /// With two decimals, rounded down.
     fn value(&self, quotient: &SeatQuotient) -> String {
-        let hundredths =
-            quotient.votes.saturating_mul(100).checked_div(u64::from(quotient.divisor)).unwrap_or(0);
+        let hundredths = (quotient.votes * 100).checked_div(u64::from(quotient.divisor)).unwrap_or(0);
         format!("{},{:02}", grouped(hundredths / 100), hundredths % 100)
     }
 
@@ -125,7 +124,7 @@ pub(super) fn render(
         council,
         time: page.as_of.at.as_deref().map(|at| when(at, &page.region.code)),
         reported: format!("{} dari {}", grouped(page.progress.reported), grouped(page.progress.stations)),
-        all_votes: page.parties.iter().map(|party| party.votes).fold(0, u64::saturating_add),
+        all_votes: page.parties.iter().map(|party| party.votes).sum(),
         threshold: percent(page.threshold_basis_points.into(), WHOLE_BASIS_POINTS.into()),
         seats: page.constituencies.iter().map(|part| u64::from(part.seats)).sum(),
         undecided: page.constituencies.iter().map(undecided).sum(),

@@ -105,7 +105,7 @@ pub(super) fn render(
     let mut ranked: Vec<&Contender> = plotted.iter().collect();
     ranked.sort_by_key(|contender| std::cmp::Reverse(contender.votes(&newest)));
     let pair = ranked.first().copied().zip(ranked.get(1).copied());
-    let lead = |point: &Point| pair.map_or(0, |(one, two)| one.share(point).saturating_sub(two.share(point)));
+    let lead = |point: &Point| pair.map_or(0, |(one, two)| one.share(point) - two.share(point));
     let progress = |point: &Point| Share::of_progress(point.stations, region.stations);
     let line = |of, value: &dyn Fn(&Point) -> i64| (of, points.iter().map(value).collect());
     let shares = plotted.iter().map(|one| line(Some(one), &|point| one.share(point))).collect();
@@ -155,7 +155,7 @@ fn contenders(contest: &Contest, newest: &Point) -> Vec<Contender> {
 
 fn lead_sentence((one, two): (&Contender, &Contender), point: &Point) -> String {
     let (first, second) = (&one.name, &two.name);
-    match one.votes(point).saturating_sub(two.votes(point)) {
+    match one.votes(point).abs_diff(two.votes(point)) {
         0 => format!("{first} dan {second} sama kuat."),
         votes => format!("{first} unggul {} suara dari {second}.", grouped(votes)),
     }
@@ -180,20 +180,18 @@ fn length(place: i64) -> String {
 fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<i64>)>) -> Chart {
     let values = || lines.iter().flat_map(|(_, values)| values).copied();
     let (least, most) = (values().fold(0, i64::min), values().fold(1, i64::max));
-    let fits = |step: &i64| most.saturating_sub(least) < step.saturating_mul(GRID_LINES_MAX);
+    let fits = |step: &i64| most - least < step * GRID_LINES_MAX;
     let step = GRID_STEPS.into_iter().find(fits).unwrap_or(WHOLE);
-    let steps_below = |value: i64| value.checked_div_euclid(step).unwrap_or(0);
-    let (lowest, highest) = (steps_below(least), steps_below(most.saturating_neg()).saturating_neg());
-    let (top, height) = (highest.saturating_mul(step), highest.saturating_sub(lowest).saturating_mul(step));
-    let y = |value: i64| scaled(top.saturating_sub(value), height);
+
+    let (lowest, highest) = (least.div_euclid(step), -(-most).div_euclid(step));
+    let (top, height) = (highest * step, (highest - lowest) * step);
+    let y = |value: i64| scaled(top - value, height);
     let span = points.first().zip(points.last()).map(|(first, last)| (first.at, last.at)).unwrap_or_default();
     let xs: Vec<i64> = points.iter().map(|point| place_in_time(point.at, span)).collect();
     let label = |value: i64| {
         points_between(value).trim_start_matches('+').trim_end_matches('0').trim_end_matches(',').to_owned()
     };
-    let grid = (lowest..=highest)
-        .map(|steps| steps.saturating_mul(step))
-        .map(|value| (length(y(value)), label(value)));
+    let grid = (lowest..=highest).map(|steps| steps * step).map(|value| (length(y(value)), label(value)));
     let line = |(of, values): (Option<&Contender>, Vec<i64>)| Line {
         points: xs
             .iter()

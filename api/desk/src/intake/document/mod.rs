@@ -94,14 +94,14 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
 fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
     for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {
-        let (name, _) = name_at(bytes, offset.saturating_add(1));
+        let (name, _) = name_at(bytes, offset + 1);
         if ACTIVE.contains(&name.as_slice()) {
             return Err(active(&name));
         }
         if name == ENCRYPTED {
             return Err(DocumentFault::Opaque);
         }
-        packed = packed.saturating_add(usize::from(name == PACKED));
+        packed += usize::from(name == PACKED);
     }
     Ok(packed)
 }
@@ -116,7 +116,7 @@ struct TokenScan {
 
 impl TokenScan {
     fn token(&mut self, token: &Token) -> Result<(), DocumentFault> {
-        self.tokens = self.tokens.saturating_add(1);
+        self.tokens += 1;
         if self.tokens > TOKENS_MAX {
             return Err(DocumentFault::Excessive);
         }
@@ -141,7 +141,7 @@ impl TokenScan {
                         self.packed_objects(&names, data)?;
                     }
                     let length = find(data, b"endstream").ok_or(DocumentFault::Unreadable)?;
-                    tokens.skip_to(offset.saturating_add(length));
+                    tokens.skip_to(offset + length);
                     names.clear();
                 }
                 Token::Other => {}
@@ -152,7 +152,7 @@ impl TokenScan {
 
     /// Decompresses an object stream and scans its tokens. Only the usual Flate encoding is supported.
     fn packed_objects(&mut self, names: &[Vec<u8>], data: &[u8]) -> Result<(), DocumentFault> {
-        self.packed = self.packed.saturating_add(1);
+        self.packed += 1;
         let flate = names.iter().filter(|name| name.as_slice() == b"FlateDecode").count();
         let is_other_filter = |name: &Vec<u8>| name.ends_with(b"Decode") && name.as_slice() != b"FlateDecode";
         let is_transform =
@@ -165,7 +165,7 @@ impl TokenScan {
         }
         let mut objects = Vec::new();
         if flate == 1 {
-            let left = PACKED_OBJECTS_BYTES_MAX.saturating_sub(self.unpacked_bytes);
+            let left = PACKED_OBJECTS_BYTES_MAX - self.unpacked_bytes;
             let mut unpacking = ZlibDecoder::new(data).take(left);
             unpacking.read_to_end(&mut objects).map_err(|_| DocumentFault::Unreadable)?;
         } else {
@@ -173,7 +173,7 @@ impl TokenScan {
             objects.extend_from_slice(data.get(..length).unwrap_or_default());
         }
         let length = units::to_u64(objects.len());
-        self.unpacked_bytes = self.unpacked_bytes.saturating_add(length);
+        self.unpacked_bytes += length;
         if self.unpacked_bytes >= PACKED_OBJECTS_BYTES_MAX {
             return Err(DocumentFault::Excessive);
         }
@@ -210,10 +210,10 @@ fn objects(bytes: &[u8]) -> Result<(), DocumentFault> {
     for found in document.objects.values() {
         object(found, 0)?;
         if let Object::Stream(stream) = found {
-            unpacked_bytes = unpacked_bytes.saturating_add(unpacked(stream, unpacked_bytes)?);
+            unpacked_bytes += unpacked(stream, unpacked_bytes)?;
         }
     }
-    match document.page_iter().take(PAGES_MAX.saturating_add(1)).count() {
+    match document.page_iter().take(PAGES_MAX + 1).count() {
         0 => Err(DocumentFault::Unreadable),
         pages if pages > PAGES_MAX => Err(DocumentFault::Excessive),
         _ => Ok(()),
@@ -224,7 +224,7 @@ fn object(found: &Object, depth: usize) -> Result<(), DocumentFault> {
     if depth > DEPTH_MAX {
         return Err(DocumentFault::Excessive);
     }
-    let below = depth.saturating_add(1);
+    let below = depth + 1;
     match found {
         Object::Name(name) if is_active(name) => Err(active(name)),
         Object::Array(items) => items.iter().try_for_each(|item| object(item, below)),
@@ -259,7 +259,7 @@ fn unpacked(stream: &lopdf::Stream, before: u64) -> Result<u64, DocumentFault> {
     if !filters.first().is_some_and(|filter| matches!(*filter, b"FlateDecode" | b"Fl")) {
         return Ok(0);
     }
-    let left = UNPACKED_BYTES_MAX.saturating_sub(before);
+    let left = UNPACKED_BYTES_MAX - before;
     let mut unpacking = ZlibDecoder::new(stream.content.as_slice()).take(left);
     // A corrupt stream counts with the bytes decoded before the error, since a viewer shows those.
     let mut counted = CountingSink(0);
@@ -271,7 +271,7 @@ struct CountingSink(u64);
 
 impl io::Write for CountingSink {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0 = self.0.saturating_add(units::to_u64(bytes.len()));
+        self.0 += units::to_u64(bytes.len());
         Ok(bytes.len())
     }
 

@@ -31,7 +31,7 @@ fn document(objects: &[Vec<u8>], trailer: &str) -> Vec<u8> {
         bytes.extend_from_slice(b"\nendobj\n");
     }
     let table = bytes.len();
-    let size = objects.len().saturating_add(1);
+    let size = objects.len() + 1;
     bytes.extend_from_slice(format!("xref\n0 {size}\n0000000000 65535 f \n").as_bytes());
     for offset in &offsets {
         bytes.extend_from_slice(format!("{offset:010} 00000 n \n").as_bytes());

@@ -40,16 +40,16 @@ pub(super) fn name_at(bytes: &[u8], first: usize) -> (Vec<u8>, usize) {
     let mut offset = first;
     while let Some(byte) = bytes.get(offset).filter(|byte| !is_space(**byte) && !is_delimiter(**byte)) {
         let escaped = (*byte == b'#').then(|| {
-            let high = digit(bytes.get(offset.saturating_add(1)))?;
-            let low = digit(bytes.get(offset.saturating_add(2)))?;
-            Some(high.wrapping_shl(4) | low)
+            let high = digit(bytes.get(offset + 1))?;
+            let low = digit(bytes.get(offset + 2))?;
+            Some((high << 4) | low)
         });
         if let Some(letter) = escaped.flatten() {
             name.push(letter);
-            offset = offset.saturating_add(3);
+            offset += 3;
         } else {
             name.push(*byte);
-            offset = offset.saturating_add(1);
+            offset += 1;
         }
     }
     (name, offset)
@@ -67,11 +67,11 @@ impl<'a> Tokens<'a> {
     }
 
     fn at(&self, more: usize) -> Option<u8> {
-        self.bytes.get(self.offset.saturating_add(more)).copied()
+        self.bytes.get(self.offset + more).copied()
     }
 
     fn advance(&mut self) {
-        self.offset = self.offset.saturating_add(1);
+        self.offset += 1;
     }
 
     fn skip_spaces_and_comments(&mut self) {
@@ -93,8 +93,8 @@ impl<'a> Tokens<'a> {
             self.advance();
             match byte {
                 b'\\' => self.advance(),
-                b'(' => depth = depth.saturating_add(1),
-                b')' => depth = depth.saturating_sub(1),
+                b'(' => depth += 1,
+                b')' => depth -= 1,
                 _ => {}
             }
             if depth == 0 {
@@ -131,7 +131,7 @@ impl Iterator for Tokens<'_> {
         self.skip_spaces_and_comments();
         match self.at(0)? {
             b'/' => {
-                let (name, end) = name_at(self.bytes, self.offset.saturating_add(1));
+                let (name, end) = name_at(self.bytes, self.offset + 1);
                 self.offset = end;
                 Some(Token::Name(name))
             }

@@ -238,7 +238,7 @@ fn ballots(unit: &Unit<'_>) -> Option<Value> {
 /// The region itself, then its direct children.
 fn units<'a>(page: &'a ResultsPage, shares: &BTreeMap<String, Shares>) -> Vec<Unit<'a>> {
     let level = Level::ALL.into_iter().find(|level| level.name() == page.region.level);
-    let below = level.and_then(|level| Level::from_number(level.number().saturating_add(1)));
+    let below = level.and_then(|level| Level::from_number(level.number() + 1));
     let own = Unit {
         code: &page.region.code,
         name: &page.region.name,

@@ -96,8 +96,7 @@ impl Columns {
 
 /// Widths for [`Columns::People`], in characters.
 pub(super) fn widths(contest: &Contest) -> Vec<u16> {
-    let width =
-        |heading: &str| heading.chars().count().saturating_add(3).min(BOX_WIDTH_MAX).try_into().unwrap_or(0);
+    let width = |heading: &str| (heading.chars().count() + 3).min(BOX_WIDTH_MAX).try_into().unwrap_or(0);
     let boxes = boxes::boxes(&contest.options).into_iter().map(|column| width(&column.heading));
     PLACE_HEADINGS
         .into_iter()

@@ -68,7 +68,7 @@ impl ExportDiskUsage {
 
     /// Adds `bytes` to the file's usage and the total.
     pub(super) fn add(&mut self, bytes: u64) {
-        self.bytes = self.bytes.saturating_add(bytes);
+        self.bytes += bytes;
         self.all.fetch_add(bytes, Ordering::Relaxed);
     }
 }

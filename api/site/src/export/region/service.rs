@@ -63,7 +63,7 @@ struct CachedExport {
 
 impl CachedExport {
     fn age(&self, now: Instant) -> Duration {
-        now.saturating_duration_since(self.since)
+        now.duration_since(self.since)
     }
 }
 
@@ -157,7 +157,7 @@ impl ExportCache {
 
     /// Removes and returns the entry for `order`, or a new one. An entry from another epoch is discarded.
     fn take(&mut self, order: Order, epoch: u64) -> Entry {
-        self.clock = self.clock.saturating_add(1);
+        self.clock += 1;
         let place = self.entries.iter().position(|entry| entry.order == order);
         let known = place.map(|place| self.entries.swap_remove(place)).filter(|entry| entry.epoch == epoch);
         let entry = known.unwrap_or(Entry { order, epoch, used: 0, finished: None, next: None });
@@ -174,7 +174,7 @@ impl ExportCache {
         loop {
             let finished = self.entries.iter().filter_map(|entry| entry.finished.as_ref());
             let sizes: Vec<u64> = finished.map(|finished| finished.file.size()).collect();
-            let bytes = sizes.iter().fold(0_u64, |sum, size| sum.saturating_add(*size));
+            let bytes: u64 = sizes.iter().sum();
             if sizes.len() < FILES_MAX && bytes <= CACHE_BYTES_MAX {
                 return;
             }
@@ -209,8 +209,7 @@ impl Exports {
         wanted: ExportFreshness,
         begin: impl Fn(ExportDiskUsage) -> Result<ExportJob, Failure>,
     ) -> Outcome {
-        let now = Instant::now();
-        let until = now.checked_add(WAIT_MAX).unwrap_or(now);
+        let until = Instant::now() + WAIT_MAX;
         loop {
             let (next, older) = match self.find(requested, wanted, &begin)? {
                 ExportLookup::Done(file) => return Ok(file),
@@ -258,7 +257,7 @@ impl Exports {
         tokio::spawn(async move {
             let outcome = own.generate_queued(job).await;
             let since = Instant::now();
-            let late = since.saturating_duration_since(began) >= WAIT_MAX;
+            let late = since.duration_since(began) >= WAIT_MAX;
             sender.send_replace(Some(outcome.map(|file| CachedExport { file, since, late })));
         });
         next

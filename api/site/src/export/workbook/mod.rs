@@ -102,7 +102,7 @@ impl Workbook {
     fn head(&mut self, head_rows: u32, widths: &[u16]) -> fmt::Result {
         self.xml.push_str("<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\"yes\"?>\n");
         self.xml.push_str("<worksheet xmlns=\"http://schemas.openxmlformats.org/spreadsheetml/2006/main\">");
-        let first = head_rows.saturating_add(1);
+        let first = head_rows + 1;
         write!(
             self.xml,
             "<sheetViews><sheetView workbookViewId=\"0\"><pane xSplit=\"1\" ySplit=\"{head_rows}\" topLeftCell=\"B{first}\" activePane=\"bottomRight\" state=\"frozen\"/></sheetView></sheetViews>"
@@ -123,7 +123,7 @@ impl Workbook {
 
     /// Writes a row. Unknown values become empty cells.
     pub(super) fn row(&mut self, cells: &[Value], style: Style) -> Result<(), ExportError> {
-        self.line = self.line.saturating_add(1);
+        self.line += 1;
         while self.letters.len() < cells.len() {
             self.letters.push(letters(self.letters.len()));
         }
@@ -206,7 +206,7 @@ fn put_text(xml: &mut String, (column, line): (&str, u32), style: &str, text: &s
 pub(super) fn bytes(sheet: &Sheet) -> Result<Vec<u8>, ExportError> {
     let width = |column: &Column| if column.numeric { COUNT_WIDTH } else { TEXT_WIDTH };
     let widths: Vec<u16> = sheet.columns.iter().map(width).collect();
-    let mut book = Workbook::begin(HEAD_ROWS.saturating_add(1), &widths)?;
+    let mut book = Workbook::begin(HEAD_ROWS + 1, &widths)?;
     book.row(&[Value::from(sheet.title.as_str())], Style::Bold)?;
     book.row(&[Value::from(sheet.source.as_str())], Style::Plain)?;
     book.row(&[], Style::Plain)?;
