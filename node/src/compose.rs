@@ -18,7 +18,7 @@ use node_setup::settings::{ProxiedListener, Settings};
 use node_setup::tls::accept::{Side, TlsAccept};
 use node_setup::tls::dial::PeerDialer;
 use node_setup::tls::live::LiveTls;
-use store::{Log, Machine, RocksEngine};
+use store::{Pair, RocksEngine};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinHandle};
@@ -61,9 +61,7 @@ pub struct Runtimes {
     publisher: Runtime,
 }
 
-/// A running node.
 pub struct RunningNode {
-    /// The cluster it takes part in.
     pub cluster: Cluster<RocksEngine>,
     /// The implementation of the ports of `api`.
     pub gateway: Gateway,
@@ -83,7 +81,6 @@ pub struct RunningNode {
 type ListenerTask = (&'static str, JoinHandle<io::Result<()>>);
 
 impl Runtimes {
-    /// Starts the threads.
     pub fn start() -> Result<Self, Failure> {
         let start = |name: &'static str, threads: usize, niceness: i32| {
             Builder::new_multi_thread()
@@ -148,8 +145,9 @@ fn nice(niceness: i32) {
 /// Starts the node on the opened data.
 pub fn start(
     settings: &Settings,
-    (tls, log_control): (&Arc<LiveTls>, LogControl),
-    (log, machine): (Log<RocksEngine>, Machine<RocksEngine>),
+    tls: &Arc<LiveTls>,
+    log_control: LogControl,
+    (log, machine): Pair<RocksEngine>,
     bound: NodeSockets,
     runtimes: &Runtimes,
 ) -> Result<RunningNode, Failure> {
@@ -189,7 +187,8 @@ pub fn start(
     let (stopping_peers, stop_peers) = watch::channel(false);
     let peers = runtimes.raft.spawn(serve_peers(
         bound.peer,
-        (Arc::clone(tls), runtimes.handshakes.handle().clone()),
+        Arc::clone(tls),
+        runtimes.handshakes.handle().clone(),
         cluster.clone(),
         stop_peers,
     ));

@@ -33,16 +33,13 @@ const PEER_HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 /// Pause after `accept` failed for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// The bound sockets.
 #[derive(Debug)]
 pub struct NodeSockets {
     /// For the public: one socket per serving thread.
     pub public: Vec<TcpListener>,
     /// For officers; `None` on an edge.
     pub officer: Option<TcpListener>,
-    /// For peers.
     pub peer: TcpListener,
-    /// For operators.
     pub ops: TcpListener,
 }
 
@@ -146,7 +143,8 @@ fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
 /// only once this node has received and applied it.
 pub async fn serve_peers<E: Engine>(
     listener: TcpListener,
-    (tls, handshakes): (Arc<LiveTls>, tokio::runtime::Handle),
+    tls: Arc<LiveTls>,
+    handshakes: tokio::runtime::Handle,
     cluster: Cluster<E>,
     mut stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {

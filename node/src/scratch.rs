@@ -14,7 +14,6 @@ use futures_util::future::BoxFuture;
 use node_setup::failure::Failure;
 use tally::units;
 
-/// Name of the folder inside the data directory.
 const DIRECTORY: &str = "scratch";
 /// Largest part that is read at once, in bytes.
 const PART_BYTES_MAX: usize = 1024 * 1024;

@@ -19,7 +19,6 @@ use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
 use crate::{descriptors, duties, supervisor};
 
-/// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     // Before any thread: it changes the environment.
     let inherited = InheritedSockets::take()?;
@@ -36,7 +35,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
         tracing::warn!(finding, "check the environment");
     }
     descriptors::allocate(&mut settings)?;
-    let result = match start(&settings, (inherited, log), &runtimes, &mut waiter) {
+    let result = match start(&settings, inherited, log, &runtimes, &mut waiter) {
         Ok(running) => waiter.into_signals().and_then(|signals| serve(running, signals, &runtimes)),
         Err(halt) => halted(halt),
     };
@@ -62,7 +61,8 @@ fn read_settings(arguments: &Arguments) -> Result<Settings, Obstacle> {
 
 fn start(
     settings: &Settings,
-    (inherited, log): (InheritedSockets, LogControl),
+    inherited: InheritedSockets,
+    log: LogControl,
     runtimes: &Runtimes,
     waiter: &mut Waiter<'_>,
 ) -> Result<RunningNode, Halt> {
@@ -93,7 +93,7 @@ fn start(
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));
         }
         let data = waiter.until(|| data::open(&settings.node.data, name))?;
-        Ok::<_, Halt>(compose::start(settings, (&tls, log), data, bound, runtimes)?)
+        Ok::<_, Halt>(compose::start(settings, &tls, log, data, bound, runtimes)?)
     })?;
     joining::forget(settings);
     tracing::info!(

@@ -24,7 +24,6 @@ const LASTING_MAX: Duration = Duration::from_hours(24);
 pub enum Halt {
     /// A signal asked it to stop.
     Signal,
-    /// A startup step failed.
     Failure(Failure),
 }
 

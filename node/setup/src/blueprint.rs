@@ -27,17 +27,14 @@ use crate::context::{Context, ContextAccount, ContextNode};
 const PORTS_PER_NODE: u16 = 10;
 /// Port offset between the tunnels to the ops listeners of different machines.
 const PORTS_PER_TUNNEL: u16 = 100;
-/// Maximum number of voters.
 const NODES_MAX: usize = 9;
 
-/// Description of the cluster to create.
 #[derive(Clone, Debug)]
 pub struct Blueprint {
     /// Directory for the authority and all nodes.
     pub directory: PathBuf,
     /// Name of the cluster.
     pub name: String,
-    /// Number of nodes.
     pub nodes: usize,
     /// Hosts of the nodes in their order; a single one means all on that machine.
     pub hosts: Vec<String>,
@@ -52,28 +49,19 @@ pub struct Blueprint {
 /// A node that has certificates and settings, but no data yet.
 #[derive(Clone, Debug)]
 pub struct PlannedNode {
-    /// Its identity.
     pub name: NodeName,
-    /// Its data directory.
     pub data: PathBuf,
-    /// Its settings.
     pub settings: Settings,
-    /// Path of the settings file.
     file: PathBuf,
 }
 
-/// A node that was made.
 #[derive(Clone, Debug, serde::Serialize)]
 pub struct NodeEndpoints {
     /// Its number.
     pub id: u64,
-    /// Its settings file.
     pub settings: PathBuf,
-    /// Public URL.
     pub public: String,
-    /// Officers' URL.
     pub officer: String,
-    /// Operators' URL.
     pub ops: String,
 }
 

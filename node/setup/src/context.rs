@@ -37,25 +37,20 @@ pub struct Context {
     /// An operator's certificate, for ops listeners on a network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate: Option<PathBuf>,
-    /// Its key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
     /// The account that signs in at the officer listeners.
     #[serde(default)]
     pub admin: ContextAccount,
-    /// The nodes.
     pub nodes: Vec<ContextNode>,
 }
 
-/// The account of a context.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContextAccount {
-    /// User name.
     pub username: Option<String>,
     /// The password itself. Only a demo stores it here.
     #[serde(default, skip_serializing)]
     pub password: Option<String>,
-    /// File with the password.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password_file: Option<PathBuf>,
 }
@@ -66,11 +61,8 @@ pub struct ContextAccount {
 pub struct ContextNode {
     /// Its number.
     pub id: Option<u64>,
-    /// Public URL.
     pub public: String,
-    /// URL for officers.
     pub officer: String,
-    /// URL for operators.
     pub ops: String,
 }
 
@@ -185,7 +177,6 @@ pub fn make_default(context: &Path) -> bool {
 
 /// Where the demo lives when no directory is named: `$XDG_DATA_HOME/rakit/demo`, else below the home directory.
 pub fn demo_directory() -> Result<PathBuf, Failure> {
-    let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let data = variable("XDG_DATA_HOME")
         .filter(|path| path.is_absolute())
         .or_else(|| variable("HOME").map(|home| home.join(".local/share")));

@@ -13,7 +13,6 @@ use std::path::Path;
 pub enum Access {
     /// Only the owner: keys, password hashes.
     Owner,
-    /// All users.
     Everyone,
 }
 

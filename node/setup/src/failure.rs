@@ -7,7 +7,6 @@ use std::fmt;
 /// The nonzero exit codes of `rakit`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Exit {
-    /// A general failure.
     Failed,
     /// Wrong usage or settings.
     Usage,
@@ -35,34 +34,28 @@ impl Exit {
 /// Why a command did not do what was asked.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Failure {
-    /// How the process exits.
     pub exit: Exit,
     /// One line: what is wrong and what to do.
     pub text: String,
 }
 
 impl Failure {
-    /// A general failure.
     pub fn failed(text: impl Into<String>) -> Self {
         Self { exit: Exit::Failed, text: text.into() }
     }
 
-    /// Wrong usage or settings.
     pub fn usage(text: impl Into<String>) -> Self {
         Self { exit: Exit::Usage, text: text.into() }
     }
 
-    /// Not healthy.
     pub fn unhealthy(text: impl Into<String>) -> Self {
         Self { exit: Exit::Unhealthy, text: text.into() }
     }
 
-    /// No leader, no answer, out of time.
     pub fn unavailable(text: impl Into<String>) -> Self {
         Self { exit: Exit::Unavailable, text: text.into() }
     }
 
-    /// A directory, port, certificate or version does not meet a precondition.
     pub fn precondition(text: impl Into<String>) -> Self {
         Self { exit: Exit::Precondition, text: text.into() }
     }

@@ -31,9 +31,7 @@ const LEVEL_FIRST: u32 = 1;
 pub struct Founding {
     /// Name of the cluster.
     pub name: String,
-    /// The first members.
     pub members: Vec<FoundingMember>,
-    /// The first administrator.
     pub administrator: Administrator,
     /// The feature level that the cluster starts at.
     #[serde(skip)]
@@ -46,7 +44,6 @@ struct LevelFile {
     level: u32,
 }
 
-/// One of the first members.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct FoundingMember {
@@ -64,11 +61,9 @@ pub struct FoundingMember {
     pub ops_url: String,
 }
 
-/// The first administrator.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Administrator {
-    /// User name.
     pub username: String,
     /// argon2id hash in PHC form.
     pub password_hash: String,

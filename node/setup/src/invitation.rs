@@ -14,14 +14,11 @@ use crate::tls::identity::cluster_from_hex;
 
 /// The format that this release writes and reads.
 const FORMAT: u32 = 1;
-/// Bytes of a secret.
 const SECRET_BYTES: usize = 32;
 
-/// The contents of an invitation file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct InvitationFile {
-    /// Format of the file.
     pub format: u32,
     /// Identifier of the cluster.
     pub cluster: String,

@@ -27,11 +27,9 @@ const RECEIPT: &str = "joined.json";
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Progress {
-    /// Version of this file.
     pub format: u32,
     /// Digest of the invitation. Only the same invitation resumes the join.
     pub invitation_sha256: String,
-    /// The keys of the new node.
     pub keys: NodeKeys,
     /// The request, sent unchanged on each attempt.
     pub request: JoinBody,
@@ -43,7 +41,6 @@ pub struct Progress {
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// Version of this file.
     pub format: u32,
     /// Digest of the invitation that was used.
     pub invitation_sha256: String,
@@ -94,7 +91,6 @@ impl Progress {
         write(&progress_path(settings), self)
     }
 
-    /// Deletes the record.
     pub fn remove(settings: &Settings) -> Result<(), Failure> {
         let path = std::path::absolute(progress_path(settings))
             .map_err(|error| Failure::failed(error.to_string()))?;

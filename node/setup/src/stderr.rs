@@ -4,8 +4,10 @@
 //! or dropped and counted.
 
 use std::io::{self, Write};
-use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
+
+use parking_lot::{Condvar, Mutex};
 
 use crate::failure::Failure;
 
@@ -31,12 +33,8 @@ struct State {
 }
 
 impl Queue {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn push(&self, line: &[u8]) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if state.bytes + line.len() > QUEUED_BYTES_MAX {
             state.dropped += 1;
             return;
@@ -48,13 +46,16 @@ impl Queue {
 
     /// Waits for lines and writes them. Returns how many were dropped since the start.
     fn write_next(&self, sink: &mut impl Write) -> u64 {
-        let state = self.changed.wait_while(self.state(), |state| state.lines.is_empty());
-        let lines = std::mem::take(&mut state.unwrap_or_else(PoisonError::into_inner).lines);
+        let lines = {
+            let mut state = self.state.lock();
+            self.changed.wait_while(&mut state, |state| state.lines.is_empty());
+            std::mem::take(&mut state.lines)
+        };
         for line in &lines {
             // A closed or full sink has no other place to be reported.
             drop(sink.write_all(line));
         }
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.bytes -= lines.iter().map(Vec::len).sum::<usize>();
         self.changed.notify_all();
         state.dropped
@@ -89,13 +90,13 @@ pub fn write(lines: &[u8]) {
 
 /// Lines dropped since the start.
 pub fn dropped() -> u64 {
-    QUEUE.get().map_or(0, |queue| queue.state().dropped)
+    QUEUE.get().map_or(0, |queue| queue.state.lock().dropped)
 }
 
 /// Waits a short time for the queued lines. Call it before the process ends.
 pub fn drain() {
     if let Some(queue) = QUEUE.get() {
-        drop(queue.changed.wait_timeout_while(queue.state(), DRAIN_MAX, |state| state.bytes > 0));
+        queue.changed.wait_while_for(&mut queue.state.lock(), |state| state.bytes > 0, DRAIN_MAX);
     }
 }
 

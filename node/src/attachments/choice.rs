@@ -101,7 +101,7 @@ impl AttachmentStore {
             read => drop(read.map_err(bucket_error)?),
         }
         bucket.write_note(&own).await.map_err(bucket_error)?;
-        self.state().owner = OwnerNote::Found(own);
+        self.state.lock().owner = OwnerNote::Found(own);
         Ok(url)
     }
 
@@ -119,7 +119,7 @@ impl AttachmentStore {
     async fn read_notes(&self, bucket: &Bucket) -> Result<(), BucketError> {
         self.read_owner(bucket).await?;
         let progress = bucket.read_note::<ScrubProgress>().await?;
-        self.state().scrub = progress.map(|(progress, _)| progress);
+        self.state.lock().scrub = progress.map(|(progress, _)| progress);
         Ok(())
     }
 
@@ -127,7 +127,7 @@ impl AttachmentStore {
     pub fn failure(&self) -> Option<String> {
         let choice = Some(self.choice()).filter(|choice| choice.storage != Storage::Nodes)?;
         let failure = self.bucket(&choice).map_or_else(|error| Some(error.to_string()), Bucket::failure);
-        let state = self.state();
+        let state = self.state.lock();
         let owner = match &state.owner {
             OwnerNote::Missing => Some(OWNER_MISSING.to_owned()),
             OwnerNote::Found(owner) if *owner != self.own_identity() && choice.storage.writes_to_bucket() => {
@@ -146,7 +146,7 @@ impl AttachmentStore {
     /// The findings of the scrub, while attachments are in the bucket.
     pub fn scrub_summary(&self) -> Option<BucketScrub> {
         let in_bucket = self.choice().storage.writes_to_bucket();
-        self.state().scrub.as_ref().filter(|_| in_bucket).map(summary)
+        self.state.lock().scrub.as_ref().filter(|_| in_bucket).map(summary)
     }
 
     /// This node's statistics. While there is a bucket, only its scrub can tell that an attachment is lost.
@@ -161,7 +161,7 @@ impl AttachmentStore {
 
     /// Attachments that this node has moved since its start.
     pub fn moved(&self) -> u64 {
-        self.state().moved
+        self.state.lock().moved
     }
 
     pub(super) async fn report(&self) -> Result<StorageStatus, BucketError> {
@@ -172,7 +172,7 @@ impl AttachmentStore {
                 self.on_disk(|blobs| blobs.list(None, 1)).await?.is_empty()
             }
             Storage::MovingToNodes => {
-                self.cluster.settings().edge || self.state().copied_index == Some(choice.index)
+                self.cluster.settings().edge || self.state.lock().copied_index == Some(choice.index)
             }
         };
         Ok(StorageStatus {

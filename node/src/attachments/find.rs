@@ -103,7 +103,7 @@ impl AttachmentStore {
                 through = Some(page.through);
             }
         }
-        let damaged = self.state().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
+        let damaged = self.state.lock().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
         let suspects = ids.into_iter().filter(|id| !listed.contains(id) || damaged.contains(&hex(&id.0)));
         let checks = stream::iter(suspects.collect::<Vec<_>>()).map(|id| async move {
             match find_in_bucket(bucket, id).await {

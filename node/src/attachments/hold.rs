@@ -65,7 +65,7 @@ impl AttachmentStore {
         let checks = stream::iter(ids).map(|id| async move {
             let check = timeout_at(deadline, Box::pin(self.hold_one(choice, id))).await;
             if check.is_err() {
-                self.state().slow_at = Some(Instant::now());
+                self.state.lock().slow_at = Some(Instant::now());
             }
             let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
                 // The scrub removes nothing that a form names, so a correction with the same attachments need not wait.
@@ -88,7 +88,7 @@ impl AttachmentStore {
         id: AttachmentId,
     ) -> Result<Option<Result<(), ProposeError>>, BucketError> {
         let began = Instant::now();
-        if self.state().confirmed.has(choice, id, self.keep_unnamed / 4) {
+        if self.state.lock().confirmed.has(choice, id, self.keep_unnamed / 4) {
             return Ok(Some(Ok(())));
         }
         if !choice.storage.writes_to_bucket() {
@@ -102,7 +102,7 @@ impl AttachmentStore {
             };
             bucket.put(Folder::Photos, &attachment).await?;
         }
-        self.state().confirmed.insert(choice, id, began);
+        self.state.lock().confirmed.insert(choice, id, began);
         Ok(Some(Ok(())))
     }
 

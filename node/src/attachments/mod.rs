@@ -11,13 +11,14 @@ mod moving;
 mod port;
 mod scrub;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_reads::ports::Scratch;
 use bucket::{Bucket, BucketError, Owner, ScrubProgress};
 use cluster::Cluster;
 use node_setup::settings::Settings;
+use parking_lot::Mutex;
 use store::{Blobs, RocksDisk, RocksEngine, StoreError};
 use tally::ids::hex;
 use tally::query::StateQueries as _;
@@ -36,7 +37,6 @@ const TICK: Duration = Duration::from_secs(1);
 /// Pause of a background task after a failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
-/// The attachments of a node.
 pub struct AttachmentStore {
     cluster: Cluster<RocksEngine>,
     scratch: Arc<dyn Scratch>,
@@ -110,10 +110,6 @@ impl AttachmentStore {
         store
     }
 
-    fn state(&self) -> MutexGuard<'_, BucketState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The choice in this node's state. Readiness reports a state that cannot be read.
     fn choice(&self) -> StorageChoice {
         self.cluster.view().storage().unwrap_or_default()
@@ -136,7 +132,8 @@ impl AttachmentStore {
     /// Like [`Self::bucket`], once the owner's note was seen there. Another store may have a bucket of the same name.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
-        if !matches!(self.state().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none() {
+        if !matches!(self.state.lock().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none()
+        {
             return Err(BucketError::Unavailable(choice::OWNER_MISSING.to_owned()));
         }
         Ok(bucket)
@@ -144,7 +141,7 @@ impl AttachmentStore {
 
     async fn read_owner(&self, bucket: &Bucket) -> Result<Option<Owner>, BucketError> {
         let owner = bucket.read_note::<Owner>().await?.map(|(owner, _)| owner);
-        self.state().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
+        self.state.lock().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
         Ok(owner)
     }
 

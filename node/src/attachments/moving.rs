@@ -28,7 +28,8 @@ impl AttachmentStore {
             let (choice, files) = (self.choice(), self.cluster.blob_status());
             // The count saves a scan of all directories. It misses files that an operator has copied in.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
-            let must_copy = !self.cluster.settings().edge && self.state().copied_index != Some(choice.index);
+            let must_copy =
+                !self.cluster.settings().edge && self.state.lock().copied_index != Some(choice.index);
             let outcome = match choice.storage {
                 Storage::MovingToBucket => self.drain(&choice).await,
                 Storage::Bucket if has_files => {
@@ -40,7 +41,7 @@ impl AttachmentStore {
             let failure = outcome.err().map(|error| error.to_string());
             let pause = if failure.is_some() { RETRY_PAUSE } else { TICK };
             if let (None, Some(cause)) =
-                (std::mem::replace(&mut self.state().move_failure, failure.clone()), failure)
+                (std::mem::replace(&mut self.state.lock().move_failure, failure.clone()), failure)
             {
                 tracing::warn!(cause, "attachments cannot be moved now; the node keeps trying");
             }
@@ -53,7 +54,7 @@ impl AttachmentStore {
         let (count, bytes) = (sizes.iter().flatten().count(), sizes.iter().flatten().sum());
         if count > 0 {
             {
-                let mut state = self.state();
+                let mut state = self.state.lock();
                 state.moved += units::to_u64(count);
                 state.move_failure = None;
             }
@@ -126,7 +127,7 @@ impl AttachmentStore {
             }
         }
         damaged.map_or(Ok(()), Err)?;
-        self.state().copied_index = Some(choice.index);
+        self.state.lock().copied_index = Some(choice.index);
         Ok(())
     }
 

@@ -85,7 +85,7 @@ impl AttachmentStore {
         let (began, bucket) = (Instant::now(), self.verified_bucket(choice).await?);
         let id = bucket.id_of(bytes.clone()).await?;
         bucket.put(Folder::Photos, &Attachment { id, bytes, about }).await?;
-        self.state().confirmed.insert(choice, id, began);
+        self.state.lock().confirmed.insert(choice, id, began);
         Ok(id)
     }
 

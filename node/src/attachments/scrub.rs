@@ -53,7 +53,7 @@ impl AttachmentStore {
             let choice = self.choice();
             let outcome = if self.scrubs(&choice) { Some(self.scrub(&choice).await) } else { None };
             let failure = outcome.clone().and_then(Result::err).filter(|_| self.scrubs(&choice));
-            self.state().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
+            self.state.lock().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
             sleep(match outcome {
                 None => TICK,
                 Some(Err(_)) => RETRY_PAUSE,
@@ -79,7 +79,7 @@ impl AttachmentStore {
         pass.save().await?;
         while let Some(folder) = pass.progress.folder {
             pass.step(folder).await?;
-            self.state().scrub_failure = None;
+            self.state.lock().scrub_failure = None;
         }
         let ScrubCounts { intact, missing, damaged, .. } = pass.progress.last;
         tracing::debug!(intact, missing, damaged, "bucket scrub finished");
@@ -96,7 +96,7 @@ impl Pass<'_> {
         self.bucket.write_note(&self.progress).await?;
         let saved = self.bucket.read_note::<ScrubProgress>().await?;
         (self.saved_at, self.now_s) = (Instant::now(), saved.map_or(0, |(_, written_s)| written_s));
-        self.store.state().scrub = Some(self.progress.clone());
+        self.store.state.lock().scrub = Some(self.progress.clone());
         Ok(())
     }
 

@@ -5,14 +5,15 @@
 //! on low-priority threads.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api_reads::ports::{Backups, OfferedBackup, OperationError};
 use bytes::Bytes;
 use cluster::ReadMode;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use store::backup::BackupSource;
 use store::{RocksEngine, StoreError};
 use tally::epoch::EpochRecord;
@@ -100,13 +101,9 @@ impl Offer {
 }
 
 impl Offers {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes the prepared backup, if there is one.
     fn take_ready(&self, may_be_stale: bool) -> Option<Result<OfferedBackup, OperationError>> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let (ready, at) = state.ready.take()?;
         let confirmed_at = state.confirmed_at;
         if at.elapsed() > READY_MAX || (confirmed_at.is_none() && !may_be_stale) {
@@ -130,7 +127,7 @@ impl Offers {
 
     /// The backup of that name, marked as used now.
     fn find<T>(&self, id: &str, show: impl FnOnce(&Offer) -> T) -> Option<T> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let offer = state.offers.iter_mut().find(|offer| offer.source.manifest().id == id)?;
         offer.used = Instant::now();
         Some(show(offer))
@@ -138,7 +135,7 @@ impl Offers {
 
     /// Releases expired backups. Returns whether any remain.
     fn release_expired(&self) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.offers.retain(|offer| offer.used.elapsed() < UNUSED_MAX);
         state.ready.take_if(|(_, at)| at.elapsed() > READY_MAX);
         state.watched = state.preparing || state.ready.is_some() || !state.offers.is_empty();
@@ -149,7 +146,7 @@ impl Offers {
 impl Gateway {
     /// Begins to prepare a backup, unless one is being prepared.
     async fn prepare(&self, may_be_stale: bool) -> Result<(), OperationError> {
-        if self.offers.state().preparing {
+        if self.offers.state.lock().preparing {
             return Ok(());
         }
         let asked_at = (self.cluster.now(), Instant::now());
@@ -158,7 +155,7 @@ impl Gateway {
             return Err(OperationError::Unavailable(texts::backup_unconfirmed()));
         }
         {
-            let mut state = self.offers.state();
+            let mut state = self.offers.state.lock();
             if state.preparing || state.ready.is_some() {
                 return Ok(());
             }
@@ -171,7 +168,7 @@ impl Gateway {
             }
             let built = gateway.cluster.machine().build_backup().map_err(|error| operation_error(&error));
             {
-                let mut state = gateway.offers.state();
+                let mut state = gateway.offers.state.lock();
                 state.preparing = false;
                 state.ready = Some((built, Instant::now()));
             }
@@ -179,7 +176,7 @@ impl Gateway {
         };
         let started = std::thread::Builder::new().name("rakit-backup".to_owned()).spawn(prepare);
         started.map(drop).map_err(|error| {
-            self.offers.state().preparing = false;
+            self.offers.state.lock().preparing = false;
             OperationError::Failed(error.to_string())
         })
     }
@@ -188,7 +185,7 @@ impl Gateway {
         if let Some(reason) = self.cluster.quarantine() {
             return Err(OperationError::Precondition(texts::backup_quarantined(reason)));
         }
-        if !std::mem::replace(&mut self.offers.state().watched, true) {
+        if !std::mem::replace(&mut self.offers.state.lock().watched, true) {
             let offers = Arc::clone(&self.offers);
             tokio::spawn(async move {
                 tokio::time::sleep(POLL_INTERVAL).await;

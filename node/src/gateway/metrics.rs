@@ -76,7 +76,6 @@ fn export_members(status: &Status, figures: &mut Exposition) {
 }
 
 impl Gateway {
-    /// Writes all metrics.
     pub(super) fn export(&self, figures: &mut Exposition) {
         let status = self.cluster.status();
         self.export_identity(&status, figures);

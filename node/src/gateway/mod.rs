@@ -65,7 +65,6 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// A gateway to the running cluster.
     pub fn new(
         cluster: Cluster<RocksEngine>,
         attachments: Arc<AttachmentStore>,

@@ -5,10 +5,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use arc_swap::ArcSwapOption;
 use node_setup::log_key::{self, Seed};
+use parking_lot::Mutex;
 use tlog::key::{KeyRole, SigningKey};
 
 pub(super) struct KeyFile {
@@ -43,7 +43,7 @@ impl KeyFile {
 
     /// Reads the file once, and creates it if it is missing.
     pub(super) fn load(&self) -> io::Result<()> {
-        let _access = self.access.lock().unwrap_or_else(PoisonError::into_inner);
+        let _access = self.access.lock();
         if self.seed.load().is_some() {
             return Ok(());
         }
@@ -56,7 +56,7 @@ impl KeyFile {
 
     /// Replaces the key with a new one.
     pub(super) fn replace(&self) -> io::Result<()> {
-        let _access = self.access.lock().unwrap_or_else(PoisonError::into_inner);
+        let _access = self.access.lock();
         self.seed.store(Some(log_key::create(&self.data)?.into()));
         Ok(())
     }

@@ -4,7 +4,6 @@
 //! format.
 
 use std::io::IsTerminal as _;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use api_contract::dto::log::LogSettings;
@@ -14,6 +13,7 @@ use node_setup::failure::Failure;
 use node_setup::settings::Telemetry;
 use node_setup::settings::log_filter::{check_filter, parse};
 use node_setup::stderr;
+use parking_lot::Mutex;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 const FORMATS: [&str; 2] = ["text", "json"];
@@ -55,7 +55,7 @@ impl LogControl {
 
 impl Diagnostics for LogControl {
     fn change_log(&self, change: LogSettings) -> Result<LogSettings, texts::Message> {
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         let filter = change.filter.unwrap_or_else(|| current.0.clone());
         let format = change.format.unwrap_or_else(|| current.1.clone());
         if (&filter, &format) != (&current.0, &current.1) {

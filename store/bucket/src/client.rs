@@ -2,7 +2,7 @@
 //!
 //! Invariant: requests run on the runtime that the connection names, and end when their caller gives up.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -15,6 +15,7 @@ use object_store::{
     Attributes, ClientOptions, GetOptions, ObjectMeta, ObjectStore as _, ObjectStoreExt as _, PutOptions,
     RetryConfig,
 };
+use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -124,7 +125,6 @@ impl Bucket {
         Ok(Self(Arc::new(Shared { s3, url, secrets, runtime, failures: Default::default() })))
     }
 
-    /// Its address.
     pub fn url(&self) -> &BucketUrl {
         &self.0.url
     }
@@ -161,7 +161,7 @@ impl Bucket {
             Access::Read => read,
             Access::Content => content,
         };
-        failure.lock().unwrap_or_else(PoisonError::into_inner)
+        failure.lock()
     }
 
     /// Logs only changes, because an outage fails thousands of requests.

@@ -3,11 +3,9 @@
 /// How requests are signed. It has no `Debug`, so that it cannot be logged.
 #[derive(Clone, Eq, PartialEq)]
 pub enum Credentials {
-    /// An access key.
     Key {
         /// Its public part.
         id: String,
-        /// Its secret part.
         secret: String,
         /// The token of a temporary key.
         token: Option<String>,

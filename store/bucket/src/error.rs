@@ -5,7 +5,6 @@ use std::error::Error;
 /// Longest cause, in characters.
 const CAUSE_CHARS_MAX: usize = 400;
 
-/// Why a call to the bucket failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum BucketError {
     /// The store refused the request, or did not answer in time.

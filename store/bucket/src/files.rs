@@ -25,11 +25,9 @@ const PAGES_MAX: usize = 100;
 pub struct Entries {
     /// Names of its folders.
     pub folders: Vec<String>,
-    /// Its files.
     pub files: Vec<ListedFile>,
 }
 
-/// A file in a list.
 #[derive(Debug)]
 pub struct ListedFile {
     /// It has no slash.

@@ -21,7 +21,6 @@ pub trait Note: Serialize + DeserializeOwned + Sync {
 pub struct Owner {
     /// The cluster's identifier, hexadecimal.
     pub cluster: String,
-    /// Its epoch.
     pub epoch: u64,
 }
 
@@ -34,7 +33,6 @@ impl Note for Owner {
 pub struct ScrubCounts {
     /// Intact attachments that forms name.
     pub intact: u64,
-    /// Their bytes.
     pub bytes: u64,
     /// Attachments that forms name and that are nowhere.
     pub missing: u64,
@@ -45,7 +43,6 @@ pub struct ScrubCounts {
 /// The position of the scrub, so that any node can continue it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ScrubProgress {
-    /// Completed passes.
     pub passes: u64,
     /// The folder of the running pass; `None` between passes.
     pub folder: Option<Folder>,
@@ -71,7 +68,6 @@ impl Bucket {
         Ok(Some((note, object.meta.last_modified.timestamp())))
     }
 
-    /// Replaces a note.
     pub async fn write_note<N: Note>(&self, note: &N) -> Result<(), BucketError> {
         let bytes = serde_json::to_vec(note).map_err(|error| BucketError::Unavailable(error.to_string()))?;
         self.write(N::KEY, bytes.into(), Attributes::new()).await

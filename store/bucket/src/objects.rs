@@ -34,16 +34,13 @@ pub enum Folder {
 pub struct Attachment {
     /// The SHA-256 of the bytes.
     pub id: AttachmentId,
-    /// The bytes.
     pub bytes: Bytes,
     /// Media type and scan.
     pub about: AttachmentMetadata,
 }
 
-/// An entry of a list.
 #[derive(Clone, Copy, Debug)]
 pub struct ListedObject {
-    /// The attachment.
     pub id: AttachmentId,
     /// When it was written, in seconds on the store's clock.
     pub written_s: i64,
@@ -117,7 +114,6 @@ fn about(attributes: &Attributes) -> Option<AttachmentMetadata> {
 }
 
 impl Bucket {
-    /// The id of these bytes.
     pub async fn id_of(&self, bytes: Bytes) -> Result<AttachmentId, BucketError> {
         self.spawn(async move { AttachmentId(Sha256::digest(&bytes).into()) }).await
     }

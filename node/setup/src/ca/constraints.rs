@@ -120,7 +120,6 @@ impl Authority {
         widen(&mut Vec::new(), hosts).map(drop)
     }
 
-    /// Whether it has name constraints.
     pub fn is_constrained(&self) -> bool {
         self.permitted().is_some()
     }

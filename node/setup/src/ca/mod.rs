@@ -29,15 +29,12 @@ pub use signing::{NodeKeys, Requests};
 
 /// File name of the authority's certificate, in its own directory and in each node's certificate directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.pem";
-/// The authority's key.
 pub const AUTHORITY_KEY: &str = "ca-key.pem";
 /// File name of a node's peer certificate.
 pub const PEER_CERTIFICATE: &str = "peer.pem";
-/// Its key.
 pub const PEER_KEY: &str = "peer-key.pem";
 /// A node's certificate for officers and operators.
 pub const SERVER_CERTIFICATE: &str = "server.pem";
-/// Its key.
 pub const SERVER_KEY: &str = "server-key.pem";
 
 /// The attribute `serialNumber` (X.520, 6.2.9).
@@ -84,7 +81,6 @@ impl Authority {
         Ok(Self { cluster, name: name.to_owned(), certificate_pem, issuer: Issuer::new(parameters, key) })
     }
 
-    /// The authority's certificate (PEM).
     pub fn certificate_pem(&self) -> String {
         self.certificate_pem.clone()
     }

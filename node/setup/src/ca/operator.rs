@@ -15,9 +15,7 @@ use crate::failure::Failure;
 use crate::text;
 use crate::tls::identity::operator_uri;
 
-/// An operator's certificate.
 pub const OPERATOR_CERTIFICATE: &str = "operator.pem";
-/// Its key.
 pub const OPERATOR_KEY: &str = "operator-key.pem";
 
 impl Authority {

@@ -106,7 +106,6 @@ fn misspelt(name: &str) -> Option<String> {
     })
 }
 
-/// The environment variable of a key.
 pub(super) fn variable(key: &str) -> String {
     format!("RAKIT_{}", key.replace('.', "_").to_uppercase())
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use api_contract::dto::sms::SMS_NUMBERS_MAX;
 use api_http::Proxies;
+use tally::units::to_u64;
 use toml::{Table, Value};
 
 use super::keys::{KEYS, nearest, variable};
@@ -17,7 +18,6 @@ use crate::text;
 pub struct Override {
     /// Dotted key.
     pub key: String,
-    /// Text of the value.
     pub value: String,
     /// Where it came from, to name in an error.
     pub origin: String,
@@ -32,7 +32,6 @@ impl Override {
         Ok(Self { key: key.to_owned(), value: value.to_owned(), origin: format!("--set {key}") })
     }
 
-    /// The overrides from the environment.
     fn from_environment(variable_of: impl Fn(&str) -> Option<String>) -> Vec<Self> {
         let found = KEYS.iter().filter_map(|key| {
             let origin = variable(key);
@@ -85,7 +84,7 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
     for change in overrides {
         apply(&mut table, change)?;
     }
-    let settings = match Settings::deserialize_table(table) {
+    let settings = match Value::Table(table).try_into::<Settings>() {
         Ok(settings) => settings,
         // Parse the file alone to get a line number. If the file is valid, an override is at fault.
         Err(fault) => {
@@ -112,12 +111,6 @@ pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Resul
     let bucket: super::Bucket =
         section.try_into().map_err(|fault| Failure::usage(format!("{NAME}: {fault}")))?;
     bucket.check(NAME).map(|()| bucket)
-}
-
-impl Settings {
-    fn deserialize_table(table: Table) -> Result<Self, toml::de::Error> {
-        Value::Table(table).try_into()
-    }
 }
 
 /// Puts an override into the table. The lists below decide its type: an integer or a boolean for a listed key if the
@@ -224,25 +217,22 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     }
     check_common_name(settings, name)?;
     let limits = &settings.limits;
-    let (of_address, count) =
-        (limits.of_address(), |count: u32| usize::try_from(count).unwrap_or(usize::MAX));
-    for (key, value, most) in [
-        ("public_connections", limits.public_connections, 1_000_000),
-        ("officer_connections", limits.officer_connections, 1_000_000),
-        ("ops_connections", limits.ops_connections, 10_000),
-        ("public_threads", limits.public_threads, 256),
-        ("sign_in_failures_per_address", count(of_address.failures), 1_000_000),
-        ("sign_in_failures_per_account", count(of_address.failures_per_account), 100),
-        ("complaints_per_address", count(of_address.complaints), 600),
-    ] {
-        if value == 0 || value > most {
-            return Err(Failure::usage(text!(
-                "{name}: limits.{key} = {value}; harus 1 sampai {most}",
-                "{name}: limits.{key} = {value}; must be 1 to {most}"
-            )));
-        }
-    }
-    check_scrub(settings, name)?;
+    let of_address = limits.of_address();
+    check_ranges(
+        name,
+        &[
+            ("limits.public_connections", to_u64(limits.public_connections), 1_000_000),
+            ("limits.officer_connections", to_u64(limits.officer_connections), 1_000_000),
+            ("limits.ops_connections", to_u64(limits.ops_connections), 10_000),
+            ("limits.public_threads", to_u64(limits.public_threads), 256),
+            ("limits.sign_in_failures_per_address", of_address.failures.into(), 1_000_000),
+            ("limits.sign_in_failures_per_account", of_address.failures_per_account.into(), 100),
+            ("limits.complaints_per_address", of_address.complaints.into(), 600),
+            // Every row at least once a day.
+            ("scrub.interval_s", settings.scrub.interval_s, 86_400),
+            ("scrub.rows_per_second", settings.scrub.rows_per_second, 100_000_000),
+        ],
+    )?;
     check_scanner(settings, name)?;
     check_sms(settings, name)?;
     settings.bucket.check(name)?;
@@ -266,20 +256,15 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn check_scrub(settings: &Settings, name: &str) -> Result<(), Failure> {
-    for (key, value, most) in [
-        // Every row at least once a day.
-        ("interval_s", settings.scrub.interval_s, 86_400),
-        ("rows_per_second", settings.scrub.rows_per_second, 100_000_000),
-    ] {
-        if value == 0 || value > most {
-            return Err(Failure::usage(text!(
-                "{name}: scrub.{key} = {value}; harus 1 sampai {most}",
-                "{name}: scrub.{key} = {value}; must be 1 to {most}"
-            )));
-        }
-    }
-    Ok(())
+/// Refuses the first `(key, value, maximum)` whose value is 0 or above its maximum.
+fn check_ranges(name: &str, ranges: &[(&str, u64, u64)]) -> Result<(), Failure> {
+    let Some((key, value, most)) = ranges.iter().find(|(_, value, most)| *value == 0 || value > most) else {
+        return Ok(());
+    };
+    Err(Failure::usage(text!(
+        "{name}: {key} = {value}; harus 1 sampai {most}",
+        "{name}: {key} = {value}; must be 1 to {most}"
+    )))
 }
 
 fn check_common_name(settings: &Settings, name: &str) -> Result<(), Failure> {
@@ -336,16 +321,13 @@ fn check_scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
             "{name}: scanner.address \"{address}\" must be unix:PATH or tcp:HOST:PORT, or empty"
         )));
     }
-    let scans = u64::try_from(scanner.scans_max).unwrap_or(u64::MAX);
-    for (key, value, most) in [("deadline_ms", scanner.deadline_ms, 60_000), ("scans_max", scans, 64)] {
-        if value == 0 || value > most {
-            return Err(Failure::usage(text!(
-                "{name}: scanner.{key} = {value}; harus 1 sampai {most}",
-                "{name}: scanner.{key} = {value}; must be 1 to {most}"
-            )));
-        }
-    }
-    Ok(())
+    check_ranges(
+        name,
+        &[
+            ("scanner.deadline_ms", scanner.deadline_ms, 60_000),
+            ("scanner.scans_max", to_u64(scanner.scans_max), 64),
+        ],
+    )
 }
 
 fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<(), Failure> {

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-/// Where a scanner listens.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ScannerAddress {
     /// A socket in the file system.

@@ -9,44 +9,33 @@ use super::bucket::Bucket;
 use crate::failure::Failure;
 use crate::text;
 
-/// The whole file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Settings {
-    /// `[node]`
     pub node: Node,
-    /// `[listeners]`
     pub listeners: Listeners,
-    /// `[tls]`
     pub tls: Tls,
-    /// `[timers]`
     #[serde(default)]
     pub timers: Timers,
-    /// `[limits]`
     #[serde(default)]
     pub limits: Limits,
-    /// `[log]`
     #[serde(default)]
     pub log: Log,
-    /// `[scrub]`
     #[serde(default)]
     pub scrub: Scrub,
-    /// `[attachments]`
     #[serde(default)]
     pub attachments: Attachments,
-    /// `[scanner]`
     #[serde(default)]
     pub scanner: Scanner,
-    /// `[sms]`. Left out while unset, because earlier releases refuse it.
+    /// Left out while unset, because earlier releases refuse it.
     #[serde(default, skip_serializing_if = "Sms::is_unset")]
     pub sms: Sms,
-    /// `[site]`. Left out while unchanged, for the same reason.
+    /// Left out while unchanged, for the same reason.
     #[serde(default, skip_serializing_if = "Site::is_default")]
     pub site: Site,
-    /// `[bucket]`. The same.
+    /// Left out while unchanged, too.
     #[serde(default, skip_serializing_if = "Bucket::is_default")]
     pub bucket: Bucket,
-    /// `[telemetry]`
     #[serde(default)]
     pub telemetry: Telemetry,
 }
@@ -61,7 +50,6 @@ pub struct Node {
     pub data: PathBuf,
 }
 
-/// The four listeners.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listeners {
@@ -99,7 +87,6 @@ impl Listeners {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listener {
-    /// Address to bind.
     pub address: SocketAddr,
     /// URL under which others reach it.
     pub url: String,
@@ -109,7 +96,6 @@ pub struct Listener {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProxiedListener {
-    /// Address to bind.
     pub address: SocketAddr,
     /// URL under which others reach it.
     pub url: String,
@@ -121,11 +107,9 @@ pub struct ProxiedListener {
     pub proxy_protocol: bool,
 }
 
-/// The listener for other nodes.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Peer {
-    /// Address to bind.
     pub address: SocketAddr,
     /// `host:port` under which other nodes reach it.
     pub advertised: String,
@@ -139,11 +123,9 @@ pub struct Tls {
     pub ca: PathBuf,
     /// This node's certificate among peers.
     pub peer_certificate: PathBuf,
-    /// Its key.
     pub peer_key: PathBuf,
     /// The certificate for this node's own names on `officer`, and on `ops` when that is not on loopback.
     pub server_certificate: PathBuf,
-    /// Its key.
     pub server_key: PathBuf,
     /// Whether `public` uses TLS too, with the server certificate. For nodes without a TLS proxy in front.
     #[serde(default)]
@@ -157,7 +139,6 @@ pub struct Tls {
     /// A certificate for its name, with its chain, from an authority that phones trust.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_certificate: Option<PathBuf>,
-    /// Its key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_key: Option<PathBuf>,
 }

@@ -14,7 +14,6 @@ use tokio_rustls::TlsAcceptor;
 use super::identity::operator_account;
 use super::live::LiveTls;
 
-/// Accepts connections over TLS.
 #[derive(Clone)]
 pub struct TlsAccept {
     tls: Arc<LiveTls>,

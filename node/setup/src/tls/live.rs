@@ -3,10 +3,11 @@
 //! Invariant: the active files were validated together and name this node. Files that do not match each other, or name
 //! another node, are ignored until they change.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tally::units;
 
@@ -50,7 +51,7 @@ impl LiveTls {
     pub fn refresh(&self) -> Result<bool, Failure> {
         let found = hash(&self.files);
         {
-            let mut checked_hash = self.checked_hash.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut checked_hash = self.checked_hash.lock();
             if *checked_hash == found {
                 return Ok(false);
             }

@@ -55,7 +55,6 @@ pub struct NodeTls {
     pub peer_validity: Validity,
 }
 
-/// The expiry of a certificate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CertificateEnd {
     /// Which: `authority`, `peer`, `server` or `common`.

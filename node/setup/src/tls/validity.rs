@@ -12,9 +12,7 @@ pub const WARNING_DAYS: i64 = 30;
 /// The first and the last second of a certificate, since 1970.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Validity {
-    /// Start of the period.
     pub from_s: i64,
-    /// End of the period.
     pub until_s: i64,
 }
 
