@@ -91,7 +91,7 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
         let kept_before = metric(&cluster, KEPT).await;
         for (village, _) in villages.iter().take(PAGES) {
             let url = format!("{base}/ppwp/{village}");
-            drop(send(cluster.http().get(url)).await.expect("an answer").expect_status(200));
+            send(cluster.http().get(url)).await.expect("an answer").expect_status(200);
         }
         wait::until("the pages to be kept", async || {
             (metric(&cluster, KEPT).await >= kept_before + f64::from(PAGES_MIN)).then_some(())

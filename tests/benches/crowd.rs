@@ -245,7 +245,7 @@ impl FloodGenerator {
         while !self.over() {
             let Some(mut stream) = self.connect(self.node(number), number).await else { continue };
             let (mut reads, mut writes) = stream.split();
-            let left = self.ends.saturating_duration_since(Instant::now());
+            let left = self.ends.duration_since(Instant::now());
             let writing = async {
                 while writes.write_all(&pile()).await.is_ok() {
                     add(sent, PILE);
@@ -320,7 +320,7 @@ impl FloodGenerator {
                 continue;
             }
             count(&self.counts.hoarded);
-            let left = self.ends.saturating_duration_since(Instant::now());
+            let left = self.ends.duration_since(Instant::now());
             let end =
                 timeout(left, async { while stream.read(&mut buffer).await.is_ok_and(|read| read > 0) {} });
             if end.await.is_ok() {

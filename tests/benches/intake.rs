@@ -115,7 +115,7 @@ impl Setup {
         if store.is_some() {
             let file = cluster.file_path();
             let words = ["attachments", "move", "--to", "bucket", "--cluster", file.to_str().unwrap()];
-            drop(program::rakit(words).await.expect_code(0));
+            program::rakit(words).await.expect_code(0);
         }
         Self { part: format!("intake, {storage}"), admin: cluster.admin(0).await, cluster, clamd, store }
     }
@@ -174,7 +174,7 @@ impl Setup {
         for account in 0..count.div_ceil(PHONES_PER_ACCOUNT) {
             let name = format!("kpps{account}");
             let body = json!({"accounts": [{"username": name, "role": "reviewer", "scope": "0", "password": PASSWORD}]});
-            drop(self.admin.post("/api/v1/master/accounts", &body).await.expect_status(200));
+            self.admin.post("/api/v1/master/accounts", &body).await.expect_status(200);
             let officer = Officer::login(self.cluster.http(), &self.admin.base, &name, PASSWORD).await;
             phones.extend((0..PHONES_PER_ACCOUNT).map(|_| officer.over(trusting(&authority))));
         }
@@ -190,7 +190,7 @@ impl Setup {
             && let Some(station) = stations.pop()
         {
             let due = ticks.tick().await;
-            drop(self.admin.put(&station, 0, &body).await.expect_status(201));
+            self.admin.put(&station, 0, &body).await.expect_status(201);
             micros.push(u32::try_from(due.elapsed().as_micros()).unwrap_or(u32::MAX));
         }
         [("median", 0.5), ("99 %", 0.99)].map(|(name, share)| {

@@ -139,7 +139,7 @@ async fn accounts(rakit: &Rakit, count: u32) -> Vec<(String, String)> {
             let body = json!({"accounts": std::mem::take(&mut entries)});
             let request = rakit.cluster.http().post(format!("{ops}/api/v1/master/accounts")).json(&body);
             let key = Uuid::new_v4().to_string();
-            drop(send(request.header("Idempotency-Key", key)).await.expect("an answer").expect_status(200));
+            send(request.header("Idempotency-Key", key)).await.expect("an answer").expect_status(200);
         }
     }
     made
@@ -220,12 +220,12 @@ async fn revoked(rakit: &Rakit) -> u32 {
     let officer = Officer::login(rakit.cluster.http(), &nodes[0].officer, ADMIN, PASSWORD).await;
     let at: Vec<Officer> = nodes.iter().map(|node| officer.at(&node.officer)).collect();
     for officer in &at {
-        drop(officer.get("/api/v1/me").await.expect_status(200));
+        officer.get("/api/v1/me").await.expect_status(200);
     }
     let request = officer.request(Method::DELETE, "/api/v1/session");
     let ended = send(request.header("Idempotency-Key", Uuid::new_v4().to_string())).await.expect("an answer");
     let acknowledged = Instant::now();
-    drop(ended.expect_status(204));
+    ended.expect_status(204);
     let refuses = async |officer: &Officer| {
         let mut asked = Instant::now();
         while officer.get("/api/v1/me?consistency=local").await.status == 200 {
@@ -234,5 +234,5 @@ async fn revoked(rakit: &Rakit) -> u32 {
         asked
     };
     let last = join_all(at.iter().map(refuses)).await.into_iter().max().unwrap_or(acknowledged);
-    u32::try_from(last.saturating_duration_since(acknowledged).as_micros()).unwrap_or(u32::MAX)
+    u32::try_from(last.duration_since(acknowledged).as_micros()).unwrap_or(u32::MAX)
 }

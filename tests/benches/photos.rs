@@ -139,12 +139,7 @@ impl Store {
         let started = Instant::now();
         let ops = &self.cluster.nodes()[0].ops;
         let path = "/api/v1/attachments/rescan";
-        drop(
-            send(self.cluster.http().post(format!("{ops}{path}")))
-                .await
-                .expect("an answer")
-                .expect_status(202),
-        );
+        send(self.cluster.http().post(format!("{ops}{path}"))).await.expect("an answer").expect_status(202);
         let patience = std::time::Duration::from_hours(2);
         tests::wait::until_within(patience, "the end of the pass", async || {
             let progress = self.cluster.ops(0, path).await?.json();
@@ -156,7 +151,7 @@ impl Store {
         report.add(Row::single(part, "a gigabyte shown to the scanner again", "s", each));
         let file = self.cluster.file_path();
         let status = ["status", "--cluster", file.to_str().expect("a path in UTF-8")];
-        drop(program::rakit(status).await.expect_code(0));
+        program::rakit(status).await.expect_code(0);
     }
 }
 

@@ -40,7 +40,7 @@ async fn main() {
     amend(&cluster).await;
     let log = signed_tree(&cluster).await;
     let backup = text(&target.join("backup"));
-    drop(rakit(["backup", &backup, "--ops", &ops, "--json"]).await.expect_code(0));
+    rakit(["backup", &backup, "--ops", &ops, "--json"]).await.expect_code(0);
     let verified = rakit(["backup", "verify", &backup, "--json"]).await.expect_code(0).json();
     let (index, hash) = cluster.equal_state().await;
     let answers = answers(&cluster, &public, index).await;
@@ -49,7 +49,7 @@ async fn main() {
     process::gone(pid).await;
     let data = cluster.nodes()[0].dir.join("data");
     let copied = run(tokio::process::Command::new("cp").arg("-a").args([&data, &target.join("data")])).await;
-    drop(copied.expect_code(0));
+    copied.expect_code(0);
     let expected = json!({"state_hash": hash, "backup": verified, "log": log, "answers": answers});
     let expected_json = serde_json::to_string_pretty(&expected).expect("values are JSON");
     write_file(&target.join("expected.json"), &(expected_json + "\n"));
@@ -132,7 +132,7 @@ async fn fill(cluster: &Cluster) {
 /// Runs a command that changes master data.
 async fn change(cluster: &Cluster, words: &[&str]) {
     let more = ["--reason", "keputusan KPU", "--cluster", &text(&cluster.file_path())];
-    drop(rakit(words.iter().chain(&more)).await.expect_code(0));
+    rakit(words.iter().chain(&more)).await.expect_code(0);
 }
 
 /// A rehearsal that has ended, with one form.

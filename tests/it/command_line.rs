@@ -37,10 +37,10 @@ async fn help_names_every_verb() {
         "demo",
     ] {
         assert!(help.stdout.contains(verb), "{verb} is not in the help:\n{}", help.stdout);
-        drop(rakit([verb, "--help"]).await.expect_code(0));
+        rakit([verb, "--help"]).await.expect_code(0);
     }
-    drop(rakit(["no-such-verb"]).await.expect_code(USAGE));
-    drop(rakit(["status", "--no-such-flag"]).await.expect_code(USAGE));
+    rakit(["no-such-verb"]).await.expect_code(USAGE);
+    rakit(["status", "--no-such-flag"]).await.expect_code(USAGE);
 }
 
 #[tokio::test]

@@ -25,7 +25,7 @@ async fn public_authority(folder: &Path) {
         $new -subj /CN=localhost -keyout site.key -out site.pem -CA issuer.pem -CAkey issuer.key \
             -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost
         cat site.pem issuer.pem > chain.pem";
-    drop(run(Command::new("sh").args(["-c", script]).current_dir(folder)).await.expect_code(0));
+    run(Command::new("sh").args(["-c", script]).current_dir(folder)).await.expect_code(0);
 }
 
 fn settings(folder: &Path, url: &str) -> Vec<(String, String)> {
@@ -63,24 +63,24 @@ async fn node_picks_the_certificate_by_server_name() {
     for status in [401, 429] {
         let wrong =
             phone.post(format!("{common}/api/v1/session")).json(&json!({"username": "a", "password": "b"}));
-        drop(send(wrong).await.unwrap().expect_status(status));
+        send(wrong).await.unwrap().expect_status(status);
     }
 
     let invitation = cluster.folder().join("invitation.json");
     let host = cluster.invite(&invitation, &[]).await;
-    drop(join(&cluster.guest("guest", false), &invitation, &[]).await.expect_code(0));
+    join(&cluster.guest("guest", false), &invitation, &[]).await.expect_code(0);
     assert_eq!(host.guest().await.unwrap(), 4);
 
     // Both authorities renew while the node runs, and neither touches the other's certificate.
     let before = (fingerprint(&cluster, 0, "server").await, fingerprint(&cluster, 0, "common").await);
     let authority = cluster.authority_path().parent().unwrap().to_str().unwrap();
-    drop(rakit(["ca", "rotate", "--dir", authority]).await.expect_code(0));
+    rakit(["ca", "rotate", "--dir", authority]).await.expect_code(0);
     for node in cluster.nodes() {
         std::fs::copy(cluster.authority_path(), node.dir.join("tls/ca.pem")).unwrap();
     }
     let renewed = folder.path().join("renewed");
     let issue = ["ca", "issue", "--dir", authority, "--node", "1", "--host", "127.0.0.1", "--out"];
-    drop(rakit(issue.into_iter().chain(renewed.to_str())).await.expect_code(0));
+    rakit(issue.into_iter().chain(renewed.to_str())).await.expect_code(0);
     for name in ["server-key.pem", "server.pem"] {
         std::fs::copy(renewed.join(name), cluster.nodes()[0].dir.join("tls").join(name)).unwrap();
     }

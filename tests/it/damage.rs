@@ -180,7 +180,7 @@ async fn log_segments_survive_kills_and_a_missing_one_is_named() {
     }
     cluster.terminate(0).await;
     let node = &cluster.nodes()[0];
-    drop(rakit(["fsck", node.dir.join("data").to_str().unwrap()]).await.expect_code(0));
+    rakit(["fsck", node.dir.join("data").to_str().unwrap()]).await.expect_code(0);
     hurt(&found(&node.dir, "data/segments/log-"), Damage::Remove);
     let ended = rakit(&node.command()[1..]).await.expect_code(5);
     assert!(ended.stderr.contains("segments/") && ended.stderr.contains("join again"), "{ended:?}");

@@ -37,7 +37,7 @@ fn program(name: &str, how: &str) -> Option<PathBuf> {
 
 #[tokio::test]
 async fn systemd_units_are_valid_and_confine_the_node() {
-    drop(run(&mut Command::new(project("docs/deploy/systemd/check"))).await.expect_well());
+    run(&mut Command::new(project("docs/deploy/systemd/check"))).await.expect_well();
 }
 
 #[tokio::test]
@@ -61,7 +61,7 @@ async fn scripts_pass_their_linters() {
         "tests/newcomer/release",
         "tests/newcomer/package",
     ];
-    drop(run(Command::new(shellcheck).args(scripts.map(project))).await.expect_code(0));
+    run(Command::new(shellcheck).args(scripts.map(project))).await.expect_code(0);
     let Some(pyflakes) = program("pyflakes3", "make setup") else { return };
     let scripts = [
         "node/assets/make.py",
@@ -69,7 +69,7 @@ async fn scripts_pass_their_linters() {
         "tests/it/elections/recount.py",
         "tests/newcomer/answers",
     ];
-    drop(run(Command::new(pyflakes).args(scripts.map(project))).await.expect_code(0));
+    run(Command::new(pyflakes).args(scripts.map(project))).await.expect_code(0);
 }
 
 #[tokio::test]
@@ -79,7 +79,7 @@ async fn nftables_accepts_the_connection_limits() {
     }
     let mut check = Command::new("unshare");
     check.args(["--net", "nft", "--check", "--file"]).arg(project("docs/deploy/lines.nft"));
-    drop(run(&mut check).await.expect_code(0));
+    run(&mut check).await.expect_code(0);
 }
 
 #[tokio::test]
@@ -111,7 +111,7 @@ async fn container_kubernetes_and_ansible_files_pass_their_linters() {
             command.arg("--inventory").arg(project("docs/deploy/ansible/inventory.example.yml"));
         }
         // Ansible requires a UTF-8 locale.
-        drop(run(command.env("LC_ALL", "C.UTF-8")).await.expect_code(0));
+        run(command.env("LC_ALL", "C.UTF-8")).await.expect_code(0);
     }
 }
 
@@ -124,12 +124,12 @@ async fn container_image_builds_and_runs() {
     }
     let folder = tempfile::tempdir().unwrap();
     let mut strip = Command::new("strip");
-    drop(run(strip.arg("-o").arg(folder.path().join("rakit")).arg(path_of("rakit"))).await.expect_code(0));
+    run(strip.arg("-o").arg(folder.path().join("rakit")).arg(path_of("rakit"))).await.expect_code(0);
     let mut build = Command::new("docker");
     build.args(["buildx", "build", "--load", "--tag", "rakit:test", "--build-context"]);
     build.arg(format!("build={}", folder.path().display()));
     build.arg("--file").arg(project("docs/deploy/container/Dockerfile")).arg(project("."));
-    drop(run(&mut build).await.expect_code(0));
+    run(&mut build).await.expect_code(0);
     let mut version = Command::new("docker");
     let printed = run(version.args(["run", "--rm", "rakit:test", "--version"])).await.expect_code(0);
     assert!(printed.stdout.starts_with("rakit "), "{printed:?}");
@@ -155,7 +155,7 @@ async fn pictured(name: &str, command: &str, printed: &str) {
     browser.args(["--no-sandbox", "--hide-scrollbars", "--force-device-scale-factor=2"]);
     browser.arg(format!("--window-size={},{}", columns * 9 + 32, lines * 16 + 32));
     browser.arg(format!("--screenshot={}", folder.join(name).display()));
-    drop(run(browser.arg(page.path())).await.expect_code(0));
+    run(browser.arg(page.path())).await.expect_code(0);
     assert!(folder.join(name).exists(), "no picture {name}");
 }
 
@@ -181,18 +181,18 @@ async fn container_probe_checks_a_running_node() {
     .await;
     pictured("terminal-status.png", "rakit status", &status.stdout).await;
     let id = cluster.nodes()[node].id.to_string();
-    drop(rakit(["node", "drain", &id, "--ops", ops]).await.expect_code(0));
+    rakit(["node", "drain", &id, "--ops", ops]).await.expect_code(0);
     let draining = probed("/readyz", port).await.expect_code(1);
     assert!(draining.stdout.contains("[-]draining"), "{draining:?}");
     let nowhere = kit::ports::free(1).unwrap().to_string();
-    drop(probed("/livez", &nowhere).await.expect_code(1));
+    probed("/livez", &nowhere).await.expect_code(1);
 }
 
 /// Runs the commands of these pages on isolated hosts.
 async fn typed(pages: &str) {
     let mut newcomer = Command::new(project("tests/newcomer/run"));
     newcomer.arg("--rakit").arg(path_of("rakit")).args(["--pages", pages]);
-    drop(run_within(PAGES_PATIENCE, &mut newcomer).await.expect_well());
+    run_within(PAGES_PATIENCE, &mut newcomer).await.expect_well();
 }
 
 #[tokio::test]
@@ -214,7 +214,7 @@ async fn runbooks_work_without_the_package() {
 async fn package_installs_and_upgrades_and_its_removal_keeps_data() {
     let mut package = Command::new(project("tests/newcomer/package"));
     package.arg("--rakit").arg(path_of("rakit"));
-    drop(run_within(PAGES_PATIENCE, &mut package).await.expect_well());
+    run_within(PAGES_PATIENCE, &mut package).await.expect_well();
 }
 
 #[tokio::test]

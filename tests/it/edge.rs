@@ -30,7 +30,7 @@ impl World {
         let invitation = cluster.folder().join("invitation.json");
         let host = cluster.invite(&invitation, &["--edge"]).await;
         let edge = cluster.guest("edge", true);
-        drop(join(&edge, &invitation, &[]).await.expect_code(0));
+        join(&edge, &invitation, &[]).await.expect_code(0);
         assert_eq!(host.guest().await.unwrap(), 4);
         let world = Self { _process: edge.start().unwrap(), cluster, edge };
         world.shows(0).await;
@@ -102,7 +102,7 @@ async fn edge_serves_only_the_public() {
     let results = format!("/api/v1/results/{CONTEST}/0");
     let reached = world.get(&format!("{results}?min_index={index}")).await.expect_status(200);
     assert!(age_ms(&reached) >= 0, "{reached:?}");
-    drop(world.get(&format!("{results}?consistency=linearizable")).await.expect_status(200));
+    world.get(&format!("{results}?consistency=linearizable")).await.expect_status(200);
 
     // An edge has no officer listener, and its readiness check says so.
     assert!(TcpStream::connect(world.edge.officer.trim_start_matches("https://")).is_err());
@@ -151,5 +151,5 @@ async fn voter_needs_an_officer_listener() {
     assert!(refused.stderr.contains("listeners.officer"), "{refused:?}");
     assert!(!guest.dir.join("tls").exists());
     // The settings are valid without an officer listener: only the certificate decides a node's role.
-    drop(rakit(["config", "check", guest.settings().to_str().unwrap()]).await.expect_code(0));
+    rakit(["config", "check", guest.settings().to_str().unwrap()]).await.expect_code(0);
 }

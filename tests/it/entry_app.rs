@@ -67,7 +67,7 @@ async fn cluster_at(environment: Vec<(String, String)>, level: Option<u32>) -> C
         let path = cluster.folder().join(name);
         write_file(&path, &text);
         let (path, file) = (path.display().to_string(), cluster.file_path().display().to_string());
-        drop(rakit(["import", what, &path, "--cluster", &file, "--json"]).await.expect_code(0));
+        rakit(["import", what, &path, "--cluster", &file, "--json"]).await.expect_code(0);
     }
     cluster
 }
@@ -199,5 +199,5 @@ async fn javascript_unit_tests_pass() {
     assert!(names.len() > 4, "{names:?}");
     let mut node = Command::new("node");
     node.arg("--test").args(names);
-    drop(tests::program::run(&mut node).await.expect_code(0));
+    tests::program::run(&mut node).await.expect_code(0);
 }

@@ -85,7 +85,7 @@ async fn corrupted_state_is_detected_and_never_served() {
     let officer = cluster.admin(leader).await;
     for station in stations().iter().take(FORMS) {
         let body = form::body(&form::of_votes([30, 20, 10], 1));
-        drop(officer.put(station, 0, &body).await.expect_status(201));
+        officer.put(station, 0, &body).await.expect_status(201);
     }
     let equal = state_hash(&cluster).await.expect_code(0).json();
     assert_eq!((equal["equal"].as_bool(), equal["nodes"].as_array().unwrap().len()), (Some(true), 3));
@@ -118,7 +118,7 @@ async fn corrupted_state_is_detected_and_never_served() {
 
     // The other nodes continue, and every tool names the damaged one.
     let body = form::body(&form::of_votes([1, 2, 3], 0));
-    drop(officer.put(&stations()[FORMS], 0, &body).await.expect_status(201));
+    officer.put(&stations()[FORMS], 0, &body).await.expect_status(201);
     let unequal = state_hash(&cluster).await.expect_code(3);
     assert!(unequal.json()["nodes"][wrong]["error"].is_string(), "{unequal:?}");
 }

@@ -33,7 +33,7 @@ async fn node_joins_votes_rejoins_and_leaves() {
     let invitation = cluster.folder().join("invitation.json");
     let host = cluster.invite(&invitation, &[]).await;
     let guest = cluster.guest("guest", false);
-    drop(join(&guest, &invitation, &[]).await.expect_code(0));
+    join(&guest, &invitation, &[]).await.expect_code(0);
     assert_eq!(host.guest().await.unwrap(), 4);
     // One invitation, one node.
     let second = cluster.guest("second", false);
@@ -42,10 +42,10 @@ async fn node_joins_votes_rejoins_and_leaves() {
     assert!(!second.dir.join("data").exists());
 
     let process = guest.start().unwrap();
-    drop(node(&cluster, "promote", 4).await.expect_code(0));
+    node(&cluster, "promote", 4).await.expect_code(0);
     assert_eq!(role(&cluster, 4).await.as_deref(), Some("voter"));
     let body = form::body(&form::of_votes([30, 20, 10], 1));
-    drop(officer.put(&stations()[0], 0, &body).await.expect_status(201));
+    officer.put(&stations()[0], 0, &body).await.expect_status(201);
     let url = format!("{}/api/v1/results/{CONTEST}/0?consistency=linearizable", guest.public);
     let read = wait::until("a linearizable read at the new node", async || {
         send(cluster.http().get(&url)).await.ok().filter(|answer| answer.status == 200)
@@ -65,14 +65,14 @@ async fn node_joins_votes_rejoins_and_leaves() {
     assert_eq!(wait::until("the end of the node", async || process.ended()).await.code(), Some(5));
     let invitation = cluster.folder().join("invitation-2.json");
     let host = cluster.invite(&invitation, &[]).await;
-    drop(join(&guest, &invitation, &["--again"]).await.expect_code(0));
+    join(&guest, &invitation, &["--again"]).await.expect_code(0);
     assert_eq!(host.guest().await.unwrap(), 5);
     assert!(guest.dir.join("tls.disisihkan-1").exists());
     let _process = guest.start().unwrap();
-    drop(node(&cluster, "promote", 5).await.expect_code(0));
-    drop(node(&cluster, "remove", 4).await.expect_code(0));
+    node(&cluster, "promote", 5).await.expect_code(0);
+    node(&cluster, "remove", 4).await.expect_code(0);
     assert_eq!((role(&cluster, 4).await, role(&cluster, 5).await.as_deref()), (None, Some("voter")));
     let refused = node(&cluster, "promote", 4).await.expect_code(5);
     assert!(refused.stderr.contains("not a member"), "{refused:?}");
-    drop(officer.put(&stations()[1], 0, &body).await.expect_status(201));
+    officer.put(&stations()[1], 0, &body).await.expect_status(201);
 }

@@ -126,7 +126,7 @@ async fn init_with_settings_takes_a_level_and_refuses_unknown_ones() {
     let [settings, password] = [&settings, &password].map(|path| path.to_str().unwrap());
     for (level, code) in [("0", 2), ("999", 2), ("3", 0)] {
         let words = ["init", "--config", settings, "--admin-password-file", password, "--level", level];
-        drop(rakit(words).await.expect_code(code));
+        rakit(words).await.expect_code(code);
         assert_eq!(data.exists(), code == 0, "level {level}");
     }
     let _processes = serve(&nodes).await;

@@ -107,12 +107,12 @@ async fn drain_finds_a_node_by_its_id_through_any_listener() {
     let id = cluster.nodes()[2].id.to_string();
     let all: Vec<&str> = cluster.nodes().iter().flat_map(|node| ["--ops", &node.ops]).collect();
     let ordered = async |verb, ops: &[&str]| rakit(["node", verb, &id].iter().chain(ops)).await;
-    drop(ordered("drain", &all).await.expect_code(0));
+    ordered("drain", &all).await.expect_code(0);
     assert_eq!(out_of_use(&cluster).await, 2);
     let refused = ordered("resume", &all[..2]).await.expect_code(PRECONDITION);
     assert!(refused.stderr.contains(&format!("node {id}")), "{refused:?}");
     assert_eq!(drained(&cluster, 2).await, Some(true));
-    drop(ordered("resume", &all).await.expect_code(0));
+    ordered("resume", &all).await.expect_code(0);
     assert_eq!(drained(&cluster, 2).await, Some(false));
 }
 
@@ -132,7 +132,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
         command
     };
     // A rollout does not start if it cannot write its state file.
-    drop(run(&mut rollout("0", "nowhere/state.json")).await.expect_code(PRECONDITION));
+    run(&mut rollout("0", "nowhere/state.json")).await.expect_code(PRECONDITION);
     let ended = async |child: tokio::process::Child| {
         let output =
             tokio::time::timeout(WORD_MAX, child.wait_with_output()).await.expect("it ends").unwrap();
@@ -177,7 +177,7 @@ async fn moved_node_is_reached_at_its_new_address() {
     write_file(&settings, &text.replace(&cluster.peer_address(moved), &address));
     cluster.start(moved);
     let words = ["node", "move", &node.id.to_string(), "--peer", &address];
-    drop(typed(&cluster, &words).await.expect_code(0));
+    typed(&cluster, &words).await.expect_code(0);
     // The node becomes ready only if the leader reaches it at its new address.
     cluster.ready(moved).await;
     cluster.equal_state().await;
@@ -292,7 +292,7 @@ async fn debug_bundle_holds_no_secret_and_man_pages_are_written() {
     std::fs::create_dir(&unpacked).unwrap();
     let mut tar = Command::new("tar");
     tar.args(["-xzf", bundle.to_str().unwrap(), "-C", unpacked.to_str().unwrap()]);
-    drop(run(&mut tar).await.expect_code(0));
+    run(&mut tar).await.expect_code(0);
     let mut text = String::new();
     for entry in named["entries"].as_array().unwrap() {
         text.push_str(
@@ -307,7 +307,7 @@ async fn debug_bundle_holds_no_secret_and_man_pages_are_written() {
     }
 
     let pages = cluster.folder().join("man");
-    drop(rakit(["man", pages.to_str().unwrap()]).await.expect_code(0));
+    rakit(["man", pages.to_str().unwrap()]).await.expect_code(0);
     for page in ["rakit.1", "rakit-rollout.1", "rakit-level-raise.1"] {
         assert!(std::fs::read_to_string(pages.join(page)).unwrap().contains(".TH"), "{page}");
     }

@@ -110,7 +110,7 @@ async fn public_pages_never_render_on_officer_threads() {
     let before = ["officer", "readers"].map(used_us);
     for _ in 0..30 {
         let picture = format!("{}/gambar/{CONTEST}/0.png", cluster.nodes()[0].officer);
-        drop(send(cluster.http().get(picture)).await.unwrap().expect_status(200));
+        send(cluster.http().get(picture)).await.unwrap().expect_status(200);
     }
     let (officer, readers) = (used_us("officer") - before[0], used_us("readers") - before[1]);
     assert!(officer < readers, "microseconds: {officer} of officers, {readers} of readers");

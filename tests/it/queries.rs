@@ -48,12 +48,12 @@ async fn export_fails_over_to_a_live_node() {
     let ended = rakit(missing).await.expect_code(FAILED);
     assert!(ended.stderr.contains("not-found"), "{ended:?}");
     assert!(!to.exists(), "half a file is left");
-    drop(rakit(["export", "../x", "--cluster", file]).await.expect_code(USAGE));
+    rakit(["export", "../x", "--cluster", file]).await.expect_code(USAGE);
     cluster.kill(1).await;
     cluster.kill(2).await;
     let unreachable =
         ["export", "ppwp", "--cluster", file, "--patience", "1", "--output", to.to_str().unwrap()];
-    drop(rakit(unreachable).await.expect_code(UNAVAILABLE));
+    rakit(unreachable).await.expect_code(UNAVAILABLE);
     assert!(!to.exists(), "half a file is left");
 }
 
@@ -87,11 +87,11 @@ async fn accounts_command_creates_changes_resets_and_signs_out() {
     let listed = typed(&["list", "pem", "--role", "reviewer"]).await.expect_code(0).json();
     assert_eq!(names(&listed, "accounts"), ["pemeriksa-1"]);
 
-    drop(typed(&["sign-out", "pemeriksa-1"]).await.expect_code(0));
+    typed(&["sign-out", "pemeriksa-1"]).await.expect_code(0);
     let sessions = typed(&["sessions"]).await.expect_code(0).json();
     assert!(!names(&sessions, "sessions").contains(&"pemeriksa-1".to_owned()), "{sessions}");
 
-    drop(typed(&["reset", "pemeriksa-1"]).await.expect_code(USAGE));
+    typed(&["reset", "pemeriksa-1"]).await.expect_code(USAGE);
     let reset = typed(&["reset", "pemeriksa-1", "--yes"]).await.expect_code(0).json();
     let other = reset["code"].as_str().expect("a code");
     assert_ne!(other, code);
@@ -99,7 +99,7 @@ async fn accounts_command_creates_changes_resets_and_signs_out() {
     let changed = typed(&["change", "pemeriksa-1", "--active", "false"]).await.expect_code(0).json();
     assert_eq!(changed["active"], false, "{changed}");
     assert_eq!(signed_in(other).await, 401, "who is switched off stays out");
-    drop(typed(&["change", "pemeriksa-1"]).await.expect_code(USAGE));
+    typed(&["change", "pemeriksa-1"]).await.expect_code(USAGE);
     let ended = typed(&["add", "x", "--role", "raja", "--scope", "0"]).await.expect_code(FAILED);
     assert!(ended.stderr.contains("role"), "{ended:?}");
 }
@@ -124,7 +124,7 @@ async fn bench_leaves_the_count_unchanged() {
         "--cluster",
         file.to_str().unwrap(),
     ];
-    drop(rakit(words).await.expect_code(USAGE));
+    rakit(words).await.expect_code(USAGE);
     let printed = rakit(words.into_iter().chain(["--yes"])).await.expect_code(0).json();
     for kind in ["writes", "reads"] {
         assert_eq!(printed[kind]["failed"], 0, "{printed}");

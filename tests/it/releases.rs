@@ -58,7 +58,7 @@ async fn older_release_refuses_a_raised_level_and_changes_nothing() {
         async |words: &[&str]| rakit(words.iter().copied().chain(["--json", "--cluster", text(&file)])).await;
     let before = typed(&["level"]).await.expect_code(0).json();
     let raised = before["possible"].as_u64().unwrap();
-    drop(typed(&["level", "raise"]).await.expect_code(2));
+    typed(&["level", "raise"]).await.expect_code(2);
     for level in before["level"].as_u64().unwrap() + 1..=raised {
         let after = typed(&["level", "raise", "--yes"]).await.expect_code(0).json();
         assert_eq!(after["level"], level, "{after}");
@@ -121,16 +121,16 @@ async fn each_release_continues_a_state_that_the_other_one_compacted() {
         for program in [release.program(), path_of("rakit")] {
             for (votes, station) in (30..).zip(stations.by_ref().take(FLUSHES)) {
                 let body = form::body(&form::of_votes([votes, 20, 10], 1));
-                drop(cluster.admin(2).await.put(&station, 0, &body).await.expect_status(201));
+                cluster.admin(2).await.put(&station, 0, &body).await.expect_status(201);
                 cluster.equal_state().await;
                 let snapshot =
                     cluster.http().post(format!("{}/api/v1/cluster/snapshot", cluster.nodes()[2].ops));
-                drop(send(snapshot.json(&json!({}))).await.unwrap().expect_status(200));
+                send(snapshot.json(&json!({}))).await.unwrap().expect_status(200);
             }
             wait::until("a compaction", async || (tables() < FLUSHES).then_some(())).await;
             cluster.terminate(2).await;
             let mut fsck = Command::new(&program);
-            drop(run(fsck.arg("fsck").arg(&data)).await.expect_code(0));
+            run(fsck.arg("fsck").arg(&data)).await.expect_code(0);
             cluster.start_as(2, &program);
             cluster.ready(2).await;
             cluster.equal_state().await;

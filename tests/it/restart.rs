@@ -104,5 +104,5 @@ async fn idle_connections_at_the_peer_listener_do_not_block_a_node() {
     cluster.start(follower);
     cluster.ready(follower).await;
     let form = form::body(&form::of_votes([30, 20, 10], 1));
-    drop(cluster.admin(follower).await.put(&stations()[0], 0, &form).await.expect_status(201));
+    cluster.admin(follower).await.put(&stations()[0], 0, &form).await.expect_status(201);
 }

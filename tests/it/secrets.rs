@@ -89,7 +89,7 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     };
     let report = call(Method::PUT, &format!("/api/v1/tallies/{CONTEST}/{}", stations()[0]))
         .header("if-none-match", "*");
-    drop(send(report.json(&form::body(&form::of_votes([3, 2, 1], 0)))).await.unwrap().expect_status(201));
+    send(report.json(&form::body(&form::of_votes([3, 2, 1], 0)))).await.unwrap().expect_status(201);
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
@@ -189,7 +189,7 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
         |name: &str, role: &str| json!({"username": name, "password": PASSWORD, "role": role, "scope": "0"});
     let callers = ROLES.map(|role| account(&format!("a.{role}"), role));
     let accounts = json!({"accounts": ([&callers[..], &[account("wali", "reviewer")]].concat())});
-    drop(cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200));
+    cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
     let mut secrets = Secrets::default();
     secrets.text("a password", PASSWORD);
     secrets.text("a password's hash", "$argon2id$v=");
@@ -220,11 +220,9 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
 
     let bundle = cluster.folder().join("bundle.tar.gz");
     let files = [&bundle, &node.settings(), &cluster.file_path()].map(|file| file.display().to_string());
-    drop(
-        rakit(["debug", "bundle", "--out", &files[0], "--config", &files[1], "--cluster", &files[2]])
-            .await
-            .expect_code(0),
-    );
+    rakit(["debug", "bundle", "--out", &files[0], "--config", &files[1], "--cluster", &files[2]])
+        .await
+        .expect_code(0);
     secrets
         .check("the bundle", &run(Command::new("tar").arg("-xzOf").arg(bundle)).await.expect_code(0).stdout);
     for (place, node) in cluster.nodes().iter().enumerate() {

@@ -46,7 +46,7 @@ pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value 
     let (packed, recorded) = release.fixture();
     let recorded =
         fs::read_to_string(&recorded).unwrap_or_else(|error| panic!("{}: {error}", recorded.display()));
-    drop(run(Command::new("tar").args(["-xzf", text(&packed), "-C", text(folder)])).await.expect_code(0));
+    run(Command::new("tar").args(["-xzf", text(&packed), "-C", text(folder)])).await.expect_code(0);
     serde_json::from_str(&recorded).unwrap()
 }
 
@@ -68,7 +68,7 @@ async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_f
         let lines: Vec<&str> = signed.lines().collect();
         assert_eq!(&json!({"size": lines[1], "root": lines[2]}), tree, "{path}");
     }
-    drop(rakit(["verify", "results", &node.public]).await.expect_code(0));
+    rakit(["verify", "results", &node.public]).await.expect_code(0);
 }
 
 /// A node of this release on the unpacked data. Its authority is in `folder/authority`.
@@ -84,7 +84,7 @@ pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
     authorise(&authority, recorded["backup"]["cluster"].as_str().unwrap()).await;
     let (id, certificates) = (recorded["backup"]["node"].to_string(), directory.join("tls"));
     let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
-    drop(rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0));
+    rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0);
     nodes.remove(0)
 }
 
@@ -126,7 +126,7 @@ async fn authorise(directory: &Path, cluster: &str) {
     openssl.args(["req", "-x509", "-noenc", "-days", "30", "-newkey", "ec", "-pkeyopt"]);
     openssl.args(["ec_paramgen_curve:P-256", "-config", text(&settings)]);
     openssl.arg("-keyout").arg(directory.join("ca-key.pem")).arg("-out").arg(directory.join("ca.pem"));
-    drop(run(&mut openssl).await.expect_code(0));
+    run(&mut openssl).await.expect_code(0);
 }
 
 /// Restores an old backup with this release and checks that the answers are the same.

@@ -20,7 +20,7 @@ async fn officers_are_served_over_tls_only() {
     );
 
     let folder = cluster.folder().join("other");
-    drop(rakit(["ca", "init", "--dir", folder.to_str().unwrap(), "--cluster", "lain"]).await.expect_code(0));
+    rakit(["ca", "init", "--dir", folder.to_str().unwrap(), "--cluster", "lain"]).await.expect_code(0);
     let stranger = trusting(&std::fs::read(folder.join("ca.pem")).unwrap());
     assert!(
         send(stranger.get(format!("{base}/api/v1/status"))).await.is_err(),
@@ -78,7 +78,7 @@ async fn peers_need_a_certificate_of_this_cluster() {
     let folder = cluster.folder().join("other");
     let (dir, out) = (folder.join("ca"), folder.join("out"));
     let dir_text = dir.to_str().unwrap();
-    drop(rakit(["ca", "init", "--dir", dir_text, "--cluster", "lain"]).await.expect_code(0));
+    rakit(["ca", "init", "--dir", dir_text, "--cluster", "lain"]).await.expect_code(0);
     let issue = [
         "ca",
         "issue",
@@ -91,7 +91,7 @@ async fn peers_need_a_certificate_of_this_cluster() {
         "--out",
         out.to_str().unwrap(),
     ];
-    drop(rakit(issue).await.expect_code(0));
+    rakit(issue).await.expect_code(0);
     let stranger = connect(&address, authority, Some(&Identity::in_folder(&out)), true).await;
     assert!(refused(&stranger), "a peer of another cluster was let in: {stranger:?}");
 }

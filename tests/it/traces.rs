@@ -1,6 +1,6 @@
 //! The spans of one write from all nodes reach the collector as one trace, identified by the write's key.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use kit::country;
 use kit::form;
@@ -68,7 +68,7 @@ fn keep(spans: &Spans, request: ExportTraceServiceRequest) {
         let node = text(&about, "service.instance.id");
         let came = of_node.scope_spans.into_iter().flat_map(|scope| scope.spans);
         let came = came.map(|span| (node.clone(), span));
-        spans.lock().unwrap_or_else(PoisonError::into_inner).extend(came);
+        spans.lock().unwrap().extend(came);
     }
 }
 
@@ -96,7 +96,7 @@ async fn one_write_is_one_trace_across_all_nodes() {
     let _stored = answer.expect_status(201);
 
     let of_write = || {
-        let spans = spans.lock().unwrap_or_else(PoisonError::into_inner);
+        let spans = spans.lock().unwrap();
         spans.iter().filter(|(_, span)| span.trace_id == key.as_bytes()).cloned().collect::<Vec<_>>()
     };
     let named = |name: &str| of_write().into_iter().find(|(_, span)| span.name == name);

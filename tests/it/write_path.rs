@@ -124,18 +124,18 @@ async fn officer_cannot_write_outside_the_scope() {
     );
     let file = cluster.file_path();
     let arguments = ["import", "accounts", accounts.to_str().unwrap(), "--cluster", file.to_str().unwrap()];
-    drop(tests::program::rakit(arguments).await.expect_code(0));
+    tests::program::rakit(arguments).await.expect_code(0);
 
     let base = &cluster.nodes()[2].officer;
     let officer = Officer::login(cluster.http(), base, "petugas-31", "kata-sandi-petugas-31").await;
     let body = form::body(&form::of_votes([10, 20, 30], 1));
-    drop(officer.put("3101011001007", 0, &body).await.expect_status(201));
+    officer.put("3101011001007", 0, &body).await.expect_status(201);
     officer.put("3201011001007", 0, &body).await.expect_problem(403, "forbidden");
 
     // Officers must fill in every part; importers may omit parts.
     let mut partial = form::of_votes([10, 20, 30], 1);
     partial["ballots"] = Value::Null;
-    drop(admin.put("3201011001008", 0, &form::body(&partial)).await.expect_status(201));
+    admin.put("3201011001008", 0, &form::body(&partial)).await.expect_status(201);
 
     let stranger = Officer::try_login(cluster.http(), base, "petugas-31", "salah").await.unwrap();
     stranger.expect_problem(401, "unauthenticated");

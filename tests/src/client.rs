@@ -39,7 +39,7 @@ impl Answer {
     }
 
     /// Panics with the whole answer unless it has this status.
-    #[must_use]
+    #[expect(clippy::return_self_not_must_use, reason = "an assertion")]
     pub fn expect_status(self, status: u16) -> Self {
         assert_eq!(self.status, status, "{self:?}");
         self

@@ -13,7 +13,6 @@ use serde_json::Value;
 pub struct ShippedRegion {
     /// 2, 4, 6 or 10 digits.
     pub code: String,
-    /// Its name.
     pub name: String,
 }
 

@@ -21,6 +21,6 @@ pub async fn load_tables(folder: &Path, cluster_file: &Path, (table, defined): (
     for (what, file) in [("regions", &regions), ("contests", &contests)] {
         let file = file.to_str().expect("test paths are UTF-8");
         let cluster = cluster_file.to_str().expect("test paths are UTF-8");
-        drop(rakit(["import", what, file, "--cluster", cluster, "--json"]).await.expect_code(0));
+        rakit(["import", what, file, "--cluster", cluster, "--json"]).await.expect_code(0);
     }
 }

@@ -53,7 +53,6 @@ pub fn newest() -> Release {
 }
 
 impl Release {
-    /// Its program.
     ///
     /// # Panics
     /// If it is not built, since upgrades cannot be tested without it.

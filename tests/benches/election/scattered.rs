@@ -66,7 +66,7 @@ pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count:
     let read = villages.iter().map(|stations| of_village(site, stations, kind));
     let (stations, writes): (Vec<_>, Vec<_>) = stream::iter(read).buffer_unordered(READERS).unzip().await;
     for stations in stations.chunks(STATIONS_PER_CALL).filter(|_| kind == Kind::FirstForms) {
-        drop(admin.post("/api/v1/master/regions", &json!({"stations": stations})).await.expect_status(200));
+        admin.post("/api/v1/master/regions", &json!({"stations": stations})).await.expect_status(200);
     }
     let mut writes: Vec<Write> = writes.into_iter().flatten().collect();
     writes.sort_by_cached_key(|_| Uuid::new_v4());

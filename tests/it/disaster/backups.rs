@@ -29,7 +29,7 @@ async fn backup_skips_a_removed_node_and_is_stale_only_on_request() {
     let cluster = Cluster::with_register().await;
     let (dir, file) = (cluster.folder().join("backups"), text(&cluster.file_path()));
     let remove = ["node", "remove", "1", "--force", "--name", "rakit", "--cluster", &file];
-    drop(rakit(remove).await.expect_code(0));
+    rakit(remove).await.expect_code(0);
     let officer = cluster.admin(1).await;
     for station in &stations()[..3] {
         report(&officer, station).await;
@@ -74,14 +74,14 @@ async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
     assert_eq!(fs::read(manifest(&first)).unwrap(), damaged, "it is not overwritten");
     assert_eq!(verify(&dir).await.expect_code(0).json()["backup"], *second);
     assert_eq!(prune("1").await.json()["removed"][0], *first);
-    drop(restore(&dir, &target, 20_000).await.expect_code(0));
+    restore(&dir, &target, 20_000).await.expect_code(0);
 }
 
 #[tokio::test]
 async fn restore_keeps_the_old_settings_or_warns() {
     let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     let path = |name: &str| text(&cluster.folder().join(name));
-    drop(take(Path::new(&path("backups")), &cluster, &[0], &[]).await.expect_code(0));
+    take(Path::new(&path("backups")), &cluster, &[0], &[]).await.expect_code(0);
     let old = fs::read_to_string(cluster.nodes()[0].settings()).unwrap();
     let old = old.replace("[listeners.officer]\n", "[listeners.officer]\nproxies = \"127.0.0.9\"\n")
         + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n";

@@ -155,7 +155,7 @@ async fn backed_up_under_load(cluster: &Cluster) -> (PathBuf, Value, Vec<Receipt
     for manifest in files_below(&kept.join("backups")) {
         fs::remove_file(manifest).unwrap();
     }
-    drop(verify(&kept).await.expect_code(5));
+    verify(&kept).await.expect_code(5);
     let again = backup(&kept, from).await;
     let (bytes, fetched) = (again["bytes"].as_u64().unwrap(), again["fetched_bytes"].as_u64().unwrap());
     assert!(fetched > 0 && fetched < bytes, "{again}: what was there was not fetched again");
@@ -188,7 +188,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
         }
         flip(&file);
     }
-    drop(verify(kept).await.expect_code(0));
+    verify(kept).await.expect_code(0);
 }
 
 /// Checks that the restored cluster at `ops` has the level and the content of the backup.
@@ -210,7 +210,7 @@ async fn restored(cluster: &Cluster, old: &Officer, kept: &Path, verified: &Valu
     assert_eq!(made["content_hash"], verified["content_hash"], "{made}");
     assert_eq!((&made["epoch"], &made["forms"]), (&json!(2), &json!(receipts.len())));
     assert_ne!(made["cluster"], verified["cluster"]);
-    drop(restore(kept, &target, base_port).await.expect_code(5));
+    restore(kept, &target, base_port).await.expect_code(5);
 
     let served = kit::node::parse(&path_of("rakit"), &made.to_string()).unwrap();
     let _processes = serve(&served).await;
@@ -283,13 +283,13 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
     fs::copy(config, old.join(&photo)).unwrap();
     let (name, kept, given_up) = planned(cluster, survivor, &old).await;
     let name = name.as_str().unwrap();
-    drop(apply(&old, config, "another", &given_up).await.expect_code(2));
-    drop(apply(&old, config, name, &given_up[..1]).await.expect_code(2));
+    apply(&old, config, "another", &given_up).await.expect_code(2);
+    apply(&old, config, name, &given_up[..1]).await.expect_code(2);
     assert!(!data.exists(), "nothing is made before all is typed");
     let made = apply(&old, config, name, &given_up).await.expect_code(0).json();
     assert_eq!((&made["may_be_lost_after"], &made["photos"]), (&json!(kept), &json!(1)));
     assert!(data.join(&photo).exists());
-    drop(apply(&old, config, name, &given_up).await.expect_code(5));
+    apply(&old, config, name, &given_up).await.expect_code(5);
 
     let _process = serve(std::slice::from_ref(node)).await;
     assert_eq!(level(cluster.http(), &node.ops).await, before);
@@ -330,7 +330,7 @@ async fn deleted_log_stops_a_node_and_its_state_can_be_recovered() {
     let (node, old) = (&cluster.nodes()[0], folder(0, "data-old"));
     fs::rename(folder(0, "data"), &old).unwrap();
     let (name, _, given_up) = planned(&cluster, 0, &old).await;
-    drop(apply(&old, &text(&node.settings()), name.as_str().unwrap(), &given_up).await.expect_code(0));
+    apply(&old, &text(&node.settings()), name.as_str().unwrap(), &given_up).await.expect_code(0);
     let _process = serve(std::slice::from_ref(node)).await;
     assert_eq!(shown(cluster.http(), &node.public, &receipts).await.len(), 5);
 }

@@ -33,7 +33,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     cluster.start_as(2, &release.program());
     cluster.ready(2).await;
     let mut cluster = counted_on(cluster).await;
-    drop(command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0));
+    command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0);
     assert_eq!(seats(&cluster).await, [9, 7, 0]);
 
     let rows =
@@ -120,7 +120,7 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
     cluster.signed_by_all(3).await;
     let site = cluster.folder().join("situs").display().to_string();
     drop(run(&cluster, &format!("publish --dir {site} --depth village"), 0).await);
-    drop(verify(&cluster, &site).await.expect_code(0));
+    verify(&cluster, &site).await.expect_code(0);
     let list = cluster.public(0, "/api/v1/contests").await.text;
     let path = std::path::Path::new(&site).join("current/api/v1/results/pdpr/0");
     let page = [path.clone(), path.join("index.json"), path.with_extension("json")]

@@ -52,8 +52,6 @@ async fn contest_file_larger_than_a_request_loads_whole_or_not_at_all() {
         let answer = send(request()).await.unwrap();
         assert_eq!(answer.header("content-encoding"), "gzip", "{path}");
         assert!(answer.header("content-length").parse::<u32>().unwrap() < 200_000);
-        drop(
-            send(request().header("if-none-match", answer.header("etag"))).await.unwrap().expect_status(304),
-        );
+        send(request().header("if-none-match", answer.header("etag"))).await.unwrap().expect_status(304);
     }
 }

@@ -100,8 +100,8 @@ async fn five_ballots_can_be_entered_and_read_in_a_browser() {
             "username,password,role,scope\nkpps,sandi-bandung-24,officer,{BANDUNG}\nprovinsi,sandi-bandung-24,officer,32\n"
         ),
     );
-    drop(command(&cluster, &["import", "accounts", &accounts]).await.expect_code(0));
-    drop(command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0));
+    command(&cluster, &["import", "accounts", &accounts]).await.expect_code(0);
+    command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0);
     let settings = json!({
         "officers": cluster.nodes().iter().map(|node| &node.officer).collect::<Vec<_>>(),
         "public": cluster.nodes().iter().map(|node| &node.public).collect::<Vec<_>>(),

@@ -39,14 +39,14 @@ async fn party_totals_are_the_same_in_every_format() {
         shows(&cluster, path, text).await;
     }
     assert!(!cluster.public(0, "/ppwp/3201").await.expect_status(200).text.contains("DPRD"));
-    drop(cluster.public(0, "/api/v1/results/pdprdk/3201").await.expect_status(404));
+    cluster.public(0, "/api/v1/results/pdprdk/3201").await.expect_status(404);
     assert_eq!(report(&cluster, "pdpr", "3273021001002", json!({"1": 90, "2": 80, "3": 10})).await, 404);
     cluster.kill(0).await;
     cluster.start(0);
     cluster.ready(0).await;
     shows(&cluster, "/api/v1/results/pdpr/0", totals).await;
     let script = releases::folder().join("it/elections/recount.py");
-    drop(run(Command::new("python3").arg(script).arg(&cluster.nodes()[0].public)).await.expect_code(0));
+    run(Command::new("python3").arg(script).arg(&cluster.nodes()[0].public)).await.expect_code(0);
 }
 
 #[tokio::test]
@@ -69,11 +69,9 @@ async fn new_form_refreshes_election_and_station_pages() {
         received.push_str(str::from_utf8(&events.chunk().await.unwrap().unwrap()).unwrap());
     }
     let site = cluster.folder().join("situs");
-    drop(
-        command(&cluster, &["publish", "--dir", site.to_str().unwrap(), "--depth", "station"])
-            .await
-            .expect_code(0),
-    );
+    command(&cluster, &["publish", "--dir", site.to_str().unwrap(), "--depth", "station"])
+        .await
+        .expect_code(0);
     for (file, text) in [("pdpr/0/index.html", "321 suara"), ("pdpr-3205/3201/index.html", "Gaharu")] {
         assert!(std::fs::read_to_string(site.join("current").join(file)).unwrap().contains(text), "{file}");
     }
@@ -90,19 +88,19 @@ async fn seats_are_estimated_only_while_enabled() {
         let page = estimate().await.expect_status(200).json();
         [0, 1, 2].map(|party| page["parties"][party]["seats"].as_u64().unwrap())
     };
-    drop(import(&[]).await.expect_code(5));
+    import(&[]).await.expect_code(5);
     let plan = json!({"election": "pdpr", "threshold_basis_points": 0, "seats": {"pdpr-3201": 3}});
-    drop(cluster.admin(0).await.post("/api/v1/master/seats", &plan).await.expect_status(400));
+    cluster.admin(0).await.post("/api/v1/master/seats", &plan).await.expect_status(400);
     cluster.raise_level(3).await;
-    drop(estimate().await.expect_status(404));
-    drop(import(&[]).await.expect_code(0));
+    estimate().await.expect_status(404);
+    import(&[]).await.expect_code(0);
     // 120 : 80 for 7 seats gives 4 and 3; 110 : 75 for 9 gives 5 and 4.
     assert_eq!(seats().await, [9, 7, 0]);
     shows(&cluster, "/pdpr/0", "/kursi/pdpr/0").await;
     shows(&cluster, "/kursi/pdpr/0", "10,71<small>75 : 7").await;
-    drop(import(&["--threshold", "3,75"]).await.expect_code(0));
+    import(&["--threshold", "3,75"]).await.expect_code(0);
     assert_eq!(seats().await, [9, 6, 1]);
-    drop(import(&["--off"]).await.expect_code(0));
-    drop(estimate().await.expect_status(404));
+    import(&["--off"]).await.expect_code(0);
+    estimate().await.expect_status(404);
     cluster.equal_state().await;
 }

@@ -67,7 +67,7 @@ async fn scrapers_find_parties_and_candidates_on_a_node_and_in_published_files()
         "/pemilu/hhcd/pdprdk/32/3201/327301.json",
         "/pemilu/caleg/dpd/3201.json",
     ] {
-        drop(cluster.public(0, path).await.expect_status(404));
+        cluster.public(0, path).await.expect_status(404);
     }
     let site = cluster.folder().join("situs");
     let words = ["publish", "--dir", site.to_str().unwrap(), "--depth", "station", "--sirekap"];

@@ -68,16 +68,12 @@ async fn upgraded_cluster() -> Cluster {
     cluster.ready(2).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
     for voters in [300, 20] {
-        drop(
-            load(&cluster, "stations", &format!("code,registered\n{HELD},{voters}\n"), &[])
-                .await
-                .expect_code(0),
-        );
+        load(&cluster, "stations", &format!("code,registered\n{HELD},{voters}\n"), &[]).await.expect_code(0);
     }
     let accounts = "username,password,role,scope\nkpps,rahasia-sekali-1,officer,3101011002001\n";
-    drop(load(&cluster, "accounts", accounts, &[]).await.expect_code(0));
+    load(&cluster, "accounts", accounts, &[]).await.expect_code(0);
     cluster.raise_level(2).await;
-    drop(amend(&cluster, "rehearsal begin").await.expect_code(5));
+    amend(&cluster, "rehearsal begin").await.expect_code(5);
     drop(cluster.equal_state().await);
     cluster.kill(2).await;
     cluster.start_as(2, &path_of("rakit"));
@@ -96,8 +92,8 @@ async fn rehearse(cluster: &Cluster) {
         pages
     };
     let before = public().await;
-    drop(amend(cluster, "rehearsal begin").await.expect_code(0));
-    drop(load(cluster, "tallies", &forms(), &[]).await.expect_code(0));
+    amend(cluster, "rehearsal begin").await.expect_code(0);
+    load(cluster, "tallies", &forms(), &[]).await.expect_code(0);
     assert_eq!(counted(cluster, "0").await, json!([1_001, 1_000, 1, 99_900]));
     assert_eq!(read(cluster, "changes").await["changes"], json!([]));
     drop(shows(cluster, "/ppwp/0", "LATIHAN").await);
@@ -118,9 +114,9 @@ async fn rehearse(cluster: &Cluster) {
 async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
     let cluster = upgraded_cluster().await;
     rehearse(&cluster).await;
-    drop(load(&cluster, "tallies", &forms(), &[]).await.expect_code(0));
+    load(&cluster, "tallies", &forms(), &[]).await.expect_code(0);
     assert_eq!(counted(&cluster, "0").await, json!([1_001, 1_000, 1, 99_900]));
-    drop(amend(&cluster, "rehearsal begin").await.expect_code(5));
+    amend(&cluster, "rehearsal begin").await.expect_code(5);
 
     let mut contests = contests_json();
     contests["contests"][0]["options"][0] = json!({"id": "100025", "name": "ANI", "order": 1.0});
@@ -138,9 +134,9 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
     let history = read(&cluster, "stations/3101011001401/ppwp").await["history"].take();
     assert_eq!((&history[0]["kind"], &history[2]["kind"]), (&json!("report"), &json!("move")));
 
-    drop(amend(&cluster, &format!("stations withdraw {WITHDRAWN}")).await.expect_code(0));
-    drop(amend(&cluster, "stations withdraw 3101021001201 --merged-into 3101021001200").await.expect_code(0));
-    drop(load(&cluster, "stations", &format!("code,registered\n{HELD},250\n"), &[]).await.expect_code(0));
+    amend(&cluster, &format!("stations withdraw {WITHDRAWN}")).await.expect_code(0);
+    amend(&cluster, "stations withdraw 3101021001201 --merged-into 3101021001200").await.expect_code(0);
+    load(&cluster, "stations", &format!("code,registered\n{HELD},250\n"), &[]).await.expect_code(0);
     let again =
         load(&cluster, "regions", &regions_csv(&VILLAGES), &["--dry-run"]).await.expect_code(0).json();
     assert_eq!((&again["created"], &again["changed"]), (&json!(0), &json!(0)));
@@ -160,7 +156,7 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
     let line = audit["records"].as_array().unwrap().iter().find(|line| line["event"] == "contest_amended");
     let details = json!({"options.100025.name.before": "PASANGAN 1", "options.100025.name.after": "ANI", "reason": "salah ketik"});
     assert_eq!(line.unwrap()["details"], details);
-    drop(amend(&cluster, &format!("stations restore {WITHDRAWN}")).await.expect_code(0));
+    amend(&cluster, &format!("stations restore {WITHDRAWN}")).await.expect_code(0);
     assert_eq!(counted(&cluster, "0").await, json!([1_000, 1_000, 0, 100_000]));
     drop(cluster.equal_state().await);
 }
@@ -169,7 +165,7 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
 async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
     let cluster = alone().await;
     let table = format!("{HEADER}\n{}\n", row("3101011002007", [100, 50, 30], 180, 5));
-    drop(load(&cluster, "tallies", &table, &[]).await.expect_code(0));
+    load(&cluster, "tallies", &table, &[]).await.expect_code(0);
     let taken = amend(&cluster, "regions merge 310101 --into 310102 --yes").await.expect_code(1);
     assert!(taken.stderr.contains("3101021001"), "{}", taken.stderr);
     for stations in [80, 0] {
@@ -180,7 +176,7 @@ async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
     }
     assert_eq!(counted(&cluster, "3202091002").await, json!([40, 1, 0, 100]));
     assert_eq!(counted(&cluster, "31").await, json!([40, 0, 0, 0]));
-    drop(amend(&cluster, "regions move 320209 --to 310101 --yes").await.expect_code(0));
+    amend(&cluster, "regions move 320209 --to 310101 --yes").await.expect_code(0);
     assert_eq!(read(&cluster, "stations/3101011002007/ppwp").await["state"], "reported");
 
     let mut contests = contests_json();
@@ -190,8 +186,8 @@ async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
     let file = cluster.folder().join("new.json");
     tests::program::write_file(&file, &contests.to_string());
     let replace = format!("contests replace ppwp {}", file.display());
-    drop(amend(&cluster, &replace).await.expect_code(2));
-    drop(amend(&cluster, &format!("{replace} --set-forms-aside")).await.expect_code(0));
+    amend(&cluster, &replace).await.expect_code(2);
+    amend(&cluster, &format!("{replace} --set-forms-aside")).await.expect_code(0);
     let listed = read(&cluster, "contests").await["contests"].take();
     assert_eq!((listed.as_array().unwrap().len(), &listed[0]["id"]), (1, &json!("ppwp-2")));
     assert_eq!(counted(&cluster, "0").await, json!([240, 1, 0, 100]));

@@ -28,7 +28,7 @@ async fn broken_file_stores_nothing_wherever_its_fault_is() {
         assert_eq!(votes(&cluster).await, 0);
     }
     let joined = format!("{sound}kode_tps;suara_p2;suara_p1;suara_p3\n");
-    drop(load(&cluster, "tallies", &joined, &["--partial"]).await.expect_code(2));
+    load(&cluster, "tallies", &joined, &["--partial"]).await.expect_code(2);
     assert_eq!(votes(&cluster).await, 0);
     let ended = load(&cluster, "tallies", &format!("{sound}3101011001002;10;5\n"), &["--partial"]).await;
     assert_eq!(counts(&ended.expect_code(1).json()), [2, 0, 1, 0, 0, 0, 1]);
@@ -64,7 +64,7 @@ async fn changed_table_corrects_forms_only_on_request() {
         2
     );
     assert_eq!(votes(&cluster).await, 0);
-    drop(load(&cluster, "tallies", &day(91), &[]).await.expect_code(0));
+    load(&cluster, "tallies", &day(91), &[]).await.expect_code(0);
     let refused = load(&cluster, "tallies", &day(41), &[]).await.expect_code(1).json();
     assert_eq!(refused["rejects"][0]["differences"], change);
     let preview =
@@ -83,22 +83,15 @@ async fn changed_table_corrects_forms_only_on_request() {
 #[tokio::test]
 async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
     let source = alone().await;
-    drop(
-        load(&source, "stations", "code,name,registered\n3101011001001,=Balai; RW 1,250\n", &[])
-            .await
-            .expect_code(0),
-    );
-    drop(load(&source, "tallies", &super::table(), &["--confirm"]).await.expect_code(1));
+    load(&source, "stations", "code,name,registered\n3101011001001,=Balai; RW 1,250\n", &[])
+        .await
+        .expect_code(0);
+    load(&source, "tallies", &super::table(), &["--confirm"]).await.expect_code(1);
     let release =
         source.admin(0).await.request(reqwest::Method::POST, "/api/v1/tallies/ppwp/3101011001005/releases");
     let release =
         release.header("Idempotency-Key", uuid::Uuid::new_v4().to_string()).header("If-Match", "\"1\"");
-    drop(
-        tests::client::send(release.json(&json!({ "reason": "sesuai foto" })))
-            .await
-            .unwrap()
-            .expect_status(200),
-    );
+    tests::client::send(release.json(&json!({ "reason": "sesuai foto" }))).await.unwrap().expect_status(200);
     let download = async |path: &str| {
         let answer =
             source.http().get(format!("{}/api/v1/{path}", source.nodes()[0].public)).send().await.unwrap();
@@ -109,10 +102,8 @@ async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
     };
     for ending in ["csv", "xlsx", "json", "people.csv", "people.xlsx"] {
         let copy = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-        drop(
-            run(&copy, "stations", &download("exports/ppwp/0.stations.csv").await, &[]).await.expect_code(0),
-        );
-        drop(run(&copy, "contests", &download("contests").await, &[]).await.expect_code(0));
+        run(&copy, "stations", &download("exports/ppwp/0.stations.csv").await, &[]).await.expect_code(0);
+        run(&copy, "contests", &download("contests").await, &[]).await.expect_code(0);
         let forms = download(&format!("exports/ppwp/0.{ending}")).await;
         let summary = run(&copy, "tallies", &forms, &["--confirm"]).await.expect_code(1).json();
         assert_eq!(summary["by_code"], json!({ "held-at-source": 1 }), "{ending}");
@@ -131,18 +122,18 @@ async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
     let first = format!("{};catatan\n{rows}", HEADER.trim_end());
     let loaded = load(&cluster, "tallies", &first, &[]).await.expect_code(0).json();
     assert!(loaded["notes"][0].as_str().unwrap().ends_with("columns that are not read: catatan"), "{loaded}");
-    drop(load(&cluster, "tallies", &first.replace(";91;", ";41;"), &["--corrections"]).await.expect_code(0));
+    load(&cluster, "tallies", &first.replace(";91;", ";41;"), &["--corrections"]).await.expect_code(0);
     let file = cluster.file_path();
     let withdraw =
         ["stations", "withdraw", "3101011001002", "--reason", "uji", "--cluster", file.to_str().unwrap()];
-    drop(tests::program::rakit(withdraw).await.expect_code(0));
+    tests::program::rakit(withdraw).await.expect_code(0);
     let again = load(&cluster, "tallies", &first, &[]).await.expect_code(1).json();
     assert_eq!((&again["unchanged"], &again["refused"]), (&json!(1), &json!(2)), "{again}");
     assert!(again["rejects"].to_string().contains("differs from the stored revision 2"), "{again}");
     // This file never stored its form: it only found it there.
     let second = format!("{HEADER}3101011001001;41;5;1\n");
     assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(0).json()["unchanged"], 1);
-    drop(load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0));
+    load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0);
     assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(1).json()["refused"], 1);
 }
 
@@ -171,7 +162,7 @@ async fn export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
     assert_eq!(load(&cluster, "tallies", &garbled, &[]).await.expect_code(1).json()["refused"], 1);
     assert_eq!(votes(&cluster).await, 0);
     let flags = ["--allow", "other-contest,rehearsal"];
-    drop(load(&cluster, "tallies", &export("pdpr-3101", true), &flags).await.expect_code(0));
+    load(&cluster, "tallies", &export("pdpr-3101", true), &flags).await.expect_code(0);
     assert_eq!(votes(&cluster).await, 10);
 }
 
@@ -181,6 +172,6 @@ async fn nist_report_of_a_rehearsal_is_marked_as_a_test() {
     let (path, file) = ("exports/ppwp/0.cdf.json", cluster.file_path());
     assert_eq!(read(&cluster, path).await["IsTest"], Value::Null);
     let begin = ["rehearsal", "begin", "--reason", "gladi", "--cluster", file.to_str().unwrap()];
-    drop(tests::program::rakit(begin).await.expect_code(0));
+    tests::program::rakit(begin).await.expect_code(0);
     assert_eq!(read(&cluster, path).await["IsTest"], true);
 }

@@ -13,11 +13,7 @@ async fn import_keeps_fields_that_its_file_omits() {
         let page = read(&cluster, "regions/3101011001").await;
         json!([page["children"][0]["name"], page["children"][0]["registered"]])
     };
-    drop(
-        load(&cluster, "stations", "Kode TPS|Nama|DPT\n31.01.01.1001.001|Balai|250\n", &[])
-            .await
-            .expect_code(0),
-    );
+    load(&cluster, "stations", "Kode TPS|Nama|DPT\n31.01.01.1001.001|Balai|250\n", &[]).await.expect_code(0);
     let again = load(&cluster, "regions", &regions_csv(&VILLAGES), &[]).await.expect_code(0).json();
     assert_eq!(
         (&again["created"], &again["changed"], station().await),
@@ -30,7 +26,7 @@ async fn import_keeps_fields_that_its_file_omits() {
         json!([{ "key": "3101011001001", "column": "registered", "stored": "250", "new": "260" }])
     );
     assert_eq!(station().await, json!(["Balai", 250]));
-    drop(load(&cluster, "stations", text, &[]).await.expect_code(0));
+    load(&cluster, "stations", text, &[]).await.expect_code(0);
     assert_eq!(station().await, json!(["Balai", 260]));
 }
 
@@ -65,7 +61,7 @@ async fn password_file_with_a_byte_order_mark_opens_new_and_old_accounts() {
     let account = |name: &str, password: &str| json!({ "username": name, "password": password, "role": "super_admin", "scope": "0" });
     let accounts =
         json!({ "accounts": [account("baru", "rahasia-sekali"), account("lama", "\u{feff}rahasia-sekali")] });
-    drop(cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200));
+    cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
     let (password, table) = (cluster.folder().join("sandi.txt"), cluster.folder().join("regions.csv"));
     write_file(&password, "\u{feff}rahasia-sekali\r\n");
     let [password, table, ca] =
@@ -81,6 +77,6 @@ async fn password_file_with_a_byte_order_mark_opens_new_and_old_accounts() {
             "--password-file",
             password,
         ];
-        drop(rakit(["import", "regions", table].into_iter().chain(connection)).await.expect_code(0));
+        rakit(["import", "regions", table].into_iter().chain(connection)).await.expect_code(0);
     }
 }

@@ -18,9 +18,9 @@ fn contests(options: &[(&str, &str)]) -> Value {
 async fn names_are_normalised_alike_from_table_file_and_api() {
     let cluster = alone().await;
     let admin = cluster.admin(0).await;
-    drop(load(&cluster, "regions", &format!("kode,nama\n41,{DIRTY}\n"), &[]).await.expect_code(0));
+    load(&cluster, "regions", &format!("kode,nama\n41,{DIRTY}\n"), &[]).await.expect_code(0);
     let regions = json!({"regions": [{"code": "42", "name": DIRTY}]});
-    drop(admin.post("/api/v1/master/regions", &regions).await.expect_status(200));
+    admin.post("/api/v1/master/regions", &regions).await.expect_status(200);
     for code in [41, 42] {
         assert_eq!(read(&cluster, &format!("regions/{code}")).await["name"], CLEAN);
     }
@@ -31,7 +31,7 @@ async fn names_are_normalised_alike_from_table_file_and_api() {
     ] {
         let refused = load(&cluster, "contests", &contests(options).to_string(), &[]).await.expect_code(1);
         assert!(refused.stderr.contains(words), "{refused:?}");
-        drop(admin.post("/api/v1/master/contests", &contests(options)).await.expect_status(400));
+        admin.post("/api/v1/master/contests", &contests(options)).await.expect_status(400);
     }
     let body = contests(&[(DIRTY, CLEAN), ("Ani", "PARTAI P\u{c9}NISI")]);
     assert_eq!(admin.post("/api/v1/master/contests", &body).await.json()["created"], 1);
@@ -47,7 +47,7 @@ async fn names_are_normalised_alike_from_table_file_and_api() {
 #[tokio::test]
 async fn earlier_totals_are_validated_and_added_to_those_stored() {
     let cluster = alone().await;
-    drop(load(&cluster, "regions", "kode,nama\n3171,Selatan\n", &[]).await.expect_code(0));
+    load(&cluster, "regions", "kode,nama\n3171,Selatan\n", &[]).await.expect_code(0);
     let import = async |rows: &str, more: &[&str]| {
         let text = format!("kode_wilayah,peserta,suara,nomor_sekarang\n{rows}\n");
         load(&cluster, "earlier", &text, &[&["--contest", "ppwp", "--name", "2019"], more].concat()).await
@@ -63,7 +63,7 @@ async fn earlier_totals_are_validated_and_added_to_those_stored() {
     for (row, more, sum) in
         [("3101,Merah,600,1", &[][..], 600), ("3171,MERAH,10,1", &[], 610), ("3101,Merah,1,", &["--off"], 10)]
     {
-        drop(import(row, more).await.expect_code(0));
+        import(row, more).await.expect_code(0);
         assert_eq!(nation().await, sum);
     }
 }

@@ -13,9 +13,9 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
     let cluster = alone().await;
     let form = async || read(&cluster, &format!("stations/{STATION}/ppwp")).await;
     let first = format!("{HEADER}\n{}\n", row(STATION, [100, 60, 35], 195, 5));
-    drop(load(&cluster, "tallies", &first, &[]).await.expect_code(0));
+    load(&cluster, "tallies", &first, &[]).await.expect_code(0);
     let repeated = format!("{VOTES},psu\n{STATION},50,40,28,Pemungutan Suara Ulang\n");
-    drop(load(&cluster, "tallies", &repeated, &[]).await.expect_code(1));
+    load(&cluster, "tallies", &repeated, &[]).await.expect_code(1);
     for (spelling, ending) in
         [("Pemungutan Suara Ulang", "corrected"), ("ya", "unchanged"), ("psu", "unchanged")]
     {
@@ -34,7 +34,7 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
         assert_eq!(summary["changes"][0]["column"], "count_kind", "only the kind differs: {summary}");
     }
     let corrected = format!("{VOTES}\n{STATION},51,40,28\n");
-    drop(load(&cluster, "tallies", &corrected, &["--corrections"]).await.expect_code(0));
+    load(&cluster, "tallies", &corrected, &["--corrections"]).await.expect_code(0);
     let village = "31/3101/310101/3101011001";
     for (path, text) in [
         (format!("/api/v1/stations/{STATION}/ppwp"), r#""count_kind":"revote"}"#),
@@ -52,7 +52,7 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
     for ending in ["csv", "people.csv", "json"] {
         let (export, copy) =
             (cluster.public(0, &format!("/api/v1/exports/ppwp/0.{ending}")).await.text, alone().await);
-        drop(load(&copy, "tallies", &export, &[]).await.expect_code(0));
+        load(&copy, "tallies", &export, &[]).await.expect_code(0);
         assert_eq!(
             read(&copy, &format!("stations/{STATION}/ppwp")).await["count_kind"],
             "revote",
@@ -60,7 +60,7 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
         );
     }
     let unmarked = json!({"form": form().await["form"], "reason": "salah pilih", "count_kind": "unmarked"});
-    drop(cluster.admin(0).await.put(STATION, 5, &unmarked).await.expect_status(200));
+    cluster.admin(0).await.put(STATION, 5, &unmarked).await.expect_status(200);
     assert_eq!(form().await["count_kind"], Value::Null);
 }
 

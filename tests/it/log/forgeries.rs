@@ -185,11 +185,11 @@ async fn verifier_rejects_every_forged_site() {
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
-    drop(site.verify(source, &["--strict"]).await.expect_code(0));
+    site.verify(source, &["--strict"]).await.expect_code(0);
 
     // A web server lists no folders, and chooses the variant itself.
     let server = FileServer::start(&site.version).await;
-    drop(site.verify(&server.url, &["--strict"]).await.expect_code(0));
+    site.verify(&server.url, &["--strict"]).await.expect_code(0);
     for (name, _, forge) in [OF_THE_LIST[0], OF_THE_LIST[7], OF_OTHER_FILES[0]] {
         let _forged = forge(&site);
         assert_ne!(
@@ -214,13 +214,13 @@ async fn honest_sites_are_verified_only_with_trusted_keys() {
     assert_eq!(site.verify(live, &["--strict"]).await.expect_code(0).json()["compared"], report["compared"]);
     let shallow = site.publish("province").await;
     assert_eq!(site.verify(text(&shallow), &["--strict"]).await.expect_code(0).json()["depth"], "province");
-    drop(site.verify(text(&shallow), &["--strict", "--depth", "district"]).await.expect_code(3));
+    site.verify(text(&shallow), &["--strict", "--depth", "district"]).await.expect_code(3);
 
     let keyless = async |more: &[&str]| rakit(["verify", "results", text(&shallow)].iter().chain(more)).await;
     let words = keyless(&[]).await.expect_code(0).stdout;
     assert!(!words.to_lowercase().contains("verified") && words.contains("not compared"), "{words}");
     assert_eq!(keyless(&["--json"]).await.expect_code(0).json()["verified"], false);
-    drop(keyless(&["--strict"]).await.expect_code(3));
+    keyless(&["--strict"]).await.expect_code(3);
 
     // The ballot numbers are swapped, so the proof's order is not the ballot's.
     let file = cluster.folder().join("bukti.txt");
@@ -229,12 +229,10 @@ async fn honest_sites_are_verified_only_with_trusted_keys() {
         async |more: &[&str]| rakit(["verify", "receipt", text(&file), "--strict"].iter().chain(more)).await;
     let words = receipt(&["--keys", text(&site.keys)]).await.expect_code(0).stdout;
     assert!(!words.contains("ballot order") && words.contains("/log/contests/ppwp"), "{words}");
-    drop(receipt(&[]).await.expect_code(3));
+    receipt(&[]).await.expect_code(3);
 
     for contest in ["ppwp", "pdpr-3205"] {
-        drop(
-            command(cluster, &["contests", "retire", contest, "--reason", "Putusan MK"]).await.expect_code(0),
-        );
+        command(cluster, &["contests", "retire", contest, "--reason", "Putusan MK"]).await.expect_code(0);
     }
     let version = site.publish("village").await;
     for source in [text(&version), live] {
@@ -242,7 +240,7 @@ async fn honest_sites_are_verified_only_with_trusted_keys() {
         let fields = ["verified", "retired", "excluded"].map(|field| &report[field]);
         assert_eq!(json!(fields), json!([false, ["pdpr-3205", "ppwp"], ["pdpr-3205"]]));
         let accepted = ["--strict", "--excluded", "pdpr-3205", "--excluded", "ppwp"];
-        drop(site.verify(source, &accepted[..3]).await.expect_code(3));
-        drop(site.verify(source, &accepted).await.expect_code(0));
+        site.verify(source, &accepted[..3]).await.expect_code(3);
+        site.verify(source, &accepted).await.expect_code(0);
     }
 }

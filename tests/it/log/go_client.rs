@@ -33,7 +33,7 @@ impl GoClient {
         go.env_clear().env("PATH", "/usr/bin:/bin");
         go.env("GO111MODULE", "off").env("GOPATH", "/usr/share/gocode").env("GOCACHE", folder.join("go"));
         go.args(["build", "-o"]).arg(&program).arg(releases::folder().join("it/log/go/main.go"));
-        drop(run(&mut go).await.expect_code(0));
+        run(&mut go).await.expect_code(0);
         Some(Self(program))
     }
 
@@ -109,5 +109,5 @@ async fn go_client_verifies_proofs_and_rejects_changed_files() {
         assert_eq!(output.code, 1, "{}: {output:?}", file.display());
         overwrite(&file, &original);
     }
-    drop(go.run(&[&"-earlier", &earlier, &copy, &first]).await.expect_code(0));
+    go.run(&[&"-earlier", &earlier, &copy, &first]).await.expect_code(0);
 }

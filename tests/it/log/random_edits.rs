@@ -146,5 +146,5 @@ async fn verifier_detects_random_edits_of_numbers() {
         }
     }
     assert!(missed.is_empty(), "seed {SEED:#x}: {} of {EDITS} edits passed: {missed:#?}", missed.len());
-    drop(site.verify(text(&site.version), &["--strict"]).await.expect_code(0));
+    site.verify(text(&site.version), &["--strict"]).await.expect_code(0);
 }

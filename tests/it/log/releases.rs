@@ -49,7 +49,7 @@ async fn raising_the_level_logs_earlier_forms_in_order() {
         cluster.raise_level(u64::from(LOG_LEVEL) - 1).await;
     }
     cluster.equal_state().await;
-    drop(cluster.public(0, "/log/checkpoint").await.expect_status(404));
+    cluster.public(0, "/log/checkpoint").await.expect_status(404);
 
     for node in [1, 2] {
         cluster.terminate(node).await;
@@ -72,9 +72,9 @@ async fn raising_the_level_logs_earlier_forms_in_order() {
         (totals.text.lines().nth(1)? == written.len().to_string()).then_some(())
     })
     .await;
-    drop(rakit(["verify", "results", &cluster.nodes()[1].public]).await.expect_code(0));
+    rakit(["verify", "results", &cluster.nodes()[1].public]).await.expect_code(0);
     if let Some(go) = GoClient::build(cluster.folder()).await {
-        drop(go.run(&[&cluster.nodes()[2].public]).await.expect_code(0));
+        go.run(&[&cluster.nodes()[2].public]).await.expect_code(0);
     }
     cluster.equal_state().await;
 }

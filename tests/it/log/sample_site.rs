@@ -45,7 +45,7 @@ async fn amend_ballots(cluster: &Cluster) {
     ]});
     for (contests, flags) in [(swapped, &["--corrections", "--reason", "undian ulang"][..]), (mayor, &[])] {
         write_file(&file, &contests.to_string());
-        drop(command(cluster, &[&["import", "contests", text(&file)], flags].concat()).await.expect_code(0));
+        command(cluster, &[&["import", "contests", text(&file)], flags].concat()).await.expect_code(0);
     }
 }
 
@@ -58,7 +58,7 @@ impl SampleSite {
             if number % 2 == 1 {
                 form["disabled"] = Value::Null;
             }
-            drop(admin.put(station, 0, &form::body(&form)).await.expect_status(201));
+            admin.put(station, 0, &form::body(&form)).await.expect_status(201);
         }
         let earlier_page = cluster.public(0, "/api/v1/results/ppwp/0?consistency=linearizable").await.text;
         amend_ballots(&cluster).await;
@@ -69,14 +69,10 @@ impl SampleSite {
                 admin.request(reqwest::Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
             let request = request.header("Idempotency-Key", uuid::Uuid::new_v4().to_string());
             let request = request.header("If-Match", "\"1\"").json(&json!({"reason": "rapat pleno"}));
-            drop(send(request).await.unwrap().expect_status(200));
+            send(request).await.unwrap().expect_status(200);
         }
         for words in [&["withdraw", STATIONS[2]][..], &["move", STATIONS[3], "--to", "3277011001009"]] {
-            drop(
-                command(&cluster, &[&["stations"], words, &["--reason", "SK 1"]].concat())
-                    .await
-                    .expect_code(0),
-            );
+            command(&cluster, &[&["stations"], words, &["--reason", "SK 1"]].concat()).await.expect_code(0);
         }
         assert!(admin.put(STATIONS[4], 1, &form::body(&form::of_votes([70, 80, 20], 3))).await.status < 300);
         totals_of(&cluster, 15).await;
@@ -91,7 +87,7 @@ impl SampleSite {
     pub(super) async fn publish(&self, depth: &str) -> PathBuf {
         let dir = self.cluster.folder().join(depth);
         let words = ["publish", "--sirekap", "--dir", text(&dir), "--depth", depth];
-        drop(command(&self.cluster, &words).await.expect_code(0));
+        command(&self.cluster, &words).await.expect_code(0);
         fs::canonicalize(dir.join("current")).unwrap()
     }
 

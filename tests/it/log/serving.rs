@@ -15,7 +15,7 @@ fn signatures(note: &str) -> usize {
 #[tokio::test]
 async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     let mut cluster = Cluster::with_register_at(6).await;
-    drop(cluster.public(0, "/log/checkpoint").await.expect_status(404));
+    cluster.public(0, "/log/checkpoint").await.expect_status(404);
     cluster.raise_level_fully().await;
     let (stations, first) = (stations(), cluster.leader().await);
     let other = (first + 1) % 3;
@@ -51,7 +51,7 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
         let report = command(&cluster, &[verb]).await.expect_code(3);
         assert!(report.stdout.contains(&format!("rakit node replace-key {number}")), "{report:?}");
     }
-    drop(command(&cluster, &["node", "replace-key", &number]).await.expect_code(0));
+    command(&cluster, &["node", "replace-key", &number]).await.expect_code(0);
     wait::until("three signatures", async || {
         (signatures(&cluster.public(first, "/log/checkpoint").await.text) == 3).then_some(())
     })
@@ -152,6 +152,6 @@ async fn refusals(cluster: &Cluster, stations: &[String]) {
         (&node.public, totals, 405),
     ] {
         let request = cluster.http().post(format!("{listener}/log/cosignatures")).body(body);
-        drop(client::send(request).await.unwrap().expect_status(status));
+        client::send(request).await.unwrap().expect_status(status);
     }
 }

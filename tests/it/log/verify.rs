@@ -46,9 +46,7 @@ async fn published_directory_verifies_and_changed_files_are_named() {
     let live = results(&cluster.nodes()[0].public, &[]);
     let (live, ()) = tokio::join!(live, write(&officer, &stations[30..60], 1));
     assert_eq!(live.expect_code(0).json()["forms"], 240);
-    drop(
-        command(&cluster, &["stations", "withdraw", &stations[239], "--reason", "SK 1"]).await.expect_code(0),
-    );
+    command(&cluster, &["stations", "withdraw", &stations[239], "--reason", "SK 1"]).await.expect_code(0);
     totals_of(&cluster, 301).await;
     let second = publish(&cluster, &dir).await;
     let inode = |version: &Path, file: &str| fs::metadata(version.join(file)).unwrap().ino();
@@ -113,7 +111,7 @@ async fn changed_totals_are_listed(version: &Path) {
 
     // A page cannot escape the comparison by naming another index.
     let earlier = Tampered::json(page("0"), |page| page["as_of"]["index"] = json!(0));
-    drop(results(text(version), &[]).await.expect_code(FAILED_CHECK));
+    results(text(version), &[]).await.expect_code(FAILED_CHECK);
     drop(earlier);
     let _later = Tampered::json(page("0"), |page| page["as_of"]["index"] = json!(u64::MAX));
     assert_eq!(results(text(version), &[]).await.expect_code(4).json()["uncovered"], 1);
@@ -150,7 +148,7 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
         }
     }
     write_file(&file, "<html>\n");
-    drop(check(&[]).await.expect_code(2));
+    check(&[]).await.expect_code(2);
 }
 
 #[tokio::test]
@@ -160,7 +158,7 @@ async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
     let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(0).json();
     assert_eq!((&live["forms"], &live["unpublished"]), (&json!(3), &json!([])));
     let version = publish(&cluster, &cluster.folder().join("site")).await;
-    drop(results(text(&version), &[]).await.expect_code(0));
+    results(text(&version), &[]).await.expect_code(0);
     let nation = version.join("api/v1/results/pdpr/0/index.json");
     let _changed = Tampered::json(nation, |page| page["totals"]["votes"]["3"] = json!(16));
     let words = rakit(["verify", "results", text(&version)]).await.expect_code(FAILED_CHECK).stdout;
@@ -171,14 +169,14 @@ async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
 async fn ending_a_rehearsal_replaces_the_published_log() {
     let cluster = single_node().await;
     let (stations, dir) = (stations(), cluster.folder().join("site"));
-    drop(command(&cluster, &["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0));
+    command(&cluster, &["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0);
     write(&cluster.admin(0).await, &stations[..3], 0).await;
     totals_of(&cluster, 3).await;
     publish(&cluster, &dir).await;
     let rehearsed = results(text(&dir), &[]).await.expect_code(0).json();
     assert_eq!(rehearsed["rehearsal"], true);
 
-    drop(command(&cluster, &["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0));
+    command(&cluster, &["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
     // As many entries as before, so every tile has the path of an old one.
     write(&cluster.admin(0).await, &stations[10..13], 0).await;
     tests::wait::until("totals of the real count", async || {

@@ -46,7 +46,7 @@ pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
 
 /// Publishes down to the villages. Returns the current version.
 pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
-    drop(command(cluster, &["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0));
+    command(cluster, &["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0);
     fs::canonicalize(dir.join("current")).unwrap()
 }
 

@@ -86,15 +86,15 @@ async fn a_receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
     let get = async |rest: &str| cluster.public(0, &format!("{path}{rest}")).await;
     let cosigned = get("/cosigned").await.expect_status(200).text;
     assert_eq!(get(&format!("/cosigned/{NAME}")).await.text, cosigned);
-    drop(get("/cosigned/lain").await.expect_status(404));
+    get("/cosigned/lain").await.expect_status(404);
     let report = verify(&cosigned, key).await.expect_code(0).json();
     assert_eq!((&report["proven"], &report["witnesses"]), (&json!(true), &json!([NAME])));
-    drop(verify(&get("").await.text, key).await.expect_code(3));
-    drop(verify(&cosigned, &Witness::new(cluster, "lain.json").key().await).await.expect_code(3));
-    drop(verify(&cosigned, "kunci").await.expect_code(2));
+    verify(&get("").await.text, key).await.expect_code(3);
+    verify(&cosigned, &Witness::new(cluster, "lain.json").key().await).await.expect_code(3);
+    verify(&cosigned, "kunci").await.expect_code(2);
     write(&cluster.admin(0).await, &stations()[7..8], 2).await;
     cluster.equal_state().await;
-    drop(get("/cosigned").await.expect_status(503));
+    get("/cosigned").await.expect_status(503);
     totals_of(cluster, 301).await;
 }
 
@@ -110,8 +110,8 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     totals_of(&cluster, 200).await;
     let (key, refused) = (witness.key().await, witness.once(&words).await.expect_code(5));
     assert!(refused.stderr.contains(&format!("rakit witnesses add {key}")), "{refused:?}");
-    drop(command(&cluster, &["witnesses", "add", &key[..key.len() - 4]]).await.expect_code(2));
-    drop(command(&cluster, &["witnesses", "add", &key]).await.expect_code(0));
+    command(&cluster, &["witnesses", "add", &key[..key.len() - 4]]).await.expect_code(2);
+    command(&cluster, &["witnesses", "add", &key]).await.expect_code(0);
     cluster.equal_state().await;
 
     let mut running = witness.command(&words);
@@ -130,7 +130,7 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
         .await;
     assert!(witness.once(&words).await.expect_code(5).stderr.contains("another `rakit witness`"));
     assert_eq!(witness.key().await, key);
-    drop(command(&cluster, &["node", "replace-key", "2"]).await.expect_code(0));
+    command(&cluster, &["node", "replace-key", "2"]).await.expect_code(0);
     write(&officer, &stations[..100], 1).await;
     cosigned("the new key list", &|report| has_notice(report, "keys-changed")).await;
     cosigned("all entries", &|report| report["size"] == 300).await;
@@ -139,7 +139,7 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     a_receipt_carries_the_cosignature(&cluster, &key).await;
 
     assert_eq!(witness.passes(&words).await["outcome"], "cosigned", "after a restart");
-    drop(command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0));
+    command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0);
     listed(&cluster, "no witness", |list| *list == json!([])).await;
     let audit =
         officer.get("/api/v1/audit?limit=1000&consistency=linearizable").await.expect_status(200).json();
@@ -173,7 +173,7 @@ async fn a_page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster
 }
 
 async fn copy(from: &Path, to: &Path) {
-    drop(run(Command::new("cp").arg("-a").arg(from).arg(to)).await.expect_code(0));
+    run(Command::new("cp").arg("-a").arg(from).arg(to)).await.expect_code(0);
 }
 
 #[tokio::test]
@@ -187,7 +187,7 @@ async fn witness_refuses_changed_files_rollbacks_and_forks() {
     let old = FileServer::start(&publish(&cluster, &cluster.folder().join("old")).await).await;
     assert_eq!(other.passes(&["--url", &old.url]).await["outcome"], "verified");
     cluster.terminate(0).await;
-    drop(witness.once(&["--url", &live, "--patience", "1"]).await.expect_code(4));
+    witness.once(&["--url", &live, "--patience", "1"]).await.expect_code(4);
     copy(&data, &kept).await;
 
     cluster.start(0);
@@ -226,7 +226,7 @@ async fn witness_refuses_changed_files_rollbacks_and_forks() {
     witness.finds("fork", &["--url", &live]).await;
 
     write_file(&witness.0, "{");
-    drop(witness.once(&at_first).await.expect_code(5));
+    witness.once(&at_first).await.expect_code(5);
     assert_eq!(fs::read(&witness.0).unwrap(), b"{");
 }
 
@@ -266,7 +266,7 @@ async fn restored_log_stops_the_witness_which_names_the_missing_entries() {
         (cluster.public(0, "/log/checkpoint").await.text.lines().nth(1)? == "4").then_some(())
     })
     .await;
-    drop(command(&cluster, &["backup", text(&backups)]).await.expect_code(0));
+    command(&cluster, &["backup", text(&backups)]).await.expect_code(0);
     write(&officer, &stations[4..7], 0).await;
     totals_of(&cluster, 7).await;
     write_file(&keys, &cluster.public(0, "/log/keys").await.text);

@@ -26,7 +26,7 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     let officer = cluster.admin(leader).await;
     for station in stations().iter().take(FORMS) {
         let body = form::body(&form::of_votes([30, 20, 10], 1));
-        drop(officer.put(station, 0, &body).await.expect_status(201));
+        officer.put(station, 0, &body).await.expect_status(201);
     }
     let mut metrics = Vec::new();
     for node in 0..3 {

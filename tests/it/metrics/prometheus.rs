@@ -40,7 +40,7 @@ impl Prometheus {
         // The same command as in the configuration file.
         let words = ["ca", "operator", "--dir", &authority, "--name", "prometheus", "--role", "viewer"];
         let words = words.into_iter().chain(["--out", scraper.to_str().unwrap()]);
-        drop(rakit(words).await.expect_code(0));
+        rakit(words).await.expect_code(0);
         let mut settings = text("docs/operating/prometheus/prometheus.yml");
         put(&mut settings, "/etc/prometheus/scraper/", "scraper/");
         put(&mut settings, "scheme: https", &format!("scheme: {scheme}"));
@@ -50,7 +50,7 @@ impl Prometheus {
         }
         write_file(&at.join("prometheus.yml"), &settings);
         write_file(&at.join("rules.yml"), &text("docs/operating/prometheus/rules.yml"));
-        drop(promtool(&at, &["check", "config", "prometheus.yml"]).await.expect_code(0));
+        promtool(&at, &["check", "config", "prometheus.yml"]).await.expect_code(0);
         let address = format!("127.0.0.1:{}", kit::ports::free(1).unwrap());
         let process = Self::spawn(&at, &address);
         Self { base: format!("http://{address}"), _process: process }
@@ -105,11 +105,11 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
     let officer = cluster.admin(cluster.leader().await).await;
     for station in country::stations().iter().take(3) {
         let body = form::body(&form::of_votes([30, 20, 10], 1));
-        drop(officer.put(station, 0, &body).await.expect_status(201));
+        officer.put(station, 0, &body).await.expect_status(201);
     }
     let backups = cluster.folder().join("backups");
     let words = ["backup", backups.to_str().unwrap(), "--ops", &cluster.nodes()[0].ops];
-    drop(rakit(words).await.expect_code(0));
+    rakit(words).await.expect_code(0);
     let targets: Vec<&str> = cluster.nodes().iter().map(|node| address(&node.ops)).collect();
     let prometheus = Prometheus::start(&cluster, "http", [targets[0], targets[1], targets[2]]).await;
     wait::until("three nodes that are asked", async || {

@@ -28,13 +28,13 @@ async fn commands_find_the_cluster_that_init_made() {
         ("RAKIT_CLUSTER", "c/context.json".to_owned()),
         ("RAKIT_OPS", format!("http://127.0.0.1:{}", place.port + 3)),
     ] {
-        drop(run(place.command("node list").env_remove("HOME").env(name, value)).await.expect_code(0));
+        run(place.command("node list").env_remove("HOME").env(name, value)).await.expect_code(0);
     }
 
     assert_eq!(json(&place, "log --level info,api=debug --format json").await["nodes"][0]["format"], "json");
     let line: Value = serde_json::from_str(&place.logged("the log settings are changed").await).unwrap();
     assert_eq!(line["fields"]["filter"], "info,api=debug");
-    drop(place.rakit("log --filter api=loud").await.expect_code(2));
+    place.rakit("log --filter api=loud").await.expect_code(2);
 
     // A sign-in hashes a password: enough work to be sampled.
     let work = async {
@@ -65,8 +65,8 @@ async fn backups_are_listed_and_pruned() {
     assert!(json(&place, "backup prune b --keep 1").await["freed_bytes"].as_u64().unwrap() > 0);
     assert_eq!(json(&place, "backup list b").await["backups"].as_array().unwrap().len(), 1);
     assert_eq!(json(&place, "backup verify b").await["backup"], second);
-    drop(place.rakit("backup prune b --keep 0").await.expect_code(2));
-    drop(place.rakit("backup prune nowhere --keep 1").await.expect_code(5));
+    place.rakit("backup prune b --keep 0").await.expect_code(2);
+    place.rakit("backup prune nowhere --keep 1").await.expect_code(5);
     assert!(!place.path("nowhere").exists());
 }
 
@@ -104,14 +104,14 @@ async fn wrong_ca_names_the_remedy_and_name_constraints_hold() {
     assert!(wrong.stderr.contains("current ca.pem as --ca"), "{wrong:?}");
 
     // A phone keeps its original copy of the CA certificate, whatever the CA signs later.
-    drop(place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0));
+    place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0);
     place.ok("ca issue --dir c/ca --node 2 --host bank.example --out bank").await;
     place.ok("ca issue --dir c/ca --node 3 --host 10.0.0.3 --out inner").await;
     let refused = place.shell("openssl verify -CAfile phone.pem bank/server.pem").await.expect_code(2);
     assert!(refused.stderr.contains("permitted subtree violation"), "{refused:?}");
     let accepted = "openssl verify -CAfile c/ca/ca.pem bank/server.pem c/node-1/tls/server.pem
                     openssl verify -CAfile phone.pem inner/server.pem bank/peer.pem";
-    drop(place.shell(accepted).await.expect_code(0));
+    place.shell(accepted).await.expect_code(0);
 
     assert!(place.ok("ca rotate --dir c/ca").await.contains("3. rakit ca rotate --finish"));
     assert!(place.rakit("ca rotate --dir c/ca").await.expect_code(5).stderr.contains("only then"));

@@ -23,7 +23,7 @@ async fn host_header_is_checked_and_early_refusals_reach_curl() {
         assert!(line.ends_with(status.to_string().as_bytes()), "{head}: {}", String::from_utf8_lossy(&line));
     }
 
-    drop(place.shell("head -c 3000000 /dev/zero >body").await.expect_code(0));
+    place.shell("head -c 3000000 /dev/zero >body").await.expect_code(0);
     for (path, kind, status) in [
         ("batches", "application/json", 401),
         ("session", "application/json", 413),

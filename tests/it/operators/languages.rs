@@ -22,7 +22,7 @@ async fn refusal(cluster: &Cluster, words: &[&str]) -> [String; 2] {
 async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
     let cluster = Cluster::with_register().await;
     let body = json!({"form": form::of_votes([30, 20, 10], 0)});
-    drop(cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201));
+    cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);
     let shows = |outputs: [String; 2], words: [&str; 2]| {
         assert!(outputs.iter().zip(words).all(|(output, words)| output.contains(words)), "{outputs:#?}");
     };
@@ -40,11 +40,7 @@ async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
             ["without node 2 only 2 voters are left", "tanpa simpul 2 hanya tersisa 2 pemilik suara"],
         );
     }
-    drop(
-        run(command().args(["node", "drain", "3", "--cluster"]).arg(cluster.file_path()))
-            .await
-            .expect_code(0),
-    );
+    run(command().args(["node", "drain", "3", "--cluster"]).arg(cluster.file_path())).await.expect_code(0);
     shows(
         refusal(&cluster, &["health"]).await,
         ["draining: an operator is draining this node", "operator sedang mengistirahatkan simpul ini"],

@@ -33,7 +33,7 @@ async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
         (form::body(&form::of_votes([30, 20, 10], 1)), tokio::time::interval(Duration::from_millis(250)));
     for station in stations() {
         pace.tick().await;
-        drop(officer.put(&station, 0, &body).await.expect_status(201));
+        officer.put(&station, 0, &body).await.expect_status(201);
     }
     let (id, address) = (cluster.nodes()[lost].id, cluster.peer_address(lost));
     for (words, code) in [("health", 3), ("status", 3), ("members", 0)] {
@@ -65,9 +65,7 @@ async fn cloned_node_exits_and_the_original_keeps_running() {
     cluster.equal_state().await;
     cluster.kill(original).await;
     let copy = cluster.folder().join("copy");
-    drop(
-        run(Command::new("cp").arg("-a").args([&cluster.nodes()[original].dir, &copy])).await.expect_code(0),
-    );
+    run(Command::new("cp").arg("-a").args([&cluster.nodes()[original].dir, &copy])).await.expect_code(0);
     cluster.start(original);
     cluster.ready(original).await;
 
@@ -106,12 +104,7 @@ async fn full_log_pipe_blocks_neither_writes_nor_shutdown() {
         until("a dropped line", async || {
             for number in 0..500 {
                 let filter = json!({"filter": format!("debug,{}{number}=off", "x".repeat(1_000))});
-                drop(
-                    send(http.put(format!("{ops}/api/v1/log")).json(&filter))
-                        .await
-                        .unwrap()
-                        .expect_status(200),
-                );
+                send(http.put(format!("{ops}/api/v1/log")).json(&filter)).await.unwrap().expect_status(200);
             }
             (dropped().await > before).then_some(())
         })
@@ -119,8 +112,8 @@ async fn full_log_pipe_blocks_neither_writes_nor_shutdown() {
     };
     fill().await;
     let write = http.post(format!("{ops}/api/v1/cluster/node-numbers"));
-    drop(send(write).await.unwrap().expect_status(201));
-    drop(get("/livez").await.unwrap().expect_status(200));
+    send(write).await.unwrap().expect_status(201);
+    get("/livez").await.unwrap().expect_status(200);
 
     let mut lines = BufReader::new(node.stderr.take().unwrap()).lines();
     while !lines.next_line().await.unwrap().unwrap().contains("log lines were dropped") {}

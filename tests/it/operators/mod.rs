@@ -101,11 +101,7 @@ async fn logged(log: &Path, words: &str) -> String {
 async fn wrong_clock(folder: &Path) -> Vec<(String, String)> {
     let source = Path::new(&std::env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("newcomer/clock.c");
     let library = folder.join("clock.so");
-    drop(
-        run(Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]))
-            .await
-            .expect_code(0),
-    );
+    run(Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source])).await.expect_code(0);
     let variables = [("LD_PRELOAD", library), ("RAKIT_TEST_CLOCK", folder.join("clock"))];
     variables.map(|(name, path)| (name.to_owned(), path.display().to_string())).to_vec()
 }

@@ -62,6 +62,6 @@ async fn killed_join_resumes_and_an_abandoned_one_is_replaced() {
     let silent = rakit(["node", "promote", "5", "--cluster", &file]).await.expect_code(4);
     assert!(silent.stderr.contains("does not answer at 127.0.0.1:"), "{silent:?}");
     let _process = guest.start().unwrap();
-    drop(rakit(["node", "promote", "5", "--cluster", &file]).await.expect_code(0));
+    rakit(["node", "promote", "5", "--cluster", &file]).await.expect_code(0);
     assert!(join(&guest, &invitation, &[]).await.expect_code(5).stderr.contains("--again"));
 }

@@ -53,7 +53,7 @@ async fn public_pages_are_served_with_expired_certificates() {
     let mut cluster = Cluster::with_settings(folder.path(), 3, clock.clone()).await;
     tests::register::load(cluster.folder(), &cluster.file_path(), &kit::country::VILLAGES).await;
     let body = form::body(&form::of_votes([30, 20, 10], 1));
-    drop(cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201));
+    cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);
     cluster.equal_state().await;
     for node in 0..3 {
         let pid = cluster.pid(node).unwrap();
@@ -97,7 +97,7 @@ async fn config_check_finds_a_moved_node_and_a_missing_chain() {
     let common = "--set tls.common_url=https://petugas.example --set tls.common_key=../../common/server-key.pem \
                   --set tls.common_certificate=../../common/server.pem";
     assert!(place.rakit(&format!("{check} {common}")).await.expect_code(5).stdout.contains("whole chain"));
-    drop(place.shell("cat common/ca.pem >>common/server.pem").await.expect_code(0));
+    place.shell("cat common/ca.pem >>common/server.pem").await.expect_code(0);
     place.ok(&format!("{check} {common}")).await;
 }
 

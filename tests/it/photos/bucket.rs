@@ -24,13 +24,13 @@ async fn config_check_tries_the_bucket_and_shows_no_credential() {
         assert!(![KEY_ID, SECRET].iter().any(|secret| format!("{output:?}").contains(secret)), "{output:?}");
         output
     };
-    drop(check(&[]).await.expect_code(0));
+    check(&[]).await.expect_code(0);
     write_file(
         &file,
         &format!("[default]\naws_access_key_id = {KEY_ID}\naws_secret_access_key = {SECRET}\n"),
     );
     let from_file = [("AWS_ACCESS_KEY_ID", ""), ("RAKIT_BUCKET_CREDENTIALS_FILE", file.to_str().unwrap())];
-    drop(check(&from_file).await.expect_code(0));
+    check(&from_file).await.expect_code(0);
     for (variable, cause) in [
         (("AWS_ACCESS_KEY_ID", ""), "has no access key"),
         (("AWS_SECRET_ACCESS_KEY", "salah"), "SignatureDoesNotMatch"),
@@ -161,13 +161,13 @@ async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
         let host = cluster.invite(&invitation, flags).await;
         let mut guest = cluster.guest(name, name == "edge");
         guest.environment.extend(store.settings());
-        drop(join(&guest, &invitation, &[]).await.expect_code(0));
+        join(&guest, &invitation, &[]).await.expect_code(0);
         host.guest().await.unwrap();
         guests.push((serve(std::slice::from_ref(&guest)).await, guest));
     }
     cluster.kill(2).await;
     let file = cluster.file_path();
-    drop(rakit(["node", "replace", "3", "4", "--cluster", file.to_str().unwrap()]).await.expect_code(0));
+    rakit(["node", "replace", "3", "4", "--cluster", file.to_str().unwrap()]).await.expect_code(0);
     for (_, guest) in &guests {
         for uploaded in &photos {
             wait::until("a photo", async || {
@@ -186,7 +186,7 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
     let path = |name: &str| old.folder().join(name).to_str().unwrap().to_owned();
     let in_backup = named_photo(&officer, 0).await;
-    drop(rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0));
+    rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0);
     let newer = named_photo(&officer, 1).await;
     let port = kit::ports::free(1).unwrap().to_string();
     let words = [
@@ -223,7 +223,7 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     );
 
     old.kill(0).await;
-    drop(attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0));
+    attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0);
     wait::until("the scrub of the new owner", async || {
         store.has(&key("trash", name(&newer))).await.then_some(())
     })

@@ -56,7 +56,7 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
     let frame = world.cluster.http().get(address).send().await.unwrap().bytes().await.unwrap();
     assert_eq!(sha256(&frame), backup["sha256"]);
     let dir = world.cluster.folder().join("lokal");
-    drop(back_up(world, store, dir.to_str().unwrap()).await.expect_code(0));
+    back_up(world, store, dir.to_str().unwrap()).await.expect_code(0);
     let files = files_below(&dir.join("objects")).into_iter().map(|file| std::fs::read(file).unwrap());
     let shared = files.filter(|bytes| contains(&frame, &Sha256::digest(bytes)));
     let hash = sha256(&shared.max_by_key(Vec::len).unwrap());
@@ -90,7 +90,7 @@ async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
     let list = async || {
         rakit(&store, &["backup", "list", BACKUPS]).await.json()["backups"].as_array().unwrap().len()
     };
-    drop(rakit(&store, &["backup", "prune", BACKUPS, "--keep", "1", "--dry-run"]).await.expect_code(0));
+    rakit(&store, &["backup", "prune", BACKUPS, "--keep", "1", "--dry-run"]).await.expect_code(0);
     assert_eq!(list().await, 2);
     let strays = ["objects/ab/catatan", "backups/x.manifest~", "blobs/abc/x~", "locks/lain"]
         .map(|key| format!("cadangan/{key}"));
@@ -109,7 +109,7 @@ async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
 async fn damaged_bucket_backup_stops_a_prune_until_the_next_backup_repairs_it() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
-    drop(back_up(&world, &store, BACKUPS).await.expect_code(0));
+    back_up(&world, &store, BACKUPS).await.expect_code(0);
     let photo = named_photo(&officer, 0).await;
     let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
     let object = largest_object(&world, &store, &backup).await;
@@ -117,8 +117,8 @@ async fn damaged_bucket_backup_stops_a_prune_until_the_next_backup_repairs_it() 
     for refused in [verify(&store).await, prune(&store).await] {
         assert!(refused.code == 1 && refused.stderr.contains(&object["cadangan/".len()..]), "{refused:?}");
     }
-    drop(back_up(&world, &store, BACKUPS).await.expect_code(0));
-    drop(verify(&store).await.expect_code(0));
+    back_up(&world, &store, BACKUPS).await.expect_code(0);
+    verify(&store).await.expect_code(0);
     let key = format!("blobs/{}/{}", &name(&photo)[..3], name(&photo));
     assert!(store.put(&format!("cadangan/{key}"), "text/plain", vec![7; 2_000]).await);
     let refused = verify(&store).await.expect_code(1);

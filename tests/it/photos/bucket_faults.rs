@@ -36,7 +36,7 @@ async fn only_numbers_go_on(world: &World, officer: &Officer, station: usize, ca
     })
     .await;
     let body = form::body(&form::of_votes([90, 60, 40], 5));
-    drop(officer.put(&stations()[station], 0, &body).await.expect_status(201));
+    officer.put(&stations()[station], 0, &body).await.expect_status(201);
     metric(world, 0, "rakit_bucket_failing 1").await;
     assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("rakit attachments status"));
 }
@@ -62,7 +62,7 @@ async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
     store.kill();
     only_numbers_go_on(&world, &officer, 11, "Connection refused").await;
     assert_eq!(world.download(public, &photos[0]).await, 503, "an outage is no loss");
-    drop(world.attachments(&["lost", "--json"]).await.expect_code(4));
+    world.attachments(&["lost", "--json"]).await.expect_code(4);
 
     store.restart(true).await.unwrap();
     wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
@@ -109,7 +109,7 @@ async fn corrupt_or_missing_objects_are_reported_and_never_served() {
         upload_photo(&officer, number).await;
     }
     world.assert_served(&photos).await;
-    drop(world.attachments(&["lost"]).await.expect_code(0));
+    world.attachments(&["lost"]).await.expect_code(0);
     metric(&world, 0, "rakit_attachments_lost 0").await;
     metric(&world, 0, "rakit_bucket_attachments 3").await;
 }
@@ -121,7 +121,7 @@ async fn cluster_can_abandon_a_dead_bucket() {
     let officer = world.cluster.admin(0).await;
     let gone = named_photo(&officer, 0).await;
     store.kill();
-    drop(world.attachments(&["move", "--to", "nodes", "--abandon"]).await.expect_code(0));
+    world.attachments(&["move", "--to", "nodes", "--abandon"]).await.expect_code(0);
     world.assert_served(&[named_photo(&officer, 1).await]).await;
     assert!(world.attachments(&["lost"]).await.expect_code(3).stdout.starts_with(name(&gone)));
 }

@@ -68,5 +68,5 @@ async fn site_upload_sends_only_changes_and_deletes_only_its_own_files() {
     let other = World::with(1, Vec::new()).await;
     assert!(publish(&other, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
     store.kill();
-    drop(publish(&world, &store, SITE, &[]).await.expect_code(4));
+    publish(&world, &store, SITE, &[]).await.expect_code(4);
 }

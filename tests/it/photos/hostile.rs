@@ -61,7 +61,7 @@ async fn hostile_uploads_are_refused_and_leave_no_file() {
     let officer = world.cluster.admin(0).await;
     let pid = world.cluster.pid(0).expect("a running node");
     // The first decoding makes the one-time allocations.
-    drop(upload(&officer, "image/png", png((6_000, 4_000), 0, 10)).await.expect_status(422));
+    upload(&officer, "image/png", png((6_000, 4_000), 0, 10)).await.expect_status(422);
     let before_kib = resident_kib(pid).expect("a running node");
     for (name, kind, bytes, status, code) in cases() {
         let answer = upload(&officer, kind, bytes).await;

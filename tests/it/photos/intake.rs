@@ -27,7 +27,7 @@ async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
     let uploads = async |status| {
         // Scanners take turns, so two uploads meet both.
         for number in 0..2 {
-            drop(upload(&officer, "image/jpeg", photo(number, (64, 48))).await.expect_status(status));
+            upload(&officer, "image/jpeg", photo(number, (64, 48))).await.expect_status(status);
         }
     };
     first.signal(Signal::STOP).unwrap();
@@ -49,7 +49,7 @@ async fn hundreds_of_unfinished_uploads_block_no_other_upload() {
     let admin = cluster.admin(0).await;
     let account = |number| json!({"username": format!("kpps{number}"), "role": "reviewer", "scope": "0", "password": PASSWORD});
     let accounts = json!({"accounts": (0..ACCOUNTS).map(account).collect::<Vec<_>>()});
-    drop(admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200));
+    admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
     let mut phones = Vec::new();
     for number in 0..ACCOUNTS {
         phones.push(Officer::login(cluster.http(), &admin.base, &format!("kpps{number}"), PASSWORD).await);
@@ -74,7 +74,7 @@ async fn hundreds_of_unfinished_uploads_block_no_other_upload() {
             (scratch.count() == ACCOUNTS * EACH).then_some(())
         })
         .await;
-        drop(upload(&admin, "image/jpeg", photo(2, (64, 48))).await.expect_status(201));
+        upload(&admin, "image/jpeg", photo(2, (64, 48))).await.expect_status(201);
         finish.send_replace(true);
     };
     assert_eq!(tokio::join!(join_all(slow), meanwhile).0, [201; ACCOUNTS * EACH]);

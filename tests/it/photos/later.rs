@@ -28,7 +28,7 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
     drop(world.cluster.everywhere(&page, index).await);
     for node in 0..3 {
-        drop(world.cluster.public(node, &path).await.expect_status(200));
+        world.cluster.public(node, &path).await.expect_status(200);
     }
     let file = world.cluster.file_path();
     let rescan = ["attachments", "rescan", "--json", "--cluster", file.to_str().unwrap()];

@@ -53,7 +53,7 @@ impl World {
     async fn in_bucket(nodes: u16, store: &Seaweed, settings: &[(&str, &str)]) -> Self {
         let more = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let world = Self::with(nodes, store.settings().into_iter().chain(more).collect()).await;
-        drop(world.attachments(&["move", "--to", "bucket"]).await.expect_code(0));
+        world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
         world
     }
 

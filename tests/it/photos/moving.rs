@@ -55,14 +55,14 @@ async fn move_to_the_bucket_and_back_survives_kills() {
         world.cluster.ready(victim).await;
         report(&officer.at(&world.cluster.nodes()[victim].officer), &station(0), &early[0]).await;
         world.assert_served(&photos).await;
-        drop(world.attachments(&["move", "--to", to]).await.expect_code(0));
+        world.attachments(&["move", "--to", to]).await.expect_code(0);
         if to == "nodes" {
             store.kill();
         }
         report(&officer, &station(1), &early[1]).await;
         photos.extend(early);
         world.assert_served(&photos).await;
-        drop(world.attachments(&["lost"]).await.expect_code(0));
+        world.attachments(&["lost"]).await.expect_code(0);
         let files = (0..3).map(|node| world.stored(node).len());
         assert!(files.eq([if to == "nodes" { photos.len() } else { 0 }; 3]), "{to}");
     }
@@ -82,7 +82,7 @@ async fn move_back_reads_every_page_of_a_listing() {
             store.put(&key("photos", &sha256(content.as_bytes())), "application/pdf", content.into()).await
         );
     }
-    drop(world.attachments(&["move", "--to", "nodes"]).await.expect_code(0));
+    world.attachments(&["move", "--to", "nodes"]).await.expect_code(0);
     assert_eq!(world.stored(0).len(), 1_100);
 }
 
@@ -98,7 +98,7 @@ async fn photos_of_the_last_release_move_to_the_bucket() {
     };
     let (before, _process) = (names(), serve(std::slice::from_ref(&node)).await);
     for words in [&["level", "raise", "--all", "--yes"][..], &["attachments", "move", "--to", "bucket"]] {
-        drop(run(command().args(words).args(["--ops", &node.ops])).await.expect_code(0));
+        run(command().args(words).args(["--ops", &node.ops])).await.expect_code(0);
     }
     assert!(!before.is_empty() && names().is_empty(), "{before:?}");
     let http = client::trusting(&fs::read(folder.path().join("authority/ca.pem")).unwrap());

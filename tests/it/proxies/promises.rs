@@ -89,7 +89,7 @@ pub(super) async fn events_come_at_once(cluster: &Cluster, proxy: &Proxy) {
 
     let officer = cluster.admin(0).await;
     let body = form::body(&form::of_votes([90, 50, 30], 4));
-    drop(officer.put(&stations()[0], 0, &body).await.expect_status(201));
+    officer.put(&stations()[0], 0, &body).await.expect_status(201);
     read_until(&mut stream, &mut received, &format!("\"{}\":90", form::OPTIONS[0])).await;
 }
 
@@ -113,12 +113,12 @@ pub(super) async fn the_log_passes(cluster: &Cluster, proxy: &Proxy) {
         })
         .await;
     };
-    drop(proxy.get(http, "/log/checkpoint").await.expect_status(404));
+    proxy.get(http, "/log/checkpoint").await.expect_status(404);
     cluster.raise_level_fully().await;
     entries("1").await;
-    drop(proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404));
+    proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404);
     let body = form::body(&form::of_votes([10, 20, 30], 1));
-    drop(cluster.admin(0).await.put(&stations()[2], 0, &body).await.expect_status(201));
+    cluster.admin(0).await.put(&stations()[2], 0, &body).await.expect_status(201);
     entries("2").await;
 
     for path in ["/log/keys", "/log/tile/0/000.p/2", "/log/tile/entries/000.p/2", "/log/forms/000.p/2"] {
@@ -147,11 +147,11 @@ pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
     refused.expect("an answer").expect_problem(401, "unauthenticated");
     let officer = Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await;
     let body = form::body(&form::of_votes([20, 30, 40], 1));
-    drop(officer.put(&stations()[1], 0, &body).await.expect_status(201));
+    officer.put(&stations()[1], 0, &body).await.expect_status(201);
     // Each request uses a new connection: sessions are valid on every node, and the proxy must skip dead nodes.
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     for _ in 0..2 * NODES {
-        drop(officer.over(trusting(&authority)).get("/api/v1/me").await.expect_status(200));
+        officer.over(trusting(&authority)).get("/api/v1/me").await.expect_status(200);
     }
 }
 
@@ -195,7 +195,7 @@ async fn read_on(http: &Client, proxy: &Proxy, reader: usize, (killed, before): 
         let answer = send(http.get(proxy.url(&path))).await;
         if dead {
             let answer = answer.unwrap_or_else(|error| panic!("{path}: {error}"));
-            drop(answer.expect_status(200));
+            answer.expect_status(200);
             after += 1;
         } else {
             before.fetch_add(1, Ordering::Relaxed);
@@ -210,7 +210,7 @@ pub(super) async fn kept_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Prox
     let http = cluster.http();
     let paths = [page(), "/api/v1/contests".to_owned()];
     for path in &paths {
-        drop(proxy.get(http, path).await.expect_status(200));
+        proxy.get(http, path).await.expect_status(200);
     }
     kill_all(cluster).await;
     let mut kept = Vec::new();

@@ -79,7 +79,7 @@ async fn write(
 
 async fn node_command(cluster: &Cluster, words: &[&str]) {
     let file = cluster.file_path();
-    drop(rakit([&["node"], words, &["--cluster", file.to_str().unwrap()]].concat()).await.expect_code(0));
+    rakit([&["node"], words, &["--cluster", file.to_str().unwrap()]].concat()).await.expect_code(0);
 }
 
 #[tokio::test]

@@ -114,6 +114,6 @@ async fn published_photos_and_downloads_need_no_node() {
     }
     let deeper = ["--depth", "province", "--downloads", "regency"];
     for wrong in [&["--photos"][..], &deeper] {
-        drop(publish(&dir, &cluster, wrong).await.expect_code(2));
+        publish(&dir, &cluster, wrong).await.expect_code(2);
     }
 }

@@ -22,7 +22,7 @@ async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
     cluster.signed_by_all(1).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));
-    drop(publish(&dir, &cluster, &[]).await.expect_code(0));
+    publish(&dir, &cluster, &[]).await.expect_code(0);
     let (nginx, http) = (serve(&cluster, place, &dir).await, cluster.http());
 
     let files = ["checkpoint", "keys", "totals", "witnesses", "contests/ppwp"].map(|name| (name, 2));
@@ -48,5 +48,5 @@ async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
         });
         assert_ne!(proof.await.header("rakit-node"), "", "{path}");
     }
-    drop(rakit(["verify", "results", &nginx.url("")]).await.expect_code(0));
+    rakit(["verify", "results", &nginx.url("")]).await.expect_code(0);
 }

@@ -218,7 +218,7 @@ async fn published_files_match_the_nodes_pages() {
         cluster.kill(node).await;
     }
     for path in PAGES {
-        drop(nginx.get(http, path).await.expect_status(200));
+        nginx.get(http, path).await.expect_status(200);
     }
     let search = nginx.get(http, "/cari?q=3101011001").await.expect_status(200);
     assert!(search.text.contains("Pencarian memerlukan server") && search.text.contains("/ppwp/31"));
@@ -228,7 +228,7 @@ async fn published_files_match_the_nodes_pages() {
     );
     assert!(search.header("content-security-policy").starts_with("default-src 'none'"), "{search:?}");
     assert_eq!(nginx.get(http, "/api/v1/results/ppwp/0?min_index=1").await.status, 503);
-    drop(publish(&dir, &cluster, &["--patience", "1"]).await.expect_code(4));
+    publish(&dir, &cluster, &["--patience", "1"]).await.expect_code(4);
     assert_eq!(whole(&dir), manifest);
 }
 
@@ -357,9 +357,9 @@ async fn killed_publisher_leaves_a_complete_version() {
 async fn publisher_refuses_the_directory_of_another_cluster() {
     let (cluster, other) = (nodes().await, Cluster::with_register().await);
     let dir = cluster.folder().join("site");
-    drop(publish(&dir, &cluster, &["--depth", "nation"]).await.expect_code(0));
+    publish(&dir, &cluster, &["--depth", "nation"]).await.expect_code(0);
     let refused = publish(&dir, &other, &["--depth", "nation"]).await.expect_code(5);
     assert!(refused.stderr.contains("another directory"), "{refused:?}");
     assert_eq!(versions(&dir), ["0000000001"]);
-    drop(rakit(["publish", "--dir", dir.to_str().unwrap()]).await.expect_code(2));
+    rakit(["publish", "--dir", dir.to_str().unwrap()]).await.expect_code(2);
 }

@@ -90,7 +90,7 @@ async fn every_link_resolves_and_all_pages_add_up() {
 async fn write(officer: &Officer, done: &Cell<bool>) {
     for (place, station) in (100..).zip(stations()) {
         if station[10..].parse::<u32>().unwrap() > super::REPORTED {
-            drop(officer.put(&station, 0, &form::body(&form_of(place))).await.expect_status(201));
+            officer.put(&station, 0, &form::body(&form_of(place))).await.expect_status(201);
         }
     }
     done.set(true);

@@ -88,7 +88,7 @@ impl Nation {
         let station = format!("{}001", self.close().code);
         let mut body = form::body(&form::of_votes([41, 99, 60], 5));
         body["attachments"] = json!([photo]);
-        drop(officer.put(&station, 0, &body).await.expect_status(201));
+        officer.put(&station, 0, &body).await.expect_status(201);
         body["form"] = form::of_votes([41, 98, 61], 5);
         body["reason"] = "Angka 1 terbaca 7 pada formulir; saksi hadir dan setuju.".into();
         let corrected = officer.put(&station, 1, &body).await.expect_status(200).json();
@@ -134,7 +134,7 @@ async fn every_public_page_is_accessible() {
     let [earlier, cluster] = [&earlier, &cluster].map(|path| path.to_str().unwrap());
     let import =
         ["import", "earlier", earlier, "--contest", "ppwp", "--name", "Pilpres 2019", "--cluster", cluster];
-    drop(rakit(import).await.expect_code(0));
+    rakit(import).await.expect_code(0);
     nation.counted().await;
     let settings = nation.settings();
     browser::play(nation.cluster, "site-looks", &settings).await;
@@ -171,7 +171,7 @@ async fn firefox_draws_the_same_pages() {
         let mut firefox = Command::new("firefox-esr");
         firefox.args(["--headless", "--no-remote", "--window-size=1280,900", "--profile"]).arg(home.path());
         firefox.arg("--screenshot").arg(&picture).arg(&address).env("HOME", home.path());
-        drop(run(&mut firefox).await.expect_code(0));
+        run(&mut firefox).await.expect_code(0);
         assert!(drawn(&picture), "{path} in Firefox");
         std::fs::remove_file(picture).expect("a picture of the last page");
     }

@@ -30,14 +30,14 @@ async fn proof_page_links_its_files_and_names_a_restore() {
     let page = page_with(&cluster, &url(0), "id=\"rantai\"").await;
     assert!(page.contains("1 dari 1 simpul") && !page.contains(RESTORED), "{page}");
     for link in page.split('"').filter(|text| text.starts_with('/') && !text.starts_with("/>")) {
-        drop(cluster.public(0, link).await.expect_status(200));
+        cluster.public(0, link).await.expect_status(200);
     }
     page_with(&cluster, &url(1), "Status: Ditahan").await;
     page_with(&cluster, &url(2), "Formulir TPS ini belum diterima").await;
 
     let [backup, target] =
         ["backup", "restored"].map(|name| cluster.folder().join(name).display().to_string());
-    drop(rakit(["backup", &backup, "--ops", &node.ops]).await.expect_code(0));
+    rakit(["backup", &backup, "--ops", &node.ops]).await.expect_code(0);
     let port = kit::ports::free(3).unwrap().to_string();
     let made = rakit(["restore", &backup, "--cluster-dir", &target, "--base-port", &port, "--json"]).await;
     let nodes = kit::node::parse(&path_of("rakit"), &made.expect_code(0).json().to_string()).unwrap();

@@ -10,7 +10,6 @@ use serde_json::Value;
 /// A row, or the region itself.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Line {
-    /// Its code.
     pub(super) code: String,
     /// Its version, if the page gives one.
     pub(super) version: Option<u64>,
@@ -18,7 +17,6 @@ pub(super) struct Line {
     pub(super) numbers: Vec<u64>,
 }
 
-/// A page.
 #[derive(Clone, Debug)]
 pub(super) struct Sheet {
     pub(super) version: u64,

@@ -72,13 +72,13 @@ async fn providers_get_the_answer_in_their_own_format() {
     assert_eq!(gateway.post("1", OFFICER, &text).await.as_ref(), Some(&answer));
     let (http, text) = (client::trusting(&[]), text.replace(' ', "+"));
     let twilio = http.post(&gateway.url).body(format!("MessageSid=SM1&From=%2B6281234567890&Body={text}"));
-    drop(client::send(twilio.try_clone().unwrap()).await.unwrap().expect_status(401));
+    client::send(twilio.try_clone().unwrap()).await.unwrap().expect_status(401);
     let markup = client::send(twilio.basic_auth("rakit", Some(TOKEN))).await.unwrap().expect_status(200).text;
     assert!(markup.ends_with(&format!("<Response><Message>{answer}</Message></Response>")), "{markup}");
     let kannel = http.get(format!("{}?token={TOKEN}&id=2&from=081234567890&text={text}", gateway.url));
     assert_eq!(client::send(kannel).await.unwrap().expect_status(200).text, answer);
     let nonsense = http.post(&gateway.url).bearer_auth(TOKEN).json(&json!({"pesan": 1}));
-    drop(client::send(nonsense).await.unwrap().expect_status(400));
+    client::send(nonsense).await.unwrap().expect_status(400);
     assert_eq!(revision(&cluster, station).await, 1);
 }
 
@@ -92,12 +92,10 @@ async fn message_is_stored_and_answered_after_gateway_and_node_are_killed() {
     let gateway = Gateway::start(&cluster, &flags).await;
     cluster.kill(0).await;
     let post = client::trusting(&[]).post(format!("{}?reply=none", gateway.url)).bearer_auth(TOKEN);
-    drop(
-        client::send(post.json(&json!({"id": "1", "from": OFFICER, "text": text})))
-            .await
-            .unwrap()
-            .expect_status(200),
-    );
+    client::send(post.json(&json!({"id": "1", "from": OFFICER, "text": text})))
+        .await
+        .unwrap()
+        .expect_status(200);
     gateway.end(Signal::KILL).await;
     cluster.start(0);
     cluster.ready(0).await;

@@ -118,7 +118,7 @@ async fn kannel_keeps_a_form_while_the_gateway_restarts_and_takes_ucs2_and_segme
     let late = [("from", OFFICER), ("text", &typed(&cluster, &stations[3]).await)];
     let post = client::trusting(&[]).post(format!("{}?reply=none", gateway.url)).bearer_auth(TOKEN);
     let body: serde_json::Value = late.into_iter().collect();
-    drop(client::send(post.json(&body)).await.unwrap().expect_status(200));
+    client::send(post.json(&body)).await.unwrap().expect_status(200);
     assert!(kannel.answer().await.starts_with("DITERIMA."));
     for station in &stations[..4] {
         assert_eq!(revision(&cluster, station).await, 1);

@@ -21,7 +21,7 @@ async fn cluster(mut environment: Vec<(String, String)>, level: Option<u32>) -> 
 
 async fn define(cluster: &Cluster, accounts: &[Value]) {
     let body = json!({"accounts": accounts});
-    drop(cluster.admin(0).await.post("/api/v1/master/accounts", &body).await.expect_status(200));
+    cluster.admin(0).await.post("/api/v1/master/accounts", &body).await.expect_status(200);
 }
 
 #[tokio::test]
@@ -65,11 +65,9 @@ async fn sheets_get_their_sms_codes_when_the_import_runs_again() {
     write_file(&table, &format!("username,role,scope\n{rows}\n"));
     let [table_name, codes_name, file] = [&table, &codes, &file].map(|path| path.to_str().unwrap());
     let sheet = async || {
-        drop(
-            rakit(["import", "accounts", table_name, "--codes", codes_name, "--cluster", file])
-                .await
-                .expect_code(0),
-        );
+        rakit(["import", "accounts", table_name, "--codes", codes_name, "--cluster", file])
+            .await
+            .expect_code(0);
         let text = run(Command::new("pdftotext").arg(codes.join("kode-310101.pdf")).arg("-")).await.stdout;
         (text.replace([' ', '\n'], ""), std::fs::read_to_string(codes.join("kode.csv")).unwrap())
     };

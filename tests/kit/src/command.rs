@@ -42,7 +42,7 @@ impl CommandOutput {
     }
 
     /// Panics with all output unless the command exited with this code.
-    #[must_use]
+    #[expect(clippy::return_self_not_must_use, reason = "an assertion")]
     pub fn expect_code(self, code: i32) -> Self {
         assert_eq!(self.code, code, "exit code of {self:?}");
         self
@@ -50,7 +50,7 @@ impl CommandOutput {
 
     /// Panics unless the command passed. Prints the parts it skipped, since such a run proves less; `make test` repeats
     /// these lines at the end.
-    #[must_use]
+    #[expect(clippy::return_self_not_must_use, reason = "an assertion")]
     #[expect(clippy::print_stderr, reason = "a skip must be seen")]
     pub fn expect_well(self) -> Self {
         if self.code != SKIPPED {

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use crate::form::OPTIONS;
 
-/// The contest.
 pub const CONTEST: &str = "ppwp";
 
 /// Villages and how many stations each has.

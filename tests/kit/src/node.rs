@@ -17,7 +17,6 @@ use crate::{command, wait, write_file};
 
 /// The first account of every test cluster.
 pub const ADMIN: &str = "admin";
-/// Its password.
 pub const PASSWORD: &str = "kata-sandi-klaster-uji";
 
 /// A node's addresses and the way it is started. Changes take effect at its next start.

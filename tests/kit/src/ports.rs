@@ -42,6 +42,6 @@ pub fn free(nodes: u16) -> io::Result<u16> {
 
 /// The ports of the node at a position: public, officer, peer, ops.
 pub fn of(base_port: u16, place: usize) -> [u16; 4] {
-    let first = base_port.saturating_add(u16::try_from(place).unwrap_or(u16::MAX).saturating_mul(PER_NODE));
-    [0, 1, 2, 3].map(|port| first.saturating_add(port))
+    let first = base_port + u16::try_from(place).unwrap_or(u16::MAX) * PER_NODE;
+    [0, 1, 2, 3].map(|port| first + port)
 }

@@ -30,7 +30,6 @@ impl Process {
         child.map(Self).map_err(|error| io::Error::other(format!("{command:?}: {error}")))
     }
 
-    /// Its PID.
     pub fn id(&self) -> u32 {
         self.0.id()
     }

@@ -19,7 +19,6 @@ use crate::register;
 pub const NUMBER: &str = "+628110000001";
 /// The name of the gateway's account.
 pub const USERNAME: &str = "gerbang";
-/// Its password.
 pub const PASSWORD: &str = "kata sandi gerbang";
 
 /// The rows of Damm's table.
@@ -52,7 +51,7 @@ pub async fn cluster(nodes: u16) -> Cluster {
 pub async fn add_gateway_account(cluster: &Cluster) {
     let account = json!({"username": USERNAME, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
     let accounts = json!({"accounts": [account]});
-    drop(cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200));
+    cluster.admin(0).await.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
 }
 
 /// Creates an officer with a one-time code.
