@@ -9,7 +9,7 @@ use tally::decide::refusal_at_level;
 use tally::outcome::Answer;
 use tally::query::StateQueries as _;
 
-use super::Attempt;
+use super::attempt::Attempt;
 use crate::blobs::rule;
 use crate::disk::DiskMonitor;
 use crate::error::ProposeError;

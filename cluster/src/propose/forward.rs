@@ -13,7 +13,8 @@ use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 use tracing::Instrument as _;
 
-use super::{Attempt, Proposals};
+use super::Proposals;
+use super::attempt::Attempt;
 use crate::dial::Purpose;
 use crate::error::ProposeError;
 use crate::rpc::connection::PeerError;

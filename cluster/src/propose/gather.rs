@@ -12,7 +12,7 @@ use store::Engine;
 use tally::outcome::Answer;
 use tokio::sync::{mpsc, watch};
 
-use super::Attempt;
+use super::attempt::Attempt;
 use crate::adapter::RaftHandle;
 use crate::error::ProposeError;
 use crate::runtime;

@@ -4,6 +4,7 @@
 //! every item carries a request key, so nothing is applied twice.
 
 mod attachments;
+mod attempt;
 pub(crate) mod checks;
 mod forward;
 mod gather;
@@ -21,6 +22,7 @@ use tally::ids::{LogTime, NodeId};
 use tally::outcome::{Answer, Outcome};
 use tracing::Instrument as _;
 
+use self::attempt::Attempt;
 use self::checks::WriteChecks;
 use self::gather::Gatherer;
 use self::size::{split, weight};
@@ -38,18 +40,6 @@ use crate::types::ProposalBytes;
 
 /// Longest wait for a leader change between two attempts.
 const RETRY: Duration = Duration::from_millis(25);
-
-/// How one attempt to write a chunk ended.
-enum Attempt {
-    /// Written, with these answers.
-    Answered(Vec<Answer>),
-    /// Certainly not written. A retry is safe.
-    NotWritten,
-    /// Possibly written, now or later.
-    Unknown,
-    /// Refused. The error goes to the caller without a retry.
-    Refused(ProposeError),
-}
 
 type Results = Vec<Result<Answer, ProposeError>>;
 

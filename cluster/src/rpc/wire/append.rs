@@ -6,7 +6,9 @@
 use bytes::Bytes;
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 
-use super::{Kind, Reader, WireError, Writer, decode, encode, membership};
+use super::fields::{Reader, WireError, Writer};
+use super::frame::{Kind, decode, encode};
+use super::membership;
 use crate::freshness::Pulse;
 use crate::types::{ProposalBytes, RaftEntry, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
 

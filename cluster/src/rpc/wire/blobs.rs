@@ -8,7 +8,8 @@ use store::blobs::ENGINE_BYTES_MAX;
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
 use tally::ids::{AttachmentId, LogTime};
 
-use super::{Kind, Reader, WireError, Writer, decode, encode};
+use super::fields::{Reader, WireError, Writer};
+use super::frame::{Kind, decode, encode};
 
 const NAME_BYTES: usize = 32;
 

@@ -8,7 +8,9 @@ use bytes::Bytes;
 use tally::ids::NodeId;
 use texts::Message;
 
-use super::{Kind, Reader, WireError, decode, encode, membership};
+use super::fields::{Reader, WireError};
+use super::frame::{Kind, decode, encode};
+use super::membership;
 use crate::error::OperateError;
 use crate::member::Change;
 

@@ -5,7 +5,23 @@
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 
-use super::WireError;
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+pub(crate) enum WireError {
+    #[error("the frame is cut short")]
+    Short,
+    #[error("the frame is too large")]
+    TooLarge,
+    #[error("the frame's format {0} is not known")]
+    Format(u8),
+    #[error("the frame is of kind {0}, not the one expected")]
+    Kind(u8),
+    #[error("the frame's checksum is wrong")]
+    Checksum,
+    #[error("the frame contains an invalid value")]
+    Value,
+    #[error("bytes are left over in the frame")]
+    Leftover,
+}
 
 pub(crate) struct Writer {
     pub(super) buffer: BytesMut,
@@ -74,7 +90,7 @@ impl Writer {
 
 #[derive(Debug)]
 pub(crate) struct Reader {
-    pub(super) buffer: Bytes,
+    buffer: Bytes,
 }
 
 impl Reader {
@@ -132,6 +148,11 @@ impl Reader {
             1 => Ok(Some(store::LogId { term: self.u64()?, index: self.u64()? })),
             _ => Err(WireError::Value),
         }
+    }
+
+    /// Fails if any bytes remain.
+    pub(crate) fn end(self) -> Result<(), WireError> {
+        if self.buffer.has_remaining() { Err(WireError::Leftover) } else { Ok(()) }
     }
 
     pub(crate) fn vote(&mut self) -> Result<store::Vote, WireError> {

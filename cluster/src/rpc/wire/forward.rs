@@ -7,7 +7,8 @@ use tally::command::{Item, Principal, Proposal};
 use tally::ids::{LogTime, NodeId};
 use tally::outcome::Answer;
 
-use super::{Kind, WireError, decode, encode};
+use super::fields::WireError;
+use super::frame::{Kind, decode, encode};
 use crate::error::ProposeError;
 
 /// One answer or error per item.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::{Bytes, BytesMut};
 use tally::ids::NodeId;
 
-use super::{Reader, WireError, Writer};
+use super::fields::{Reader, WireError, Writer};
 use crate::member::{Member, MemberRole};
 use crate::types::RaftMembership;
 

@@ -1,200 +1,23 @@
-//! Hand-written encoding of peer frames, described in `docs/developing/peer-protocol.md`.
+//! The encoding of peer frames, described in `docs/developing/peer-protocol.md`.
 //!
-//! Invariant: a frame is `{format, kind, body length, CRC-32C of the body, body}`. Decoding never panics, allocates
-//! only in proportion to its input, and refuses trailing bytes.
-
-use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
+//! Invariant: decoding never panics, allocates only in proportion to its input, and refuses trailing bytes.
 
 pub(crate) mod append;
 pub(crate) mod blobs;
 pub(crate) mod change;
-pub(crate) mod fields;
+mod fields;
 pub(crate) mod forward;
+mod frame;
 pub(crate) mod membership;
 pub(crate) mod points;
 pub(crate) mod query;
 pub(crate) mod snapshot;
 pub(crate) mod vote;
 
-pub(crate) use fields::{Reader, Writer};
-
-use crate::settings::FRAME_BYTES_MAX;
-
-/// The format that this release writes and reads.
-pub(crate) const FORMAT: u8 = 1;
-pub(crate) const HEADER_BYTES: usize = 10;
-
-/// The type of a frame. The numbers never change.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[repr(u8)]
-pub(crate) enum Kind {
-    /// A request for a vote or a pre-vote.
-    VoteRequest = 1,
-    VoteResponse = 2,
-    /// Entries, or none: a heartbeat.
-    AppendRequest = 3,
-    AppendResponse = 4,
-    TransferRequest = 5,
-    TransferResponse = 6,
-    /// A linearizable read asks for an index.
-    ReadIndexRequest = 7,
-    ReadIndexResponse = 8,
-    /// Items for the leader.
-    ForwardRequest = 9,
-    ForwardResponse = 10,
-    SnapshotOffer = 11,
-    /// The bytes of each offered file that the receiver has.
-    SnapshotState = 12,
-    SnapshotChunk = 13,
-    /// All chunks were sent.
-    SnapshotFinish = 14,
-    /// The receiver's vote after the installation.
-    SnapshotResponse = 15,
-    HelloRequest = 16,
-    HelloResponse = 17,
-    /// A membership or leadership change.
-    ChangeRequest = 18,
-    ChangeResponse = 19,
-    /// A request for the peer's hash points.
-    PointsRequest = 20,
-    PointsResponse = 21,
-    /// A request for the sums of each part of the state at one hash point.
-    SumsRequest = 22,
-    SumsResponse = 23,
-    /// Several frames of [`Self::ForwardRequest`].
-    ForwardRequests = 24,
-    /// Their responses, in order.
-    ForwardResponses = 25,
-    /// Attachments that the receiver must store.
-    BlobHoldRequest = 30,
-    /// Which of them it stores durably.
-    BlobHoldResponse = 31,
-    /// A part of an attachment is asked for.
-    BlobReadRequest = 32,
-    BlobReadResponse = 33,
-    /// Attachments to check for.
-    BlobCheckRequest = 34,
-    /// Which of them it stores.
-    BlobCheckResponse = 35,
-    /// A leader reports which entry the peer lost. The response holds the peer's last index.
-    Fenced = 40,
-}
-
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
-pub(crate) enum WireError {
-    #[error("the frame is cut short")]
-    Short,
-    #[error("the frame is too large")]
-    TooLarge,
-    #[error("the frame's format {0} is not known")]
-    Format(u8),
-    #[error("the frame is of kind {0}, not the one expected")]
-    Kind(u8),
-    #[error("the frame's checksum is wrong")]
-    Checksum,
-    #[error("the frame contains an invalid value")]
-    Value,
-    #[error("bytes are left over in the frame")]
-    Leftover,
-}
-
-/// Writes a frame around what `fill` writes.
-pub(crate) fn encode(kind: Kind, capacity: usize, fill: impl FnOnce(&mut Writer)) -> Bytes {
-    let mut writer = Writer::new(BytesMut::with_capacity(capacity + HEADER_BYTES));
-    writer.header(kind);
-    fill(&mut writer);
-    writer.finish()
-}
-
-/// Decodes exactly one frame.
-pub(crate) fn decode(kind: Kind, mut buffer: Bytes) -> Result<Reader, WireError> {
-    let header = Header::read(&mut buffer)?;
-    header.body(kind, buffer)
-}
-
-/// Takes the next whole frame out of a stream's buffer; `None` when more bytes are needed.
-pub(crate) fn take_frame(buffer: &mut BytesMut) -> Result<Option<Bytes>, WireError> {
-    let Some(header) = buffer.get(..HEADER_BYTES) else { return Ok(None) };
-    let header = Header::read(&mut &*header)?;
-    let length = header.length + HEADER_BYTES;
-    if buffer.len() < length {
-        buffer.reserve(length - buffer.len());
-        return Ok(None);
-    }
-    Ok(Some(buffer.split_to(length).freeze()))
-}
-
-struct Header {
-    kind: u8,
-    length: usize,
-    checksum: u32,
-}
-
-impl Header {
-    fn read(buffer: &mut impl bytes::Buf) -> Result<Self, WireError> {
-        let format = buffer.try_get_u8().map_err(|_| WireError::Short)?;
-        if format != FORMAT {
-            return Err(WireError::Format(format));
-        }
-        let kind = buffer.try_get_u8().map_err(|_| WireError::Short)?;
-        let length = buffer.try_get_u32().map_err(|_| WireError::Short)?;
-        let checksum = buffer.try_get_u32().map_err(|_| WireError::Short)?;
-        let length = usize::try_from(length).map_err(|_| WireError::TooLarge)?;
-        if length > FRAME_BYTES_MAX {
-            return Err(WireError::TooLarge);
-        }
-        Ok(Self { kind, length, checksum })
-    }
-
-    fn body(&self, kind: Kind, body: Bytes) -> Result<Reader, WireError> {
-        if self.kind != kind.number() {
-            return Err(WireError::Kind(self.kind));
-        }
-        match body.len().cmp(&self.length) {
-            std::cmp::Ordering::Less => return Err(WireError::Short),
-            std::cmp::Ordering::Greater => return Err(WireError::Leftover),
-            std::cmp::Ordering::Equal => {}
-        }
-        if crc32c::crc32c(&body) != self.checksum {
-            return Err(WireError::Checksum);
-        }
-        Ok(Reader::new(body))
-    }
-}
-
-impl Kind {
-    pub(crate) const fn number(self) -> u8 {
-        self as u8
-    }
-}
-
-impl Writer {
-    fn header(&mut self, kind: Kind) {
-        self.buffer.put_u8(FORMAT);
-        self.buffer.put_u8(kind.number());
-        self.buffer.put_u64(0);
-    }
-
-    fn finish(mut self) -> Bytes {
-        let (length, checksum) = {
-            let body = self.buffer.get(HEADER_BYTES..).unwrap_or_default();
-            // All inputs are bounded far below 4 GiB, and the reader would refuse a saturated length.
-            (u32::try_from(body.len()).unwrap_or(u32::MAX), crc32c::crc32c(body))
-        };
-        if let Some(mut place) = self.buffer.get_mut(2..HEADER_BYTES) {
-            place.put_u32(length);
-            place.put_u32(checksum);
-        }
-        self.buffer.freeze()
-    }
-}
-
-impl Reader {
-    /// Fails if any bytes remain.
-    pub(crate) fn end(self) -> Result<(), WireError> {
-        if self.buffer.has_remaining() { Err(WireError::Leftover) } else { Ok(()) }
-    }
-}
+pub(crate) use fields::{Reader, WireError, Writer};
+#[cfg(any(test, fuzzing))]
+pub(crate) use frame::encode;
+pub(crate) use frame::{HEADER_BYTES, Kind, take_frame};
 
 #[cfg(test)]
 mod tests;

@@ -5,7 +5,8 @@
 use bytes::Bytes;
 use store::{BUCKETS, HashPoint, StateSums};
 
-use super::{Kind, WireError, decode, encode};
+use super::fields::WireError;
+use super::frame::{Kind, decode, encode};
 
 /// Most points in one response. A node keeps the same number.
 pub(crate) const POINTS_MAX: usize = 64;

@@ -5,9 +5,9 @@
 use bytes::Bytes;
 use tally::Levels;
 
+use super::fields::WireError;
+use super::frame::{Kind, decode, encode};
 use crate::space::DiskLevel;
-
-use super::{Kind, WireError, decode, encode};
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Hello {

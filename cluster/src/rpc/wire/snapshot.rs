@@ -6,7 +6,8 @@
 use bytes::Bytes;
 use openraft::raft::SnapshotResponse;
 
-use super::{Kind, WireError, decode, encode};
+use super::fields::WireError;
+use super::frame::{Kind, decode, encode};
 use crate::types::{RaftVote, TypeConfig, raft_vote, store_vote};
 
 #[derive(Clone, Debug, Eq, PartialEq)]

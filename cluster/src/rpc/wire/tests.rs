@@ -2,7 +2,7 @@
 //!
 //! Invariant: golden values never change. A new format gets an additional one.
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
     VoteResponse,

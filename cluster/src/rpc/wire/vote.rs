@@ -8,7 +8,8 @@ use openraft::raft::{
     TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
-use super::{Kind, WireError, decode, encode};
+use super::fields::WireError;
+use super::frame::{Kind, decode, encode};
 use crate::types::{RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
 
 const CAPACITY: usize = 64;
