@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::account::Role;
 
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::session::FormPost;
@@ -70,7 +70,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
         let entries =
             exports::read_all::<Accounts>(&visitor, |limit, next| path(&visitor, limit, next)).await?;
-        return file.write(&table(&entries.rows), "akun", (entries.index, entries.cut)).await;
+        return file.write(&table(&entries.rows), "akun", entries.index, entries.cut).await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Accounts>(path(&visitor, PAGE, next)).await?;
@@ -84,12 +84,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         Block::Form(Form::query("/meja/akun", fields)),
         with_names(&visitor, table(&answer.value.accounts)).await,
     ];
-    if let Some(next) = &answer.value.next {
-        blocks.push(Block::Links(vec![Link::new(
-            urls::with_parameter(&visitor, "lanjut", next),
-            "Lanjutkan daftar",
-        )]));
-    }
+    blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     blocks.push(exports::links(&visitor));
     let mut sections = vec![Section::new("", blocks)];
     if visitor.is(&["super_admin", "admin"]) {
@@ -283,19 +278,12 @@ pub(super) async fn sessions(visitor: Visitor) -> Result<Response, Failure> {
     };
     if let Some(file) = exports::requested(&visitor).await? {
         let entries = exports::read_all::<Sessions>(&visitor, path).await?;
-        return file
-            .write(&session_table(&entries.rows), "pengguna-aktif", (entries.index, entries.cut))
-            .await;
+        return file.write(&session_table(&entries.rows), "pengguna-aktif", entries.index, entries.cut).await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Sessions>(path(PAGE, next)).await?;
     let mut blocks = vec![with_names(&visitor, session_table(&answer.value.sessions)).await];
-    if let Some(next) = &answer.value.next {
-        blocks.push(Block::Links(vec![Link::new(
-            urls::with_parameter(&visitor, "lanjut", next),
-            "Lanjutkan daftar",
-        )]));
-    }
+    blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     blocks.push(exports::links(&visitor));
     let frame = Frame::signed_in("Pengguna aktif", &visitor).read_at(answer.node, answer.index);
     Ok(frame::page(frame, "Pengguna aktif", vec![Section::new("", blocks)]))

@@ -30,7 +30,7 @@ const LINES_MAX: usize = 10_000;
 const PAGE: usize = 1_000;
 
 /// The matching lines in the index range `(after, upto]`, and whether the result was truncated.
-async fn lines(visitor: &Visitor, (after, upto): (u64, u64)) -> Result<(Vec<AuditLine>, bool), Failure> {
+async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLine>, bool), Failure> {
     let (account, event) =
         (visitor.query_value("akun").to_owned(), visitor.query_value("kejadian").to_owned());
     let fits = |line: &AuditLine| {
@@ -53,11 +53,13 @@ async fn lines(visitor: &Visitor, (after, upto): (u64, u64)) -> Result<(Vec<Audi
     Ok((records, false))
 }
 
-/// More than `wanted` matching lines of `(floor, upto]`, newest first, or as many as a few windows have. Also returns
-/// the index after which they begin. The API reads only forwards, so this steps back in growing windows.
+/// Reads matching lines of `(floor, upto]`, newest first, until it has more than `wanted` or runs out of windows.
+/// Also returns the index after which they begin.
+/// The API reads only forwards, so this steps back in growing windows.
 async fn newest_lines(
     visitor: &Visitor,
-    (floor, upto): (u64, u64),
+    floor: u64,
+    upto: u64,
     wanted: usize,
 ) -> Result<(Vec<AuditLine>, u64, bool), Failure> {
     let (mut found, mut after, mut size, mut is_cut) = (Vec::new(), upto, 1_u64, false);
@@ -66,7 +68,7 @@ async fn newest_lines(
             break;
         }
         let from = after.saturating_sub(size).max(floor);
-        let (window, cut) = lines(visitor, (from, after)).await?;
+        let (window, cut) = lines(visitor, from, after).await?;
         if cut && size > 1 {
             size = 1;
             continue;
@@ -94,10 +96,10 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let upto = index_parameter(&visitor, "sampai")?.unwrap_or(newest).min(newest);
     let floor = index_parameter(&visitor, "dari")?.map(|from| from.saturating_sub(1));
     if let Some(file) = exports::requested(&visitor).await? {
-        let window = (floor.unwrap_or(upto.saturating_sub(WINDOW)), upto);
-        let (records, cut) = lines(&visitor, window).await?;
+        let after = floor.unwrap_or(upto.saturating_sub(WINDOW));
+        let (records, cut) = lines(&visitor, after, upto).await?;
         return file
-            .write(&table(records.iter().rev().map(file_row), window), "log-audit", (newest, cut))
+            .write(&table(records.iter().rev().map(file_row), after, upto), "log-audit", newest, cut)
             .await;
     }
     // The cursor is an index, and the number of its lines that earlier pages have shown.
@@ -106,7 +108,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));
     let (upto, skipped) = cursor.map_or((upto, 0), |(index, shown)| (index.min(upto), shown.min(LINES_MAX)));
     let (floor, wanted) = (floor.unwrap_or(0), skipped + SHOWN);
-    let (records, after, cut) = newest_lines(&visitor, (floor, upto), wanted).await?;
+    let (records, after, cut) = newest_lines(&visitor, floor, upto, wanted).await?;
     let (after, next) = match records.get(wanted).map(|line| line.index) {
         Some(index) => {
             let shown = records.iter().take(wanted).filter(|line| line.index == index).count();
@@ -128,7 +130,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         let text = "Satu indeks memuat terlalu banyak baris; sebagian tidak terbaca di sini.";
         blocks.push(Block::Warning(text.to_owned()));
     }
-    blocks.push(Block::Table(table(records.iter().take(wanted).skip(skipped).map(page_row), (after, upto))));
+    blocks.push(Block::Table(table(records.iter().take(wanted).skip(skipped).map(page_row), after, upto)));
     if let Some(next) = next {
         let address = urls::with_parameter(&visitor, "lanjut", &next);
         blocks.push(Block::Links(vec![Link::new(address, "Yang lebih lama")]));
@@ -138,7 +140,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame::page(frame, "Log audit", vec![Section::new("", blocks)]))
 }
 
-fn row(line: &AuditLine, (actor, event): (&str, &str), detail: fn(&str, &str) -> String) -> Row {
+fn row(line: &AuditLine, actor: &str, event: &str, detail: fn(&str, &str) -> String) -> Row {
     let details: Vec<String> = line.details.iter().map(|(name, value)| detail(name, value)).collect();
     let cells = vec![
         Value::Text(when(&line.at, "0")),
@@ -153,14 +155,14 @@ fn row(line: &AuditLine, (actor, event): (&str, &str), detail: fn(&str, &str) ->
 
 /// Files keep the names of the API, which programs read.
 fn file_row(line: &AuditLine) -> Row {
-    row(line, (&line.actor, &line.event), |name, value| format!("{name}={value}"))
+    row(line, &line.actor, &line.event, |name, value| format!("{name}={value}"))
 }
 
 fn page_row(line: &AuditLine) -> Row {
-    row(line, (audit_labels::actor(&line.actor), audit_labels::event(&line.event)), audit_labels::detail)
+    row(line, audit_labels::actor(&line.actor), audit_labels::event(&line.event), audit_labels::detail)
 }
 
-fn table(rows: impl Iterator<Item = Row>, (after, upto): (u64, u64)) -> Table {
+fn table(rows: impl Iterator<Item = Row>, after: u64, upto: u64) -> Table {
     Table {
         caption: format!("Log audit, indeks {} sampai {upto}, yang terbaru di atas", after + 1),
         columns: columns(&["Waktu", "Pelaku", "Kejadian", "Tentang", "Rincian", "#Indeks"]),

@@ -24,7 +24,6 @@ pub(super) enum Side {
     Numbers,
 }
 
-/// An element of a section.
 #[derive(Clone, Debug)]
 pub(super) enum Block {
     /// A paragraph.
@@ -35,11 +34,8 @@ pub(super) enum Block {
     Secret(String),
     /// Labels and values.
     Pairs(Vec<(String, String)>),
-    /// A table.
     Table(Table),
-    /// An HTML form.
     Form(Form),
-    /// A list of links.
     Links(Vec<Link>),
     /// The link to the main thing to do.
     Button(Link),
@@ -48,7 +44,11 @@ pub(super) enum Block {
     /// URLs of a form's photos.
     Pictures(Vec<String>),
     /// A QR code: its side in modules, and the dark modules as an SVG path.
-    QrCode { side: usize, path: String, label: String },
+    QrCode {
+        side: usize,
+        path: String,
+        label: String,
+    },
 }
 
 /// A URL and its label.
@@ -70,7 +70,6 @@ pub(super) struct Table {
     pub(super) empty: String,
 }
 
-/// A row of a table.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Row {
     pub(super) cells: Vec<Value>,
@@ -92,7 +91,6 @@ pub(super) enum FormMethod {
     Get,
 }
 
-/// An HTML form.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Form {
     /// The URL that it is submitted to.
@@ -117,7 +115,6 @@ pub(super) struct Group {
     pub(super) fields: Vec<Field>,
 }
 
-/// A field.
 #[derive(Clone, Debug)]
 pub(super) struct Field {
     pub(super) name: String,
@@ -145,7 +142,6 @@ pub(super) enum Kind {
     Check,
     /// A selection list of values and labels.
     Choice(Vec<(String, String)>),
-    /// Not shown.
     Hidden,
 }
 

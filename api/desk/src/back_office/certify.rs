@@ -6,10 +6,12 @@
 use api_contract::dto::forms::{FormEntry, Forms};
 use api_site::web::level_words;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use sha2::{Digest as _, Sha256};
 
 use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::failure::Failure;
+use super::form::{Target, take_step};
 use super::frame::{self, Frame};
 use super::places::Place;
 use super::session::FormPost;
@@ -50,12 +52,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
             }
         }
         let mut blocks = vec![selection_form(&visitor, &contests, &place, &forms)];
-        if let Some(next) = &answer.value.next {
-            blocks.push(Block::Links(vec![Link::new(
-                urls::with_parameter(&visitor, "lanjut", next),
-                "Lanjutkan daftar",
-            )]));
-        }
+        blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
         sections.push(Section::new("Formulir", blocks));
     }
     Ok(frame::page(frame, title, sections))
@@ -113,17 +110,8 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         let (station, revision) = pick.split_once(':').ok_or_else(Failure::unreadable)?;
         let revision: u32 = revision.parse().map_err(|_| Failure::unreadable())?;
         let contest = contests::at(&posted.visitor, &contest, station).await?;
-        let target = super::form::Target { contest: &contest, station, revision };
-        // Derive the key from the page's key and the station, so that a resubmit certifies nothing twice.
-        let key = uuid::Uuid::from_bytes(super::form::station_key(key, station));
-        match super::form::certify(
-            &posted.visitor,
-            target,
-            key,
-            (posted.text("alasan"), posted.text("tingkat")),
-        )
-        .await
-        {
+        let target = Target { contest: &contest, station, revision };
+        match take_step(&posted, "certifications", target, station_key(key, station)).await {
             Ok(()) => done += 1,
             Err(failure) => results.push((station.to_owned(), failure.text())),
         }
@@ -147,7 +135,12 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         Block::Links(vec![Link::new("/meja/sahkan", "Kembali")]),
     ];
     let frame = Frame::signed_in("Pengesahan", &posted.visitor);
-    let mut response = frame::page(frame, "Pengesahan", vec![Section::new("", blocks)]);
-    *response.status_mut() = http::StatusCode::CONFLICT;
-    Ok(response)
+    Ok((http::StatusCode::CONFLICT, frame::page(frame, "Pengesahan", vec![Section::new("", blocks)]))
+        .into_response())
+}
+
+/// Derives an idempotency key from the page's key and a station, so that a resubmit certifies nothing twice.
+fn station_key(key: uuid::Uuid, station: &str) -> uuid::Uuid {
+    let hash = Sha256::new_with_prefix(key.as_bytes()).chain_update(station).finalize();
+    uuid::Uuid::from_bytes(hash.first_chunk().copied().unwrap_or_default())
 }

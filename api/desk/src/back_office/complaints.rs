@@ -53,12 +53,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         empty: "Tidak ada laporan yang menunggu jawaban di bagian ini.".to_owned(),
     };
     let mut blocks = vec![Block::Table(table)];
-    if let Some(next) = &answer.value.next {
-        blocks.push(Block::Links(vec![Link::new(
-            urls::with_parameter(&visitor, "lanjut", next),
-            "Lanjutkan daftar",
-        )]));
-    }
+    blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
     let title = "Laporan warga";
     Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
@@ -90,7 +85,9 @@ fn place(complaint: &ComplaintEntry, contest: &Contest) -> String {
 /// Loads the complaint that the URL names.
 async fn load(
     visitor: &Visitor,
-    (contest, station, number): (&str, &str, &str),
+    contest: &str,
+    station: &str,
+    number: &str,
 ) -> Result<(Contest, ComplaintEntry, Frame), Failure> {
     let contest = contests::one(visitor, contest).await?.ok_or_else(Failure::not_found)?;
     let path = format!("/api/v1/stations/{}/complaints", escaped(station));
@@ -109,7 +106,7 @@ pub(super) async fn one(
     Path((contest, station, number)): Path<(String, String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
-    let (contest, complaint, frame) = load(&visitor, (&contest, &station, &number)).await?;
+    let (contest, complaint, frame) = load(&visitor, &contest, &station, &number).await?;
     let mut pairs = vec![
         ("Kode TPS".to_owned(), station.clone()),
         ("Pemilihan".to_owned(), contest.name.clone()),

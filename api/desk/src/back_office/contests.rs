@@ -13,7 +13,6 @@ use super::visitor::Visitor;
 /// Most constituencies in a menu. A region with more has only its elections there.
 const MENU_MAX: usize = 30;
 
-/// The menu of contests.
 pub(super) struct Menu {
     /// Identifiers and names.
     entries: Vec<(String, String)>,
@@ -74,7 +73,6 @@ impl Menu {
         Ok(Self { entries, complete, chosen })
     }
 
-    /// The name of the chosen contest.
     pub(super) fn name(&self) -> &str {
         self.entries.iter().find(|(id, _)| *id == self.chosen).map_or("", |(_, name)| name)
     }

@@ -58,7 +58,6 @@ pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure
 
 /// One page of an API list.
 pub(super) trait Page: DeserializeOwned {
-    /// The type of its entries.
     type Entry;
 
     /// Its entries and the cursor for the next page.
@@ -89,7 +88,6 @@ impl Page for Sessions {
     }
 }
 
-/// The rows fetched for an export.
 pub(super) struct ExportRows<R> {
     pub(super) rows: Vec<R>,
     /// Whether the list was truncated.
@@ -125,7 +123,8 @@ impl File {
         self,
         table: &Table,
         name: &str,
-        (index, cut): (u64, bool),
+        index: u64,
+        cut: bool,
     ) -> Result<Response, Failure> {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
         let mut sheet: Sheet = table.sheet(name, source, cut);

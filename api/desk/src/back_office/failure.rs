@@ -18,7 +18,6 @@ pub(super) struct Failure {
     places: Vec<String>,
     /// The JSON pointers of those fields.
     pointers: Vec<String>,
-    /// Whether the user must sign in.
     signed_out: bool,
     /// Whether the outcome is unknown: the submission may have been applied, or may still be.
     outcome_unknown: bool,
@@ -37,7 +36,6 @@ impl Failure {
         }
     }
 
-    /// The user is not signed in.
     pub(super) fn signed_out() -> Self {
         Self { signed_out: true, ..Self::new(Code::Unauthenticated, "") }
     }
@@ -68,17 +66,14 @@ impl Failure {
         }
     }
 
-    /// The account lacks the permission.
     pub(super) fn forbidden() -> Self {
         Self::new(Code::Forbidden, Code::Forbidden.advice())
     }
 
-    /// The page does not exist.
     pub(super) fn not_found() -> Self {
         Self::new(Code::NotFound, "Halaman ini tidak ada di meja petugas.")
     }
 
-    /// An internal error.
     pub(super) fn internal(detail: &str) -> Self {
         Self::new(Code::Internal, detail)
     }
@@ -167,8 +162,6 @@ impl IntoResponse for Failure {
         blocks.extend(self.places.into_iter().map(Block::Text));
         blocks.push(Block::Links(vec![Link::new("/meja/", "Ke ringkasan")]));
         let frame = Frame::signed_out(&self.title, String::new());
-        let mut response = page(frame, &self.title, vec![Section::new("", blocks)]);
-        *response.status_mut() = self.status;
-        response
+        (self.status, page(frame, &self.title, vec![Section::new("", blocks)])).into_response()
     }
 }

@@ -18,7 +18,6 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Method, Request};
 use http_body_util::{BodyExt as _, Limited};
-use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
 use super::blocks::{Block, Row, Section, Side, Table, columns};
@@ -48,8 +47,7 @@ pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
-    let details = load(&visitor, &contest, &station).await?;
-    let FormDetails { contest, station, tally, frame } = details;
+    let FormDetails { contest, station, tally, frame } = load(&visitor, &contest, &station).await?;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let rights = Rights::read(&visitor, &tally).await?;
     if visitor.is(&["reviewer"]) && rights.as_ref().is_some_and(|rights| rights.reads) && is_unread(&tally) {
@@ -153,38 +151,21 @@ fn history(contest: &Contest, tally: &TallyPage) -> Table {
     }
 }
 
-/// Derives an idempotency key from a page's key and a station.
-pub(super) fn station_key(key: uuid::Uuid, station: &str) -> [u8; 16] {
-    let mut hash = Sha256::new();
-    hash.update(key.as_bytes());
-    hash.update(station.as_bytes());
-    hash.finalize().first_chunk().copied().unwrap_or_default()
-}
-
-/// Certifies one form.
-pub(super) async fn certify(
-    visitor: &Visitor,
+/// Holds, releases, certifies or approves a form, with the reason and level that were posted.
+pub(super) async fn take_step(
+    posted: &FormPost,
+    step: &str,
     target: Target<'_>,
     key: uuid::Uuid,
-    (reason, level): (&str, &str),
 ) -> Result<(), Failure> {
-    take_step(visitor, ("certifications", target), key, (reason, level)).await
-}
-
-async fn take_step(
-    visitor: &Visitor,
-    (step, target): (&str, Target<'_>),
-    key: uuid::Uuid,
-    (reason, level): (&str, &str),
-) -> Result<(), Failure> {
-    let level = Some(level.to_owned()).filter(|level| !level.is_empty());
-    let body = StepBody { reason: reason.to_owned(), level };
+    let level = Some(posted.text("tingkat").to_owned()).filter(|level| !level.is_empty());
+    let body = StepBody { reason: posted.text("alasan").to_owned(), level };
     let path = format!("/api/v1/tallies/{}/{}/{step}", escaped(target.contest), escaped(target.station));
     let call = Call::new(Method::POST, path)
         .with_json(&body)?
         .with_key(key)?
         .with_header("if-match", &format!("\"{}\"", target.revision))?;
-    visitor.client.call::<Moved>(&call).await?;
+    posted.visitor.client.call::<Moved>(&call).await?;
     Ok(())
 }
 
@@ -205,13 +186,7 @@ pub(super) async fn step(
         .ok_or_else(Failure::unreadable)?;
     let revision = posted.text("revisi").parse().map_err(|_| Failure::unreadable())?;
     let target = Target { contest: &contest, station: &station, revision };
-    take_step(
-        &posted.visitor,
-        (step, target),
-        posted.key()?,
-        (posted.text("alasan"), posted.text("tingkat")),
-    )
-    .await?;
+    take_step(&posted, step, target, posted.key()?).await?;
     let address = format!("/meja/formulir/{}/{}?pesan={message}", escaped(&contest), escaped(&station));
     Ok(Redirect::to(&address).into_response())
 }
@@ -228,10 +203,7 @@ pub(super) async fn attachment(
         .header("authorization", format!("Bearer {token}"))
         .body(Body::empty())
         .map_err(|_| Failure::not_found())?;
-    let mut response = match desk.routes.oneshot(request).await {
-        Ok(response) => response,
-        Err(never) => match never {},
-    };
+    let Ok(mut response) = desk.routes.oneshot(request).await;
     if !response.status().is_success() {
         return Err(failure_of(response).await);
     }

@@ -7,7 +7,7 @@ use api_site::export::Value;
 use api_site::web::{state_words, when};
 use axum::response::Response;
 
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::contests::Menu;
 use super::exports;
 use super::failure::Failure;
@@ -29,7 +29,6 @@ const STATES: [(&str, &str); 7] = [
     ("certified", "Disahkan"),
 ];
 
-/// The list's filter.
 struct FormListFilter {
     contest: String,
     region: String,
@@ -72,18 +71,13 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
         let export = exports::read_all::<Forms>(&visitor, |limit, next| criteria.path(limit, next)).await?;
         let name = format!("formulir-{}-{}", criteria.contest, criteria.region);
-        return file.write(&table(&criteria, export.rows, false), &name, (export.index, export.cut)).await;
+        return file.write(&table(&criteria, export.rows, false), &name, export.index, export.cut).await;
     }
     let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
     let answer = visitor.client.read::<Forms>(criteria.path(PAGE, next)).await?;
     let (node, index) = (answer.node, answer.index);
     let mut blocks = vec![Block::Table(table(&criteria, answer.value.forms, visitor.is(&["reviewer"])))];
-    if let Some(next) = &answer.value.next {
-        blocks.push(Block::Links(vec![Link::new(
-            urls::with_parameter(&visitor, "lanjut", next),
-            "Lanjutkan daftar",
-        )]));
-    }
+    blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     blocks.push(exports::links(&visitor));
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
     Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))

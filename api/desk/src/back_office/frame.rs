@@ -42,7 +42,6 @@ pub(super) struct Notice {
     pub(super) is_error: bool,
 }
 
-/// The signed-in account.
 #[derive(Clone, Debug)]
 pub(super) struct AccountBadge {
     pub(super) username: String,
@@ -57,7 +56,6 @@ pub(super) struct Origin {
     pub(super) index: u64,
 }
 
-/// The frame of a page.
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub(super) title: String,
@@ -120,7 +118,6 @@ impl Frame {
         }
     }
 
-    /// The frame for a signed-in user.
     pub(super) fn signed_in(title: &str, visitor: &Visitor) -> Self {
         let account = &visitor.account;
         Self {
@@ -168,7 +165,6 @@ fn links(visitor: &Visitor) -> Vec<Link> {
     visible.map(|(address, words, _)| Link::new(address, words)).collect()
 }
 
-/// A page of sections.
 #[derive(Template)]
 #[template(path = "desk/page.html")]
 struct SectionsPage {
@@ -177,7 +173,6 @@ struct SectionsPage {
     sections: Vec<Section>,
 }
 
-/// Renders a page of sections.
 pub(super) fn page(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
     rendered(&SectionsPage { frame, heading: heading.to_owned(), sections })
 }
@@ -188,7 +183,6 @@ pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Sectio
     ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()
 }
 
-/// Renders any back office template.
 pub(super) fn rendered(page: &impl Template) -> Response {
     match page.render() {
         Ok(text) => Html(text).into_response(),

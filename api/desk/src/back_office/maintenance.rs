@@ -6,6 +6,7 @@ use api_contract::client::Call;
 use api_contract::dto::attachments::Rescanned;
 use api_contract::dto::catalog::CatalogPage;
 use api_contract::dto::regions::{RegionChild, RegionPage};
+use api_contract::dto::text::grouped;
 use api_contract::dto::upkeep::PagesReloaded;
 use api_site::export::Value;
 use api_site::web::when;
@@ -13,7 +14,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::units::to_u64;
 
-use super::blocks::{Block, Field, Form, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::places::Place;
@@ -76,9 +77,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
         rows: rows.collect(),
         empty: "Belum ada pemilihan.".to_owned(),
     };
-    let more = next.map(|next| {
-        Block::Links(vec![Link::new(urls::with_parameter(visitor, "lanjut", &next), "Lanjutkan daftar")])
-    });
+    let more = urls::next_page_link(visitor, next.as_deref());
     Ok(Section::new("Pemilihan", [Block::Table(table)].into_iter().chain(more).collect()))
 }
 
@@ -117,7 +116,7 @@ async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
         },
     });
     blocks.push(Block::Table(Table {
-        caption: format!("{}: {} TPS", page.name, api_contract::dto::text::grouped(page.stations)),
+        caption: format!("{}: {} TPS", page.name, grouped(page.stations)),
         columns: columns(&["Kode", "Nama", "#TPS", "#Pemilih terdaftar"]),
         rows: rows.collect(),
         empty: "Belum ada yang dimuat di bawahnya.".to_owned(),
@@ -134,11 +133,8 @@ fn rescan_section(node: u64, progress: &Rescanned) -> Section {
     };
     let mut pairs = vec![("Status".to_owned(), state.to_owned())];
     if progress.state != "never" {
-        pairs.push(("Diperiksa".to_owned(), api_contract::dto::text::grouped(progress.scanned)));
-        pairs.push((
-            "Terinfeksi, tidak disajikan lagi".to_owned(),
-            api_contract::dto::text::grouped(progress.infected),
-        ));
+        pairs.push(("Diperiksa".to_owned(), grouped(progress.scanned)));
+        pairs.push(("Terinfeksi, tidak disajikan lagi".to_owned(), grouped(progress.infected)));
     }
     let times = [("Dimulai", progress.began_at.as_deref()), ("Selesai", progress.ended_at.as_deref())];
     pairs.extend(times.into_iter().filter_map(|(name, at)| Some((name.to_owned(), when(at?, "0")))));

@@ -11,7 +11,7 @@ use api_contract::dto::status::Status;
 use api_contract::loading::Comparison;
 use api_contract::loading::register::Register;
 use axum::extract::{FromRequest as _, FromRequestParts as _, Multipart, Request, State};
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use table::Fault;
 use tally::ids::hex;
@@ -159,9 +159,7 @@ fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response
     let text = format!("{} Pilih lagi berkas yang sama.", failure.text());
     let mut frame = Frame::signed_in("Unggah berkas", visitor);
     frame.notice = Some(Notice { text, is_error: true });
-    let mut response = frame::page(frame, "Unggah berkas lagi", vec![upload_section(key)]);
-    *response.status_mut() = failure.status();
-    response
+    (failure.status(), frame::page(frame, "Unggah berkas lagi", vec![upload_section(key)])).into_response()
 }
 
 fn no_code() -> Failure {

@@ -156,7 +156,7 @@ pub(super) async fn send(
     let faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() { failure.text() } else { "Perbaiki kotak yang ditandai.".to_owned() };
     details.frame.notice = Some(Notice { text, is_error: true });
-    // A request with an open outcome is sent again as it was.
+    // If the outcome is unknown, the retry must repeat the same request.
     let attempt = if failure.is_outcome_unknown() {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
         Attempt { key, revision, is_rehearsal, faults, confirmation }

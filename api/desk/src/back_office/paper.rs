@@ -21,6 +21,10 @@ fn options(contest: &Contest) -> Vec<(String, String)> {
     choices.map(|choice| (format!("/votes/{}", choice.option.id), choice.line())).collect()
 }
 
+fn owned(lines: &[(&str, &str)]) -> Vec<(String, String)> {
+    lines.iter().map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned())).collect()
+}
+
 /// The value of the box at `pointer`.
 fn at(form: &Json, pointer: &str) -> Value {
     form.pointer(pointer).and_then(Json::as_u64).map_or(Value::Unknown, Value::Count)
@@ -48,9 +52,6 @@ pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
     let counts = |lines: Vec<(String, String)>| {
         lines.into_iter().map(|(pointer, name)| vec![name.into(), at(&form, &pointer)]).collect::<Vec<_>>()
     };
-    let owned = |lines: &[(&str, &str)]| {
-        lines.iter().map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned())).collect::<Vec<_>>()
-    };
     tables.push(table(VOTERS, &PEOPLE_COLUMNS, people(VOTERS)));
     tables.push(table(USE_OF_BALLOTS, &["Uraian", "#Jumlah"], counts(owned(&BALLOTS))));
     tables.push(table(DISABLED, &PEOPLE_COLUMNS, people(DISABLED)));
@@ -71,9 +72,6 @@ pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<G
     let counts = |heading: &str, lines: Vec<(String, String)>| Group {
         heading: heading.to_owned(),
         fields: lines.iter().map(|(pointer, name)| field(pointer, name)).collect(),
-    };
-    let owned = |lines: &[(&str, &str)]| {
-        lines.iter().map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned())).collect::<Vec<_>>()
     };
     let of = |part: &str| {
         let lines = PEOPLE.iter().filter(move |(heading, ..)| *heading == part);
@@ -150,9 +148,7 @@ fn boxes(contest: &Contest) -> Vec<(String, String)> {
     let people = PEOPLE.iter().flat_map(|(_, pointer, name)| {
         PARTS.map(|(part, label)| (format!("{pointer}/{part}"), format!("{name} ({label})")))
     });
-    let fixed =
-        BALLOTS.iter().chain(&SUMS).map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned()));
-    people.chain(fixed).chain(options(contest)).collect()
+    people.chain(owned(&BALLOTS)).chain(owned(&SUMS)).chain(options(contest)).collect()
 }
 
 /// The labels of the boxes at these pointers.

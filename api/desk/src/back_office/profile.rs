@@ -102,9 +102,8 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
             }
             let mut frame = Frame::signed_in("Profil", &posted.visitor);
             frame.notice = Some(Notice { text: failure.text(), is_error: true });
-            let mut response = frame::page(frame, "Profil", sections(&posted.visitor).await);
-            *response.status_mut() = failure.status();
-            Ok(response)
+            Ok((failure.status(), frame::page(frame, "Profil", sections(&posted.visitor).await))
+                .into_response())
         }
     }
 }

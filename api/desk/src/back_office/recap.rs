@@ -7,7 +7,7 @@ use api_contract::dto::contests::Contest;
 use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
 use api_site::export::{Column, Value};
 use api_site::web::state_words;
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 
 use super::blocks::{Block, Form, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
@@ -37,9 +37,11 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         Err(error) if error.code() == Some("not-found") => {
             let text = "Wilayah itu tidak ada, atau pemilihan itu tidak diadakan di sana.".to_owned();
             let sections = vec![filter, Section::new("", vec![Block::Warning(text)])];
-            let mut response = frame::page(Frame::signed_in(title, &visitor), title, sections);
-            *response.status_mut() = http::StatusCode::NOT_FOUND;
-            return Ok(response);
+            return Ok((
+                http::StatusCode::NOT_FOUND,
+                frame::page(Frame::signed_in(title, &visitor), title, sections),
+            )
+                .into_response());
         }
         Err(error) => return Err(error.into()),
     };
@@ -47,7 +49,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let table = table(contest, &answer.value);
     if let Some(file) = exports::requested(&visitor).await? {
         let name = format!("rekap-{}-{region}", contest.id);
-        return file.write(&table, &name, (index.unwrap_or_default(), false)).await;
+        return file.write(&table, &name, index.unwrap_or_default(), false).await;
     }
     let blocks = vec![Block::Table(table), exports::links(&visitor)];
     let sections = vec![filter, Section::new(&answer.value.region.name, blocks)];

@@ -3,7 +3,7 @@
 //! Nothing is submitted until the newly signed-in user has seen the account name and confirmed. Secrets are never
 //! written into the page.
 
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use http::StatusCode;
 
 use super::blocks::{Block, Field, Form, Link, Section};
@@ -60,7 +60,5 @@ pub(super) fn confirmation_page(
         }]));
     }
     blocks.push(Block::Form(Form::with_key(key, action, button, hidden)));
-    let mut response = page(frame, title, vec![Section::new("", blocks)]);
-    *response.status_mut() = status;
-    Some(response)
+    Some((status, page(frame, title, vec![Section::new("", blocks)])).into_response())
 }

@@ -96,10 +96,11 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         Err(error) => {
             let failure = Failure::from_api(error);
             // Keep the key, so that a one-time code whose response was lost is accepted again, even after a typo.
-            let mut response =
-                render_sign_in(&desk, Some(Notice { text: failure.text(), is_error: true }), &headers, key);
-            *response.status_mut() = failure.status();
-            Ok(response)
+            Ok((
+                failure.status(),
+                render_sign_in(&desk, Some(Notice { text: failure.text(), is_error: true }), &headers, key),
+            )
+                .into_response())
         }
     }
 }

@@ -29,7 +29,7 @@ fn needs_awaited_photo(tally: &TallyPage) -> bool {
 
 /// Whether a listed form lacks a required photo, without which it cannot be certified.
 pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
-    // The list has no severities, so the few forms in doubt are read.
+    // The list has no severities, so read each form that may be affected.
     if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
         return Ok(false);
     }

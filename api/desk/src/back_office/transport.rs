@@ -61,13 +61,15 @@ impl Transport for InProcessTransport {
         request: Request<Bytes>,
     ) -> BoxFuture<'static, Result<Response<Bytes>, TransportError>> {
         let mut request = request.map(Body::from);
-        request.extensions_mut().extend(self.extensions());
+        if let Some(socket) = self.socket {
+            request.extensions_mut().insert(socket);
+        }
+        if let Some(client_address) = self.client_address {
+            request.extensions_mut().insert(client_address);
+        }
         let routes = self.routes.clone();
         async move {
-            let response = match routes.oneshot(request).await {
-                Ok(response) => response,
-                Err(never) => match never {},
-            };
+            let Ok(response) = routes.oneshot(request).await;
             let (parts, body) = response.into_parts();
             let most = usize::try_from(UPLOAD_BYTES_MAX).unwrap_or(usize::MAX);
             let bytes = Limited::new(body, most).collect().await;
@@ -88,18 +90,5 @@ impl Transport for InProcessTransport {
     fn random(&self) -> u64 {
         // Used only for retry jitter.
         uuid::Uuid::new_v4().as_u64_pair().0
-    }
-}
-
-impl InProcessTransport {
-    fn extensions(&self) -> Extensions {
-        let mut extensions = Extensions::new();
-        if let Some(socket) = self.socket {
-            extensions.insert(socket);
-        }
-        if let Some(client_address) = self.client_address {
-            extensions.insert(client_address);
-        }
-        extensions
     }
 }

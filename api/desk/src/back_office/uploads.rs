@@ -20,7 +20,6 @@ const ACCOUNTS_MAX: usize = 500;
 const STATIONS_MAX: usize = 200_000;
 const FAULTS_MAX: usize = 20;
 
-/// The parsed contents of a file.
 pub(super) enum Upload {
     Register(Register),
     Contests(serde_json::Value),

@@ -4,6 +4,7 @@
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+use super::blocks::{Block, Link};
 use super::visitor::Visitor;
 
 /// Escapes everything except the unreserved characters of RFC 3986.
@@ -25,4 +26,9 @@ pub(super) fn with_parameter(visitor: &Visitor, name: &str, value: &str) -> Stri
     let pairs = kept.map(|(key, value)| format!("{}={}", escaped(key), escaped(value)));
     let all: Vec<String> = pairs.chain([format!("{name}={}", escaped(value))]).collect();
     format!("{}?{}", visitor.here, all.join("&"))
+}
+
+/// The link to the next page of a list, if the API returned a cursor.
+pub(super) fn next_page_link(visitor: &Visitor, cursor: Option<&str>) -> Option<Block> {
+    Some(Block::Links(vec![Link::new(with_parameter(visitor, "lanjut", cursor?), "Lanjutkan daftar")]))
 }

@@ -28,9 +28,7 @@ const WRITTEN_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Why an image is refused.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum PhotoFault {
-    /// It cannot be decoded.
     Unreadable,
-    /// It has too many pixels.
     Pixels,
     /// After re-encoding it exceeds the attachment size limit.
     Large,

@@ -3,11 +3,12 @@
 //! One pass runs at a time. It aborts when the scanner gives no result, because a pass with gaps would look clean.
 //! Infected attachments stay on disk but are not served.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use api_contract::dto::attachments::Rescanned;
 use api_contract::dto::text::time;
 use api_reads::ports::{AttachmentError, AttachmentInfo, Finding, Ports};
+use parking_lot::Mutex;
 use tally::ids::{AttachmentId, hex};
 
 use super::virus_scan::scan_of;
@@ -24,13 +25,8 @@ pub struct Rescan {
 }
 
 impl Rescan {
-    fn status(&self) -> MutexGuard<'_, Rescanned> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Returns the progress of the pass.
     pub fn progress(&self, ports: &Ports) -> Rescanned {
-        let mut status = self.status().clone();
+        let mut status = self.status.lock().clone();
         if status.state.is_empty() {
             "never".clone_into(&mut status.state);
         }
@@ -40,7 +36,7 @@ impl Rescan {
 
     /// Starts a pass unless one is running, and returns its progress.
     pub fn begin(self: &Arc<Self>, ports: &Ports) -> Rescanned {
-        let mut status = self.status();
+        let mut status = self.status.lock();
         if status.state != "running" {
             *status = Rescanned {
                 state: "running".to_owned(),
@@ -96,7 +92,7 @@ impl Rescan {
     }
 
     fn note(&self, info: &AttachmentInfo, finding: &Finding) {
-        let mut status = self.status();
+        let mut status = self.status.lock();
         status.scanned += 1;
         status.bytes = status.bytes.saturating_add(info.size);
         status.engine = Some(finding.engine.clone());
@@ -118,7 +114,7 @@ struct PassGuard<'a> {
 
 impl Drop for PassGuard<'_> {
     fn drop(&mut self) {
-        let mut status = self.rescan.status();
+        let mut status = self.rescan.status.lock();
         let state = if self.failure.is_some() { "failed" } else { "done" };
         state.clone_into(&mut status.state);
         status.failure = self.failure.take();

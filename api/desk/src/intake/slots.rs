@@ -3,10 +3,11 @@
 //! A slot and its bytes are released on drop, however the upload ends.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use api_contract::error::{Code, Problem};
 use api_contract::limits::{UPLOADS_BYTES_MAX, UPLOADS_PER_ACCOUNT_MAX};
+use parking_lot::Mutex;
 use tally::ids::AccountId;
 
 /// The uploads in progress.
@@ -22,7 +23,6 @@ struct Usage {
     by_account: BTreeMap<AccountId, usize>,
 }
 
-/// The slot of one upload.
 pub(super) struct UploadSlot {
     slots: Arc<UploadSlots>,
     account: AccountId,
@@ -34,13 +34,9 @@ impl UploadSlots {
         Arc::new(Self { uploads_max, usage: Mutex::default() })
     }
 
-    fn usage(&self) -> MutexGuard<'_, Usage> {
-        self.usage.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes a slot, or fails immediately with 503.
     pub(super) fn take(self: &Arc<Self>, account: AccountId) -> Result<UploadSlot, Problem> {
-        let mut usage = self.usage();
+        let mut usage = self.usage.lock();
         let own = usage.by_account.get(&account).copied().unwrap_or(0);
         if usage.uploads >= self.uploads_max || own >= UPLOADS_PER_ACCOUNT_MAX {
             return Err(Problem::new(Code::Overloaded));
@@ -55,7 +51,7 @@ impl UploadSlot {
     /// Counts bytes that have arrived, and returns this upload's size. Fails with 503 if all uploads together are too
     /// large. An announced length reserves nothing, so a client cannot use up the budget without sending.
     pub(super) fn grow(&mut self, bytes: u64) -> Result<u64, Problem> {
-        let mut usage = self.slots.usage();
+        let mut usage = self.slots.usage.lock();
         let total = usage.bytes.checked_add(bytes).filter(|total| *total <= UPLOADS_BYTES_MAX.into());
         usage.bytes = total.ok_or_else(|| Problem::new(Code::Overloaded))?;
         self.bytes += bytes;
@@ -65,7 +61,7 @@ impl UploadSlot {
 
 impl Drop for UploadSlot {
     fn drop(&mut self) {
-        let mut usage = self.slots.usage();
+        let mut usage = self.slots.usage.lock();
         usage.uploads -= 1;
         usage.bytes -= self.bytes;
         if let Some(own @ 2..) = usage.by_account.remove(&self.account) {
@@ -92,7 +88,7 @@ mod tests {
         held.pop();
         held.push(slots.take(AccountId(1_000)).unwrap());
         held.clear();
-        assert!(slots.usage().by_account.is_empty());
+        assert!(slots.usage.lock().by_account.is_empty());
     }
 
     #[test]

@@ -15,7 +15,6 @@ use http::{HeaderValue, Response};
 
 pub use self::sheet::{Column, ExportError, Sheet, Value};
 
-/// A file format.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Shape {
     /// RFC 4180, UTF-8.
@@ -30,7 +29,6 @@ impl Shape {
     /// All formats, each with its name in a query.
     pub const ALL: [(Self, &'static str); 3] = [(Self::Csv, "csv"), (Self::Xlsx, "xlsx"), (Self::Pdf, "pdf")];
 
-    /// Parses a format name.
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|(_, name)| *name == text).map(|(shape, _)| shape)
     }

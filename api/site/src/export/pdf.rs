@@ -51,7 +51,6 @@ struct Page<'a> {
     last: bool,
 }
 
-/// The pages of a sheet.
 fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
     let rows_per_page = ROWS_PER_PAGE.saturating_sub(sheet.notes.len()).max(ROWS_PER_PAGE / 2);
     let layout = Rc::new(ColumnLayout::of(sheet));
@@ -86,7 +85,7 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
             written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(content);
             written.resources().fonts().pair(PLAIN, plain).pair(BOLD, bold);
         }
-        let drawing = draw_page(shown, (position + 1, pages.len()));
+        let drawing = draw_page(shown, position + 1, pages.len());
         let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
         let compressed = encoder.write_all(&drawing).and_then(|()| encoder.finish());
         let compressed = compressed.map_err(|error| ExportError(error.to_string()))?;
@@ -140,34 +139,34 @@ fn shrink_factors(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
     (even, even)
 }
 
-fn draw_page(shown: &Page<'_>, (page, pages): (usize, usize)) -> Vec<u8> {
+fn draw_page(shown: &Page<'_>, page: usize, pages: usize) -> Vec<u8> {
     let Page { sheet, layout, rows, last } = shown;
     let mut content = Content::new();
     let mut line = PAGE_HEIGHT - MARGIN - TITLE_SIZE;
-    text(&mut content, (BOLD, TITLE_SIZE), (MARGIN, line), &sheet.title);
+    text(&mut content, BOLD, TITLE_SIZE, MARGIN, line, &sheet.title);
     line -= LINE * 1.3;
-    text(&mut content, (PLAIN, SIZE), (MARGIN, line), &sheet.source);
+    text(&mut content, PLAIN, SIZE, MARGIN, line, &sheet.source);
     for note in sheet.notes.iter().take(ROWS_PER_PAGE / 2) {
         line -= LINE;
-        text(&mut content, (PLAIN, SIZE), (MARGIN, line), note);
+        text(&mut content, PLAIN, SIZE, MARGIN, line, note);
     }
     line -= LINE * 1.6;
     for (column, place) in sheet.columns.iter().zip(&layout.columns) {
-        cell(&mut content, BOLD, (*place, line), &column.name, column.numeric);
+        cell(&mut content, BOLD, *place, line, &column.name, column.numeric);
     }
     line -= 4.0;
     content.set_line_width(0.6).move_to(MARGIN, line).line_to(PAGE_WIDTH - MARGIN, line).stroke();
     for row in *rows {
         line -= LINE;
         for ((value, column), place) in row.iter().zip(&sheet.columns).zip(&layout.columns) {
-            cell(&mut content, PLAIN, (*place, line), &value.shown(), column.numeric);
+            cell(&mut content, PLAIN, *place, line, &value.shown(), column.numeric);
         }
     }
     if let Some(cut) = sheet.cut_line().filter(|_| *last) {
-        text(&mut content, (BOLD, SIZE), (MARGIN, line - LINE), &cut);
+        text(&mut content, BOLD, SIZE, MARGIN, line - LINE, &cut);
     }
     let foot = format!("Halaman {page} dari {pages}");
-    text(&mut content, (PLAIN, SIZE), (MARGIN, MARGIN - LINE), &foot);
+    text(&mut content, PLAIN, SIZE, MARGIN, MARGIN - LINE, &foot);
     content.finish().into_vec()
 }
 
@@ -175,7 +174,8 @@ fn draw_page(shown: &Page<'_>, (page, pages): (usize, usize)) -> Vec<u8> {
 fn cell(
     content: &mut Content,
     font: Name<'_>,
-    ((left, wide), line): ((f32, f32), f32),
+    (left, wide): (f32, f32),
+    line: f32,
     words: &str,
     numeric: bool,
 ) {
@@ -191,7 +191,7 @@ fn cell(
         words.chars().take_while(fits).chain([ELLIPSIS]).collect()
     };
     let indent = if numeric { (available - width(font, &shown)).max(0.0) } else { 0.0 };
-    text(content, (font, SIZE), (left + indent, line), &shown);
+    text(content, font, SIZE, left + indent, line, &shown);
 }
 
 /// The width of a text at the cell font size.
@@ -205,7 +205,7 @@ fn letter_width(font: Name<'_>, letter: char) -> f32 {
     f32::from(plain) * SIZE / 1000.0 * if font == BOLD { BOLD_WIDER } else { 1.0 }
 }
 
-fn text(content: &mut Content, (font, size): (Name<'_>, f32), (left, line): (f32, f32), words: &str) {
+fn text(content: &mut Content, font: Name<'_>, size: f32, left: f32, line: f32, words: &str) {
     let bytes: Vec<u8> = words.chars().map(ansi).collect();
     content.begin_text().set_font(font, size).next_line(left, line).show(Str(&bytes)).end_text();
 }

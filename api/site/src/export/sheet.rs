@@ -2,30 +2,22 @@
 
 use tally::units;
 
-/// A column.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Column {
-    /// Its heading.
     pub name: String,
-    /// Whether it holds numbers.
     pub numeric: bool,
 }
 
-/// A cell value.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Value {
-    /// Text.
     Text(String),
-    /// A count.
     Count(u64),
-    /// Not known.
     Unknown,
 }
 
 /// A table with its metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Sheet {
-    /// The title.
     pub title: String,
     /// One line that states the time, author and data source.
     pub source: String,
@@ -33,7 +25,6 @@ pub struct Sheet {
     pub notes: Vec<String>,
     /// The file name without its extension.
     pub file: String,
-    /// Columns.
     pub columns: Vec<Column>,
     /// Rows, each with a value for every column.
     pub rows: Vec<Vec<Value>>,
@@ -41,7 +32,6 @@ pub struct Sheet {
     pub cut: bool,
 }
 
-/// Why an export failed.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct ExportError(pub(crate) String);

@@ -2,14 +2,10 @@
 //!
 //! Parsing never fails: any input selects a supported encoding.
 
-/// A content encoding.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Encoding {
-    /// Uncompressed.
     Identity,
-    /// gzip.
     Gzip,
-    /// Brotli.
     Brotli,
 }
 

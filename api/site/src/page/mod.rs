@@ -1,8 +1,7 @@
 //! A rendered page with its compressed variants and headers, ready to send.
 //!
 //! Everything that does not depend on the request is built once, so a response copies no body bytes. An encoding is
-//! made when it is first needed. The `ETag` depends
-//! only on content and encoding, so all nodes produce the same one.
+//! made when it is first needed. The `ETag` depends only on content and encoding, so all nodes produce the same one.
 
 mod encoding;
 
@@ -35,11 +34,9 @@ const BODY_HEADERS: [HeaderName; 4] = [
     header::CONTENT_SECURITY_POLICY,
     header::REFERRER_POLICY,
 ];
-/// The gzip level.
 const GZIP_EFFORT: u32 = 6;
 /// The Brotli quality for pages. Clients wait for rendering, and higher levels gain little.
 const BROTLI_QUALITY: u32 = 5;
-/// The highest Brotli quality.
 const BROTLI_QUALITY_MAX: u32 = 11;
 /// Brotli's window, as a power of two, larger than any page.
 const BROTLI_WINDOW: u32 = 18;

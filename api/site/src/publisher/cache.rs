@@ -7,6 +7,7 @@ use api_contract::limits::NEXT_POLL_MS;
 use api_reads::elections;
 use api_reads::ports::{ConfirmationTime, Queries, ReadError};
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tokio::sync::watch;
@@ -24,7 +25,7 @@ pub struct Publisher {
     pub(super) snapshot: ArcSwap<Snapshot>,
     pub(super) demand: Demand,
     pub(super) request_ids: RequestIds,
-    pub(super) state: std::sync::Mutex<RoundState>,
+    pub(super) state: Mutex<RoundState>,
     pub(super) feeds: Feeds,
     /// Incremented whenever master data may have changed.
     pub(super) master_data: watch::Sender<u64>,
@@ -42,7 +43,7 @@ impl Publisher {
             snapshot: ArcSwap::from_pointee(Snapshot::empty(node)),
             demand: Demand::default(),
             request_ids: RequestIds::new(),
-            state: std::sync::Mutex::default(),
+            state: Mutex::default(),
             feeds: Feeds::default(),
             master_data: watch::channel(0).0,
             ready: AtomicBool::new(false),

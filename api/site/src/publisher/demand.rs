@@ -6,15 +6,15 @@
 
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use api_contract::error::Problem;
 use api_reads::slots::SlotPool;
+use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
 
 use super::snapshot::{BYTES_MAX, CachedPage, Pages};
 
-/// Maximum concurrent renderings.
 const RENDERERS_MAX: usize = 2;
 /// Maximum requests waiting for a rendering.
 const WAITING_MAX: usize = 512;
@@ -23,17 +23,14 @@ const WAITING_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum paths in the negative cache, which each round clears.
 const MISSING_MAX: usize = 1_024;
 
-/// The result of rendering on demand.
 #[derive(Clone)]
 pub(super) enum RenderOutcome {
     Page(Arc<CachedPage>),
-    /// The page does not exist.
     Missing,
     /// A limit was reached, or rendering failed.
     Refused(Problem),
 }
 
-/// The state of on-demand rendering.
 pub(super) struct Demand {
     pending: Mutex<Pending>,
     flights: Mutex<HashMap<Box<str>, Cell>>,
@@ -65,24 +62,18 @@ impl Default for Demand {
     }
 }
 
-/// Ignores poisoning: the locks guard only inserts and removals, so a panic leaves the maps consistent.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Demand {
     /// Starts a round and returns the pages rendered since the last one.
     pub(super) fn begin_round(&self) -> Pages {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         pending.round += 1;
         pending.bytes = 0;
         pending.missing.clear();
         std::mem::take(&mut pending.pages)
     }
 
-    /// The number of the current round.
     pub(super) fn round(&self) -> u64 {
-        lock(&self.pending).round
+        self.pending.lock().round
     }
 
     /// Returns the page at `path`, and calls `render` if needed. A wait counts against the limit of `address`.
@@ -105,7 +96,7 @@ impl Demand {
 
     /// The result for `path` if it was rendered since the last round.
     fn known(&self, path: &str) -> Option<RenderOutcome> {
-        let pending = lock(&self.pending);
+        let pending = self.pending.lock();
         let page = pending.pages.get(path).map(|cached| RenderOutcome::Page(Arc::clone(cached)));
         page.or_else(|| pending.missing.contains(path).then_some(RenderOutcome::Missing))
     }
@@ -113,7 +104,7 @@ impl Demand {
     /// Number of pages that requests are waiting for.
     #[cfg(test)]
     pub(super) fn pending_renders(&self) -> usize {
-        lock(&self.flights).len()
+        self.flights.lock().len()
     }
 
     /// Blocks all rendering until the permit is dropped.
@@ -131,7 +122,7 @@ impl Demand {
 
     /// Caches a page or its absence, unless a new round has started since `round`.
     pub(super) fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let Some(cached) = rendered else {
             if pending.round == round && pending.missing.len() < MISSING_MAX {
                 pending.missing.insert(path.into());
@@ -156,14 +147,14 @@ struct Flight<'a> {
 
 impl<'a> Flight<'a> {
     fn join(demand: &'a Demand, path: &'a str) -> Self {
-        let cell = Arc::clone(lock(&demand.flights).entry(path.into()).or_default());
+        let cell = Arc::clone(demand.flights.lock().entry(path.into()).or_default());
         Self { demand, path, cell }
     }
 }
 
 impl Drop for Flight<'_> {
     fn drop(&mut self) {
-        let mut flights = lock(&self.demand.flights);
+        let mut flights = self.demand.flights.lock();
         let own = std::mem::take(&mut self.cell);
         let Some(current) = flights.get(self.path) else { return };
         if !Arc::ptr_eq(current, &own) {

@@ -5,12 +5,12 @@
 //! number of subscribed regions is limited.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use api_contract::dto::results::{AsOf, Progress, ResultRegion, Totals};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde::Serialize;
 use tally::contest::Contest;
 use tally::ids::ContestId;
@@ -97,14 +97,9 @@ impl Event {
 }
 
 impl Feeds {
-    /// Ignores poisoning: the lock guards only inserts and removals.
-    fn followed(&self) -> MutexGuard<'_, HashMap<Key, watch::Sender<Option<Event>>>> {
-        self.followed.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Subscribes to a region whose current state is `now`. `None` if [`FOLLOWED_MAX`] is reached.
     pub(super) fn follow(&self, key: Key, now: Event) -> Option<Follower> {
-        let mut regions = self.followed();
+        let mut regions = self.followed.lock();
         if !regions.contains_key(&key) && regions.len() >= FOLLOWED_MAX {
             // Drop regions without subscribers instead of waiting for the next round to do so.
             regions.retain(|_, sender| sender.receiver_count() > 0);
@@ -125,7 +120,7 @@ impl Feeds {
         changed: impl Fn(ContestId, RegionCode) -> bool,
     ) -> Result<(), ReadError> {
         let keys: Vec<Key> = {
-            let mut followed = self.followed();
+            let mut followed = self.followed.lock();
             followed.retain(|_, sender| sender.receiver_count() > 0);
             followed.keys().filter(|(contest, region)| changed(*contest, *region)).copied().collect()
         };
@@ -133,7 +128,7 @@ impl Feeds {
         for (id, region) in keys {
             let Some(contest) = elections::find(view, &id)? else { continue };
             let Some(event) = Event::of(view, &contest, region)? else { continue };
-            if let Some(sender) = self.followed().get(&(id, region)) {
+            if let Some(sender) = self.followed.lock().get(&(id, region)) {
                 put(sender, event);
             }
         }
@@ -142,12 +137,12 @@ impl Feeds {
 
     /// Ends all streams by dropping their senders.
     pub(super) fn close(&self) {
-        self.followed().clear();
+        self.followed.lock().clear();
     }
 
     /// Number of subscribed regions.
     pub(super) fn len(&self) -> usize {
-        self.followed().len()
+        self.followed.lock().len()
     }
 }
 

@@ -197,6 +197,6 @@ impl Publisher {
         let snapshot = self.snapshot.load();
         let freshness = self.queries.freshness();
         let age_ms = freshness.age_of(moment.index, moment.confirmed);
-        live::add(headers, &snapshot.node, (moment.index, age_ms), freshness, &self.request_ids);
+        live::add(headers, &snapshot.node, moment.index, age_ms, freshness, &self.request_ids);
     }
 }

@@ -14,7 +14,6 @@ const NODE: HeaderName = HeaderName::from_static("rakit-node");
 const INDEX: HeaderName = HeaderName::from_static("rakit-index");
 const LEADER_AGE: HeaderName = HeaderName::from_static("rakit-leader-age-ms");
 const DRAINING: HeaderName = HeaderName::from_static("rakit-draining");
-/// The request ID header.
 pub(super) const REQUEST: HeaderName = HeaderName::from_static("request-id");
 
 /// Trailing hex digits of a request ID that hold the counter.
@@ -56,7 +55,8 @@ impl RequestIds {
 pub(super) fn add(
     headers: &mut HeaderMap,
     node: &HeaderValue,
-    (index, leader_age_ms): (u64, i64),
+    index: u64,
+    leader_age_ms: i64,
     Freshness { draining, demo, .. }: Freshness,
     request_ids: &RequestIds,
 ) {

@@ -82,8 +82,7 @@ impl Publisher {
 
     /// Like [`Self::round`], but stops rendering once `more` returns false.
     pub(super) fn round_while(&self, more: &mut dyn FnMut() -> bool) -> Result<(), ReadError> {
-        // Ignore poisoning: the dirty marks of a round that panicked still need processing.
-        let mut state = self.state.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut state = self.state.lock();
         let result = run_round(self, &mut state, more);
         if result.is_ok() {
             self.ready.store(true, Ordering::Release);
@@ -100,7 +99,7 @@ impl RoundState {
     fn adjust_to_load(&mut self, publisher: &Publisher) {
         let now = Instant::now();
         let since = self.load_checked_at.replace(now).map_or(Duration::MAX, |at| now.duration_since(at));
-        // Asking reads several files of the control group.
+        // Cached, because the call reads several cgroup files.
         let cores = *self
             .cores
             .get_or_insert_with(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
@@ -289,7 +288,7 @@ impl Round<'_> {
         let RenderJob { path, source, read, .. } = due;
         match source.render(self.view, self.conditions)? {
             Some(output) => {
-                // A page without readers is compressed only if one comes.
+                // A page without readers is compressed on its first request.
                 if self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed()) {
                     output.page.compress();
                 }

@@ -28,7 +28,6 @@ pub(super) enum Source {
     Sirekap(SirekapFile),
 }
 
-/// A rendered source.
 pub(super) struct SourceOutput {
     pub(super) subject: Subject,
     pub(super) version: u64,

@@ -20,7 +20,6 @@ const LETTERS_MIN: usize = 3;
 /// The names on all ballots.
 #[derive(Default)]
 pub(super) struct Candidates {
-    /// Version of the catalog.
     pub(super) version: u64,
     /// For each contest one line an option, with a space around each word.
     ballots: Vec<(Arc<Contest>, Box<str>)>,

@@ -7,7 +7,6 @@ use super::aliases;
 use super::lexicon::{self, Lexicon};
 use super::query::{self, Query};
 
-/// A region in the index.
 #[derive(Debug)]
 pub(super) struct IndexedRegion {
     pub(super) code: RegionCode,
@@ -31,7 +30,6 @@ pub(super) struct Gazetteer {
     pub(super) aliases: Lexicon,
 }
 
-/// The index under construction.
 #[derive(Default)]
 struct GazetteerBuilder {
     places: Vec<IndexedRegion>,
@@ -62,7 +60,6 @@ impl GazetteerBuilder {
 }
 
 impl Gazetteer {
-    /// Builds the index from a view.
     pub(super) fn read(view: &dyn StateView) -> Result<Self, ReadError> {
         let mut builder = GazetteerBuilder::default();
         let mut level: Vec<(RegionCode, Option<u32>)> = vec![(RegionCode::NATION, None)];
@@ -88,7 +85,6 @@ impl Gazetteer {
         })
     }
 
-    /// The number of indexed regions.
     pub(super) fn len(&self) -> usize {
         self.places.len()
     }

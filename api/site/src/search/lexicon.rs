@@ -7,15 +7,12 @@
 //! letter deleted, and a query is expanded the same way. This finds all words one edit away (deletion, insertion,
 //! substitution or transposition) and most that are two edits away.
 
-/// Maximum fuzzy matches per lookup.
 const SIMILAR_MAX: usize = 64;
-/// Maximum prefix matches per lookup.
 const PREFIX_MATCHES_MAX: usize = 64;
 /// Minimum word lengths for tolerating two typos and one typo.
 const TWO_ERRORS_FROM: usize = 8;
 const ONE_ERROR_FROM: usize = 4;
 
-/// A fuzzy match.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct FuzzyMatch {
     /// The word's index in the dictionary.
@@ -128,7 +125,6 @@ fn deletion_hashes(word: &str) -> impl Iterator<Item = u32> {
     whole.chain((0..letters).map(|left_out| hash(word.as_bytes(), left_out)))
 }
 
-/// Hash of a whole word.
 pub(super) fn hash_of(word: &str) -> u32 {
     hash(word.as_bytes(), usize::MAX)
 }

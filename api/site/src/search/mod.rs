@@ -103,9 +103,7 @@ pub struct Search {
     pool: BlockingPool,
 }
 
-/// The result of a search.
 pub struct Outcome {
-    /// The view that the search used.
     pub view: Arc<dyn StateView>,
     /// The matches; `None` until the index is built.
     pub found: Option<SearchPage>,

@@ -60,7 +60,6 @@ const fn plain(letter: char) -> Option<char> {
     }
 }
 
-/// A parsed query.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct Query {
     /// The name words, in query order.

@@ -21,9 +21,7 @@ use super::query::{Query, WORDS_MAX};
 const WHOLE: u32 = 100;
 /// Score of a word that matches one word of a longer name.
 const PART: u32 = 70;
-/// Score of a prefix match.
 const PREFIX: u32 = 55;
-/// Penalty per typo.
 const TYPO_PENALTY: u32 = 22;
 /// Score of an unmatched word that names a kind of region, such as "desa".
 const KIND: u32 = 20;
@@ -73,7 +71,6 @@ pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Ve
     regions(gazetteer, query, limit).into_iter().filter(|region| named.contains(region)).collect()
 }
 
-/// The scores of all candidates.
 #[derive(Default)]
 struct Scores {
     by_place: HashMap<u32, WordScores>,
@@ -87,36 +84,36 @@ impl Scores {
         // Whole names first, so that the limit cuts off the weakest matches.
         for length in (1..=JOINED_MAX.min(words.len())).rev() {
             for (first, run) in words.windows(length).enumerate() {
-                scores.record_similar(&gazetteer.names, &run.concat(), (first, length), WHOLE);
+                scores.record_similar(&gazetteer.names, &run.concat(), first, length, WHOLE);
                 for alias in gazetteer.aliases.similar(&run.concat()).iter().filter(|alias| alias.errors == 0)
                 {
-                    scores.record(gazetteer.aliases.places(alias.word), (first, length), WHOLE);
+                    scores.record(gazetteer.aliases.places(alias.word), first, length, WHOLE);
                 }
             }
         }
         for (position, word) in words.iter().enumerate() {
-            scores.record_similar(&gazetteer.words, word, (position, 1), PART);
+            scores.record_similar(&gazetteer.words, word, position, 1, PART);
         }
         if let Some(last) = words.last().filter(|word| query.open && word.len() > 1) {
             let position = words.len() - 1;
             for lexicon in [&gazetteer.names, &gazetteer.words] {
                 for word in lexicon.with_prefix(last) {
-                    scores.record(lexicon.places(word), (position, 1), PREFIX);
+                    scores.record(lexicon.places(word), position, 1, PREFIX);
                 }
             }
         }
         scores
     }
 
-    fn record_similar(&mut self, lexicon: &Lexicon, word: &str, run: (usize, usize), whole: u32) {
+    fn record_similar(&mut self, lexicon: &Lexicon, word: &str, first: usize, length: usize, whole: u32) {
         for FuzzyMatch { word, errors } in lexicon.similar(word) {
             let points = whole - TYPO_PENALTY * u32::from(errors);
-            self.record(lexicon.places(word), run, points);
+            self.record(lexicon.places(word), first, length, points);
         }
     }
 
     /// Records `points` for each of `places`, for the `length` query words starting at `first`.
-    fn record(&mut self, places: &[u32], (first, length): (usize, usize), points: u32) {
+    fn record(&mut self, places: &[u32], first: usize, length: usize, points: u32) {
         for place in places {
             if self.records >= RECORDS_MAX {
                 return;

@@ -1,6 +1,6 @@
 //! Reads the change feed into series, and saves them.
 //!
-//! Invariant: series from a file are served only after they have given the sums of the state.
+//! Invariant: series from a file are served only after their sums match the state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
     parts.map(|part| &part.contest).chain(view.catalog().singles())
 }
 
-/// The hash of all that the series depend on besides the feed. When it changes, the feed is read again from its start.
+/// Hashes every input of the series except the feed. When it changes, the feed is read again from its start.
 fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
     let ledger = view.ledger()?;
     let mut hash = Sha256::new_with_prefix(ledger.cluster);

@@ -8,12 +8,13 @@ mod series;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::dto::text::time;
 use api_contract::dto::trend::{Trend, TrendPoint};
 use api_reads::ports::{DerivedFiles, Queries, ReadError, StateView};
+use parking_lot::Mutex;
 use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -72,7 +73,7 @@ impl Trends {
             let reading = self.reader.acquire().await;
             // Series from a wrong state must not outlive its repair.
             if queries.withheld() && *self.index.borrow() > 0 {
-                *self.history() = History::default();
+                *self.history.lock() = History::default();
                 self.index.send_replace(0);
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
@@ -91,16 +92,12 @@ impl Trends {
         }
     }
 
-    fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn load(&self, files: &dyn DerivedFiles) {
         match files.read(FILE).map(|bytes| bytes.map(|bytes| History::decode(&bytes))) {
             Ok(None) => {}
             Ok(Some(Some(saved))) => {
                 tracing::info!(index = saved.index, "read the saved trends");
-                *self.history() = saved;
+                *self.history.lock() = saved;
             }
             Ok(Some(None)) => tracing::warn!("the saved trends are damaged; reading the whole feed"),
             Err(error) => tracing::warn!(%error, "the saved trends cannot be read; reading the whole feed"),
@@ -108,7 +105,7 @@ impl Trends {
     }
 
     fn take_unsaved(&self) -> Option<Vec<u8>> {
-        let mut history = self.history();
+        let mut history = self.history.lock();
         std::mem::take(&mut history.is_unsaved).then(|| history.encode())
     }
 
@@ -146,7 +143,7 @@ impl Trends {
 
     /// Reads one batch. Returns `false` while the state is older than the saved series.
     fn advance(&self, view: &dyn StateView) -> Result<bool, ReadError> {
-        let mut history = self.history();
+        let mut history = self.history.lock();
         let advanced = history.advance(view);
         self.index.send_replace(if history.is_unconfirmed { 0 } else { history.index });
         advanced.map(|()| history.index <= view.index())
@@ -172,6 +169,6 @@ impl Trends {
 
     /// The points of a region, oldest first. May wait for one batch.
     pub(crate) fn points(&self, subject: ContestId, region: RegionCode) -> Vec<Point> {
-        self.history().series.get(&(subject, region)).map(Series::points).unwrap_or_default()
+        self.history.lock().series.get(&(subject, region)).map(Series::points).unwrap_or_default()
     }
 }

@@ -20,7 +20,6 @@ const SHOWN_MAX: usize = 10;
 
 const VOID: &str = "Suaranya tidak dihitung untuk persentase, ambang batas, dan kursi.";
 
-/// A prominent notice.
 #[derive(Clone, Debug)]
 pub(super) struct Notice {
     pub(super) text: String,
@@ -98,7 +97,6 @@ fn disqualified_options(contest: &Contest) -> Vec<(String, &str, bool)> {
     marked.collect()
 }
 
-/// The notice of a withdrawn station.
 pub(super) fn withdrawal(station: &Station) -> Option<Notice> {
     let withdrawal = station.withdrawal?;
     let successor = withdrawal.successor().map(|code| format!("/tps/{code}"));

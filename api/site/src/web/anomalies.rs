@@ -48,7 +48,8 @@ struct Line {
 pub(super) fn render(
     view: &dyn StateView,
     contest: &Contest,
-    (region, after): (RegionCode, Option<StationCode>),
+    region: RegionCode,
+    after: Option<StationCode>,
     conditions: Conditions,
 ) -> Result<Option<AnomaliesPage>, ReadError> {
     let Some(read) = api_reads::anomalies::read(view, contest, (region, after), LINES_MAX)? else {

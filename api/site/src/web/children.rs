@@ -20,7 +20,6 @@ use api_contract::labels::labels;
 /// Placeholder for a cell with nothing counted.
 const NOTHING: &str = "\u{2013}";
 
-/// One row.
 pub(super) struct Child {
     pub(super) name: String,
     pub(super) address: String,
@@ -48,7 +47,6 @@ pub(super) struct Cell {
     pub(super) leading: bool,
 }
 
-/// The rows of a page.
 pub(super) fn rows(
     view: &dyn StateView,
     page: &ResultsPage,

@@ -11,7 +11,6 @@ use tally::row::{Row, RowKey};
 use super::number::{Share, percent, points_between};
 use super::options::OptionLine;
 
-/// The table.
 pub(super) struct Comparison {
     pub(super) name: String,
     pub(super) lines: Vec<ComparisonLine>,
@@ -29,7 +28,8 @@ pub(super) struct ComparisonLine {
 /// The comparison loaded for the contest, or else for its election.
 pub(super) fn read(
     view: &dyn StateView,
-    (contest, region): (&Contest, RegionCode),
+    contest: &Contest,
+    region: RegionCode,
     options: &[OptionLine],
 ) -> Result<Option<Comparison>, ReadError> {
     let election = elections::related(view, &contest.id).map(|election| election.summary().id);

@@ -30,7 +30,6 @@ pub(super) struct ComplaintLine {
     pub(super) answer: Option<AnswerLine>,
 }
 
-/// The reply to a complaint.
 pub(super) struct AnswerLine {
     pub(super) verdict: &'static str,
     pub(super) text: String,
@@ -44,7 +43,6 @@ pub(super) struct BoxGroup {
     pub(super) boxes: Vec<BoxLine>,
 }
 
-/// A selectable box.
 pub(super) struct BoxLine {
     /// Its JSON pointer.
     pub(super) value: String,
@@ -85,7 +83,6 @@ fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> Co
     }
 }
 
-/// The label of a complaint kind.
 pub(super) const fn kind_words(kind: ComplaintKind) -> &'static str {
     match kind {
         ComplaintKind::WrongNumber => "Angka salah",
@@ -95,7 +92,6 @@ pub(super) const fn kind_words(kind: ComplaintKind) -> &'static str {
     }
 }
 
-/// The label of a verdict.
 pub(super) const fn verdict_words(verdict: ComplaintVerdict) -> &'static str {
     match verdict {
         ComplaintVerdict::Accepted => "Laporan benar",

@@ -6,7 +6,6 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::units;
 
-/// The media type of scripts.
 pub(super) const SCRIPT: &str = "text/javascript; charset=utf-8";
 
 /// An embedded file from the app's source folder.

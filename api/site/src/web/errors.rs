@@ -14,7 +14,6 @@ use crate::page::{Kind, Page};
 /// `Retry-After` for a temporarily unavailable page, in seconds.
 pub(super) const RETRY_AFTER_S: u32 = 2;
 
-/// The 404 page.
 pub fn not_found() -> Response {
     static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::NOT_FOUND.clone()));
     with_status_404(&PAGE)

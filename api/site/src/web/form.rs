@@ -24,7 +24,6 @@ use super::{labels, paper};
 
 /// History entries shown; older ones are in the JSON.
 const HISTORY_MAX: usize = 50;
-/// Placeholder for an unknown value.
 const UNKNOWN: &str = "\u{2013}";
 
 #[derive(Template)]

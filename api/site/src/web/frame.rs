@@ -21,7 +21,6 @@ pub struct Conditions {
     pub stale: bool,
     /// The poll interval for clients, in milliseconds.
     pub next_poll_ms: u32,
-    /// Whether the cluster is a demo.
     pub demo: bool,
 }
 
@@ -45,10 +44,8 @@ pub(super) struct Preview {
     pub(super) picture: Option<String>,
 }
 
-/// The frame of a page.
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
-    /// The document title.
     pub(super) title: String,
     /// Whether the data may be stale.
     pub(super) stale: bool,
@@ -65,11 +62,8 @@ pub(super) struct Frame {
     pub(super) preview: Option<Preview>,
     /// URL of the style sheet for photos and charts.
     pub(super) detail_style: &'static str,
-    /// URL of the style sheet.
     pub(super) style: &'static str,
-    /// URL of the script.
     pub(super) script: &'static str,
-    /// URL of the icon.
     pub(super) icon: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! What the bars of a region's page mean: who leads, and the line that a contestant must pass.
+//! The headline and axis of a region's bars: the leader, and the line that a contestant must pass.
 //!
 //! Invariant: the same words serve every contestant. They state a lead, and never call a winner.
 

@@ -8,7 +8,6 @@ const DEPTH: u64 = 560;
 /// A larger council gets no picture.
 const SEATS_MAX: u64 = 1_000;
 
-/// The picture.
 pub(super) struct Hemicycle {
     pub(super) dot_radius: u64,
     pub(super) blocks: Vec<Block>,

@@ -7,7 +7,6 @@ use tally::region::Level;
 use tally::rules::Severity;
 use tally::station::{EventKind, StationKind, TallyState};
 
-/// The label of a region level.
 pub(super) const fn level(level: Level) -> &'static str {
     match level {
         Level::Nation => "Nasional",
@@ -29,7 +28,6 @@ pub(crate) const fn children(above: Level) -> &'static str {
     }
 }
 
-/// The label of a station kind.
 pub(super) const fn station_kind(kind: StationKind) -> &'static str {
     match kind {
         StationKind::Home => "TPS",
@@ -84,7 +82,6 @@ pub(super) const fn event(kind: EventKind) -> &'static str {
     }
 }
 
-/// The label of a flag's severity.
 pub(super) const fn severity(severity: Severity) -> &'static str {
     match severity {
         Severity::Note => "Ditandai",

@@ -17,7 +17,6 @@ use super::{assets, navigation};
 /// The submitted fields, unvalidated.
 #[derive(Clone, Debug, Default)]
 pub struct ComplaintInput {
-    /// The kind of complaint.
     pub kind: String,
     /// The box of the form that it is about.
     pub field: String,
@@ -42,7 +41,6 @@ pub struct ComplaintPageState {
     pub problem: Option<String>,
 }
 
-/// One choice of a list.
 struct KindChoice {
     value: &'static str,
     words: &'static str,

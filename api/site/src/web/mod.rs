@@ -74,11 +74,8 @@ pub use target::Target;
 /// URLs of the back office's assets.
 #[derive(Clone, Copy, Debug)]
 pub struct DeskAssets {
-    /// Style sheets.
     pub styles: [&'static str; 3],
-    /// The script.
     pub script: &'static str,
-    /// The icon.
     pub icon: &'static str,
 }
 
@@ -91,12 +88,10 @@ impl DeskAssets {
     }
 }
 
-/// The paths of all static assets.
 pub fn asset_paths() -> Vec<&'static str> {
     assets::all().into_iter().map(|asset| asset.path).collect()
 }
 
-/// The static asset at `path`.
 pub(crate) fn public_file(path: &str) -> Option<&'static PublicFile> {
     assets::PUBLIC_FILES.iter().find(|file| file.path == path)
 }

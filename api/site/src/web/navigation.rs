@@ -12,14 +12,10 @@ use tally::region::RegionCode;
 use super::labels;
 use crate::trend;
 
-/// One breadcrumb.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Step {
-    /// The level's label.
     pub(super) level: &'static str,
-    /// Name of the region.
     pub(super) name: String,
-    /// Its page.
     pub(super) address: String,
 }
 
@@ -61,9 +57,7 @@ pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Optio
 /// One contest to choose.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Choice {
-    /// Its name.
     pub(super) name: String,
-    /// Its page.
     pub(super) address: String,
     /// Whether it is the one shown.
     pub(super) current: bool,

@@ -25,7 +25,6 @@ fn notice(heading: &'static str, text: &'static str) -> Bytes {
         .map_or_else(|_| Bytes::from_static(heading.as_bytes()), Bytes::from)
 }
 
-/// No such page.
 pub static NOT_FOUND: LazyLock<Bytes> = LazyLock::new(|| {
     notice(
         "Halaman tidak ditemukan",

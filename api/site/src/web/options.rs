@@ -11,7 +11,6 @@ use api_contract::labels::{OptionLabel, labels};
 /// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
 pub(super) const COLUMNS_MAX: usize = 6;
 
-/// One bar.
 pub(super) struct OptionLine {
     pub(super) number: String,
     pub(super) name: String,

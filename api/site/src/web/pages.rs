@@ -34,7 +34,6 @@ use crate::page::{Kind, Page};
 use crate::search::{Outcome, Search};
 use crate::trend::Trends;
 
-/// State shared by the page handlers.
 #[derive(Clone)]
 struct Pages {
     trends: Arc<Trends>,
@@ -53,7 +52,7 @@ pub fn public_pages(
     walks: BlockingPool,
 ) -> Router {
     let (cluster_status, conditions) = (Arc::new(status), Arc::new(conditions));
-    let mut router = Router::new()
+    Router::new()
         .route("/", get(state_page))
         .route("/{contest}/{region}", get(state_page))
         .route("/tps/{station}", get(state_page))
@@ -75,10 +74,10 @@ pub fn public_pages(
         .route("/pilkada/{*file}", get(sirekap_file))
         .route("/wilayah/{*file}", get(sirekap_file))
         .route("/docs", get(docs_page))
-        .route("/status", get(status_page));
-    router = router.merge(kiosk::routes());
-    router = router.merge(asset_routes());
-    router.with_state(Pages { trends, queries, cluster_status, conditions, search, walks })
+        .route("/status", get(status_page))
+        .merge(kiosk::routes())
+        .merge(asset_routes())
+        .with_state(Pages { trends, queries, cluster_status, conditions, search, walks })
 }
 
 /// Routes for the static assets, GET and HEAD.
@@ -119,7 +118,7 @@ fn rendered(
 ) -> Result<Option<PageOutput>, ReadError> {
     match (target, after) {
         (Target::Anomalies(id, region), Some(after)) => match elections::find(view, &id)? {
-            Some(contest) => render::anomalies_page(view, &contest, (region, Some(after)), conditions),
+            Some(contest) => render::anomalies_page(view, &contest, region, Some(after), conditions),
             None => Ok(None),
         },
         (target, _) => render::render(view, target, conditions),
@@ -131,8 +130,11 @@ async fn proof_page(
     Path(path): Path<(String, String)>,
     request: Request,
 ) -> Response {
-    let Some(form) = StationCode::parse(&path.0).zip(ContestId::parse(&path.1)) else { return not_found() };
-    render_uncached(pages, request, move |view, conditions| proof::render(view, form, conditions)).await
+    let Some((station, contest)) = StationCode::parse(&path.0).zip(ContestId::parse(&path.1)) else {
+        return not_found();
+    };
+    render_uncached(pages, request, move |view, conditions| proof::render(view, station, contest, conditions))
+        .await
 }
 
 async fn verify_page(State(pages): State<Pages>, request: Request) -> Response {
@@ -209,7 +211,7 @@ async fn trend_page(
         }
         let (trends, conditions) = (Arc::clone(&pages.trends), (pages.conditions)());
         let page = pages.walks.run(address, move || {
-            let page = trend::render(&*view, &trends, (&contest, place.1), conditions)?;
+            let page = trend::render(&*view, &trends, &contest, place.1, conditions)?;
             let page = page.map(|page| render::rendered(Subject::Nothing, &page)).transpose()?;
             Ok::<_, ReadError>(
                 page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress),

@@ -25,13 +25,9 @@ pub const SUMS: [(&str, &str); 3] = [
     ("/total", "C. Jumlah suara sah dan tidak sah"),
 ];
 
-/// Section headings.
+// The headings of the five sections.
 pub const VOTERS: &str = "I. Data pemilih dan pengguna hak pilih";
-/// Heading of part II.
 pub const USE_OF_BALLOTS: &str = "II. Data penggunaan surat suara";
-/// Heading of part III.
 pub const DISABLED: &str = "III. Data pemilih disabilitas";
-/// Heading of part IV.
 pub const VOTES: &str = "IV. Data perolehan suara";
-/// Heading of part V.
 pub const VALID: &str = "V. Data suara sah dan tidak sah";

@@ -38,7 +38,6 @@ fn draw_option(canvas: &mut Canvas, top: u32, option: &OptionLine, whole: u64) {
     );
 }
 
-/// Draws the picture.
 pub(super) fn png(page: &RegionPage) -> Result<Bytes, ReadError> {
     let mut canvas = Canvas::new(WIDTH, HEIGHT);
     canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);

@@ -81,7 +81,8 @@ struct TotalsStep {
 /// `None` when there is no such station or it does not hold the contest.
 pub(super) fn render(
     view: &dyn StateView,
-    (code, id): (StationCode, ContestId),
+    code: StationCode,
+    id: ContestId,
     conditions: Conditions,
 ) -> Result<Option<ProofPage>, ReadError> {
     let Some((contest, station)) = elections::find(view, &id)?.zip(view.station(code)?) else {

@@ -87,7 +87,8 @@ const OTHER_DIGEST: (&str, &str) = (
 
 fn matching(
     code: &ReceiptCode,
-    (station, contest): (&Station, &Contest),
+    station: &Station,
+    contest: &Contest,
     events: &[Event],
 ) -> Option<MatchingRevision> {
     let is_named = |event: &&Event| event.revision == code.revision;
@@ -139,7 +140,7 @@ impl ReceiptPage {
         self.station = Some((code.station, names.join(", ")));
         for contest in contests {
             let events = view.events(&contest.id, code.station)?;
-            if let Some(revision) = matching(&code, (&station, contest), &events) {
+            if let Some(revision) = matching(&code, &station, contest, &events) {
                 self.frame.notices = amendments::notices(view, contest, village)?;
                 self.matches.push(revision);
             } else if events.iter().any(|event| event.revision == code.revision) {

@@ -77,14 +77,12 @@ pub(super) struct RegionPage {
     amendments: Vec<Entry>,
 }
 
-/// A download link for the results.
 struct FileLink {
     address: String,
     name: &'static str,
     what: &'static str,
 }
 
-/// The progress of the count.
 pub(super) struct Progress {
     reported: String,
     stations: String,
@@ -148,7 +146,7 @@ pub(super) fn render(
         stations: page.progress.stations,
         trend: navigation::trend_address(view, contest, code)
             .filter(|_| !partial || whole.options.is_empty()),
-        comparison: if partial { None } else { comparison::read(view, (contest, code), &options)? },
+        comparison: if partial { None } else { comparison::read(view, contest, code, &options)? },
         frame: frame(view, contest, &page, code, conditions)?,
         contest_name,
         choices,
@@ -182,7 +180,7 @@ pub(super) fn render(
     Ok(Some(rendered))
 }
 
-/// The line that counts on this page. Both rules apply only to the whole result.
+/// The majority or threshold line of this page. Both apply only to the whole result.
 fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Option<Goal>, ReadError> {
     let Some(election) = view.catalog().election(&contest.id) else {
         let is_national = code == RegionCode::NATION && contest.region() == code;

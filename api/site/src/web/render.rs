@@ -20,13 +20,10 @@ pub enum Subject {
     Nothing,
     /// Regions, stations and contests; no form.
     MasterData,
-    /// Sums of a region.
     Region(ContestId, RegionCode),
-    /// The form of a station.
     Form(ContestId, StationCode),
 }
 
-/// A rendered page.
 #[derive(Clone, Debug)]
 pub struct PageOutput {
     /// The data that it depends on.
@@ -63,7 +60,7 @@ pub fn render(
             None => Ok(None),
         },
         Target::Anomalies(id, region) => match elections::find(view, &id)? {
-            Some(contest) => anomalies_page(view, &contest, (region, None), conditions),
+            Some(contest) => anomalies_page(view, &contest, region, None, conditions),
             None => Ok(None),
         },
         Target::Seats(id, region) => {
@@ -110,10 +107,11 @@ fn region_page(
 pub(super) fn anomalies_page(
     view: &dyn StateView,
     contest: &Contest,
-    (region, after): (RegionCode, Option<StationCode>),
+    region: RegionCode,
+    after: Option<StationCode>,
     conditions: Conditions,
 ) -> Result<Option<PageOutput>, ReadError> {
-    let page = anomalies::render(view, contest, (region, after), conditions)?;
+    let page = anomalies::render(view, contest, region, after, conditions)?;
     page.map(|page| rendered(Subject::Region(contest.id, region), &page)).transpose()
 }
 

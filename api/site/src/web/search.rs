@@ -17,7 +17,6 @@ use super::navigation::default_contest;
 pub(super) struct SearchPage {
     frame: Frame,
     text: String,
-    /// Whether a query was entered.
     has_query: bool,
     /// Whether the search index is not built yet.
     is_indexing: bool,

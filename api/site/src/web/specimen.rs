@@ -21,7 +21,7 @@ const BALLPOINT: Rgb<u8> = Rgb([0x1a, 0x3a, 0x9c]);
 /// A line of the paper with the numbers in its boxes. A heading has none.
 type Line = (String, Vec<String>);
 
-/// The form of the named station as a PNG that says that it is of a demo.
+/// The form of the named station as a PNG, marked as a demo.
 pub fn specimen(station: &str, form: &Form, contest: &Contest) -> Option<Vec<u8>> {
     let paper = paper(form, contest);
     let heading = |text: &str| (text.to_owned(), Vec::new());

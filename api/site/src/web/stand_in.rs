@@ -29,7 +29,6 @@ struct StandInPage<'a> {
 }
 
 impl StandIn {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::Search, Self::Status, Self::Kiosk];
 
     /// The path of the page that it replaces.

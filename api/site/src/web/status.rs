@@ -12,7 +12,6 @@ use super::labels;
 
 /// Refresh interval, in milliseconds.
 const POLL_MS: u32 = 5_000;
-/// Placeholder for an unknown value.
 const UNKNOWN: &str = "\u{2013}";
 
 #[derive(Template)]
@@ -42,7 +41,6 @@ struct MemberLine {
     release: String,
 }
 
-/// Formats the cluster status for display.
 pub(super) fn page(status: Cluster, freshness: Freshness) -> StatusPage {
     let title = "Status server \u{2013} Rakit".to_owned();
     let mut frame = Frame::new(title, Conditions::of(freshness));

@@ -64,10 +64,9 @@ const PLACES: [(&str, &str, u32, u32); 39] = [
     ("99", "Luar negeri", 0, 6),
 ];
 
-/// The map.
 pub(super) struct TileMap {
     pub(super) halves: Vec<Half>,
-    /// Whether it has the view of who leads.
+    /// Whether the tiles show the leaders.
     pub(super) has_leaders: bool,
     pub(super) legend: Vec<LegendLine>,
 }

@@ -53,7 +53,7 @@ struct Line {
     /// Distance of its end from the top.
     end: String,
     label: String,
-    /// `None` for a line that is of no contender.
+    /// `None` for the lead and progress lines.
     color: Option<String>,
 }
 
@@ -94,7 +94,8 @@ fn all_votes(point: &Point) -> u64 {
 pub(super) fn render(
     view: &dyn StateView,
     trends: &Trends,
-    (contest, code): (&Contest, RegionCode),
+    contest: &Contest,
+    code: RegionCode,
     conditions: Conditions,
 ) -> Result<Option<TrendPage>, ReadError> {
     let Some(region) = region::render(view, contest, code, conditions)? else { return Ok(None) };
@@ -132,7 +133,7 @@ pub(super) fn render(
         ticks: ticks.map(|(at, label)| (length(place_in_time(at, span)), label)).collect(),
         frame: Frame { title, next_poll_ms: 0, data_address, ..region.frame.clone() },
         address: format!("/{}/{code}", contest.id),
-        lead: pair.map(|pair| lead_sentence(pair, &newest)),
+        lead: pair.map(|(one, two)| lead_sentence(one, two, &newest)),
         charts,
         first_time: time(span.0),
         last_time: time(newest.at),
@@ -153,7 +154,7 @@ fn contenders(contest: &Contest, newest: &Point) -> Vec<Contender> {
     options::most_voted(all.collect(), LINES_MAX, |contender| contender.votes(newest))
 }
 
-fn lead_sentence((one, two): (&Contender, &Contender), point: &Point) -> String {
+fn lead_sentence(one: &Contender, two: &Contender, point: &Point) -> String {
     let (first, second) = (&one.name, &two.name);
     match one.votes(point).abs_diff(two.votes(point)) {
         0 => format!("{first} dan {second} sama kuat."),

@@ -16,7 +16,6 @@ use tokens::{Token, Tokens, name_at};
 
 /// Maximum tokens outside streams. Each becomes an object in memory.
 const TOKENS_MAX: usize = 200_000;
-/// Maximum objects.
 const OBJECTS_MAX: usize = 20_000;
 /// Maximum pages: all forms of a station, with a margin.
 const PAGES_MAX: usize = 100;
@@ -106,7 +105,6 @@ fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     Ok(packed)
 }
 
-/// The state of the token scan.
 #[derive(Default)]
 struct TokenScan {
     tokens: usize,
@@ -262,22 +260,8 @@ fn unpacked(stream: &lopdf::Stream, before: u64) -> Result<u64, DocumentFault> {
     let left = UNPACKED_BYTES_MAX - before;
     let mut unpacking = ZlibDecoder::new(stream.content.as_slice()).take(left);
     // A corrupt stream counts with the bytes decoded before the error, since a viewer shows those.
-    let mut counted = CountingSink(0);
-    drop(io::copy(&mut unpacking, &mut counted));
-    if counted.0 >= left { Err(DocumentFault::Excessive) } else { Ok(counted.0) }
-}
-
-struct CountingSink(u64);
-
-impl io::Write for CountingSink {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0 += units::to_u64(bytes.len());
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
+    drop(io::copy(&mut unpacking, &mut io::sink()));
+    if unpacking.limit() == 0 { Err(DocumentFault::Excessive) } else { Ok(left - unpacking.limit()) }
 }
 
 #[cfg(test)]

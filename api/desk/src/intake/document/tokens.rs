@@ -2,7 +2,6 @@
 //!
 //! Every call of `next` advances, on any input.
 
-/// A token.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum Token {
     /// A name without its slash.
@@ -56,7 +55,6 @@ pub(super) fn name_at(bytes: &[u8], first: usize) -> (Vec<u8>, usize) {
 }
 
 impl<'a> Tokens<'a> {
-    /// Starts at the first byte.
     pub(super) const fn of(bytes: &'a [u8]) -> Self {
         Self { bytes, offset: 0 }
     }

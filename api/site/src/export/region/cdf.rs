@@ -17,7 +17,6 @@ use tally::shares::Shares;
 /// The timestamp of a report without any results.
 const NEVER: &str = "1970-01-01T00:00:00Z";
 
-/// A unit of the report.
 struct Unit<'a> {
     code: &'a str,
     name: &'a str,
@@ -32,7 +31,8 @@ struct Unit<'a> {
 pub(super) fn shares(
     view: &dyn StateView,
     page: &ResultsPage,
-    (contest, region): (&Contest, RegionCode),
+    contest: &Contest,
+    region: RegionCode,
 ) -> Result<BTreeMap<String, Shares>, ReadError> {
     let mut shares =
         BTreeMap::from([(page.region.code.clone(), api_reads::shares::read(view, &contest.id, region)?)]);

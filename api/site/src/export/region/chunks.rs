@@ -13,7 +13,6 @@ use super::{cdf, sheet, stations, writer};
 use crate::export::pdf;
 use crate::export::sheet::ExportError;
 
-/// The inputs of an export.
 pub(super) struct Source {
     pub(super) view: Arc<dyn StateView>,
     pub(super) contest: Arc<Contest>,
@@ -30,7 +29,6 @@ fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<Str
     notes
 }
 
-/// Yields a file in chunks.
 pub(super) enum Chunks {
     Whole(Vec<u8>),
     Stations(Box<writer::StationsWriter>),
@@ -49,7 +47,7 @@ impl Chunks {
             Format::PeopleXlsx => writer::Kind::Xlsx(Columns::People),
             Format::Pdf => return pdf::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
             Format::Cdf => {
-                let shares = cdf::shares(&*view, &page, (&contest, region))?;
+                let shares = cdf::shares(&*view, &page, &contest, region)?;
                 let report = serde_json::to_vec(&cdf::report(&page, &contest, &shares, &notes()));
                 let report = report.map_err(|error| ExportError(error.to_string()))?;
                 return if order.packed { writer::packed(&report) } else { Ok(report) }.map(Self::Whole);

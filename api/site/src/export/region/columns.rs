@@ -27,7 +27,6 @@ const PLACE_HEADINGS: [(&str, u16); 8] = [
 const LAST_HEADINGS: [(&str, u16); 2] = [("Kode pemilihan", 18), ("Jenis penghitungan", 28)];
 const BOX_WIDTH_MAX: usize = 80;
 
-/// The columns of a file.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Columns {
     /// Results, with the names of the JSON.
@@ -62,7 +61,8 @@ impl Columns {
         self,
         contest: &Contest,
         names: &[String],
-        (station, tally): (&Station, Option<&Tally>),
+        station: &Station,
+        tally: Option<&Tally>,
         kind: Option<CountKind>,
     ) -> Vec<Value> {
         let (code, for_people) = (station.code.to_string(), self == Self::People);

@@ -19,7 +19,6 @@ use tally::units;
 use super::chunks::{Chunks, Source};
 use super::order::{Format, Order};
 
-/// A finished export file.
 pub struct ExportFile {
     pub(super) content: Box<dyn ScratchFile>,
     pub(super) disk_usage: ExportDiskUsage,
@@ -51,7 +50,6 @@ pub enum Failure {
     Failed,
 }
 
-/// The result of an export request.
 pub(super) type Outcome = Result<Arc<ExportFile>, Failure>;
 
 /// One file's disk usage, included in the shared total until dropped.

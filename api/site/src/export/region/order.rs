@@ -6,7 +6,6 @@ use tally::region::RegionCode;
 const CSV: &str = "text/csv; charset=utf-8; header=present";
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
-/// An export format.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Format {
     /// Stations, RFC 4180.
@@ -52,7 +51,6 @@ impl Format {
         Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(_, ending, _)| ending)
     }
 
-    /// Media type.
     pub fn media_type(self) -> &'static str {
         Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(.., media_type)| media_type)
     }
@@ -71,9 +69,7 @@ impl Format {
 pub struct Order {
     /// The contest or election.
     pub contest: ContestId,
-    /// The region to export.
     pub region: RegionCode,
-    /// The file format.
     pub format: Format,
     /// Whether the file is gzipped.
     pub packed: bool,

@@ -4,11 +4,12 @@
 //! finds the file even if the count has moved on: a file stays cached until its successor is ready. Both the cached
 //! files and all open files have a size limit.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 
@@ -35,7 +36,6 @@ const WAIT_MAX: Duration = Duration::from_secs(25);
 /// A pending generation. It holds its resources until it finishes or is dropped.
 type ExportJob = BoxFuture<'static, Outcome>;
 
-/// The freshness that a request needs.
 #[derive(Clone, Copy, Debug)]
 pub struct ExportFreshness {
     /// Epoch of the history.
@@ -52,7 +52,6 @@ impl ExportFreshness {
     }
 }
 
-/// A file that is done.
 #[derive(Clone)]
 struct CachedExport {
     file: Arc<ExportFile>,
@@ -81,7 +80,6 @@ struct Entry {
     next: Option<JobReceiver>,
 }
 
-/// The result of a cache lookup.
 enum ExportLookup {
     Done(Arc<ExportFile>),
     /// The file is being generated; `older` is the fallback.
@@ -224,11 +222,6 @@ impl Exports {
         }
     }
 
-    fn cache(&self) -> MutexGuard<'_, ExportCache> {
-        // Ignore poisoning: a panic leaves the list consistent.
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn find(
         &self,
         order: Order,
@@ -236,7 +229,7 @@ impl Exports {
         begin: &impl Fn(ExportDiskUsage) -> Result<ExportJob, Failure>,
     ) -> Result<ExportLookup, Failure> {
         let now = Instant::now();
-        let mut cache = self.cache();
+        let mut cache = self.cache.lock();
         cache.settle(now);
         let mut entry = cache.take(order, wanted.epoch);
         let full = cache.running() >= JOBS_MAX;
@@ -267,7 +260,7 @@ impl Exports {
     async fn generate_queued(&self, job: ExportJob) -> Outcome {
         let turn = tokio::time::timeout(QUEUE_MAX, self.generator.acquire()).await;
         let Ok(Ok(_turn)) = turn else { return Err(Failure::Overloaded) };
-        self.cache().evict(Instant::now());
+        self.cache.lock().evict(Instant::now());
         if self.bytes.load(Ordering::Relaxed) >= BYTES_MAX {
             return Err(Failure::Unread);
         }

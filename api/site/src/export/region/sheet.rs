@@ -63,16 +63,19 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[BallotOption<'_>]) ->
         columns.push(column(name.to_owned(), true));
     }
     let children = page.children.iter().map(|child| match child {
-        ResultChild::Region(line) => {
-            let progress = (line.progress.reported, line.progress.stations);
-            row(choices, &page.label(line), Some(&line.totals), progress)
-        }
+        ResultChild::Region(line) => row(
+            choices,
+            &page.label(line),
+            Some(&line.totals),
+            line.progress.reported,
+            line.progress.stations,
+        ),
         ResultChild::Station(line) => {
-            row(choices, &line.label(), line.totals.as_ref(), (u64::from(line.revision > 0), 1))
+            row(choices, &line.label(), line.totals.as_ref(), u64::from(line.revision > 0), 1)
         }
     });
-    let all = (page.progress.reported, page.progress.stations);
-    let rows = children.chain([row(choices, "Jumlah", Some(&page.totals), all)]).collect();
+    let all = row(choices, "Jumlah", Some(&page.totals), page.progress.reported, page.progress.stations);
+    let rows = children.chain([all]).collect();
     let counted = page.totals.counted();
     let note = |choice: &BallotOption<'_>| match counted.sum() {
         0 => choice.line_with_party(),
@@ -99,7 +102,8 @@ fn row(
     choices: &[BallotOption<'_>],
     name: &str,
     totals: Option<&Totals>,
-    (reported, stations): (u64, u64),
+    reported: u64,
+    stations: u64,
 ) -> Vec<Value> {
     let count = |count: Option<u64>| count.map_or(Value::Unknown, Value::Count);
     let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);

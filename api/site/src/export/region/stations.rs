@@ -23,7 +23,6 @@ pub(super) struct Villages {
     waiting: Vec<(RegionCode, Vec<String>)>,
 }
 
-/// A village.
 pub(super) struct Village {
     /// Names from the nation down to the village.
     pub(super) names: Vec<String>,
@@ -44,7 +43,6 @@ impl Villages {
         Ok(Self { view, contest, waiting: vec![(region, names)] })
     }
 
-    /// The contest.
     pub(super) fn contest(&self) -> &Contest {
         &self.contest
     }

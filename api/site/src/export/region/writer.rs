@@ -37,7 +37,6 @@ pub(super) enum Kind {
     Xlsx(Columns),
 }
 
-/// Writes the file.
 pub(super) struct StationsWriter {
     villages: Villages,
     body: Body,
@@ -155,7 +154,7 @@ impl StationsWriter {
         let rehearsal = self.rehearsal.then_some(CountKind::Rehearsal);
         let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
         let row = |columns: Columns, station: &Station, tally: Option<&Tally>| {
-            let mut row = columns.row(contest, &village.names, (station, tally), kind(station));
+            let mut row = columns.row(contest, &village.names, station, tally, kind(station));
             row.extend(self.demo.clone());
             row
         };
@@ -229,7 +228,6 @@ fn entry(
     Ok(entry)
 }
 
-/// Compresses with gzip.
 pub(super) fn packed(bytes: &[u8]) -> Result<Vec<u8>, ExportError> {
     const EFFORT: u32 = 6;
     packing::gzip(bytes, EFFORT).ok_or_else(|| failed("gzip"))

@@ -8,8 +8,9 @@ mod tests;
 
 use std::fmt::{self, Write as _};
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
@@ -35,7 +36,6 @@ const PARTS: [(&str, &[u8]); 5] = [
 /// A cell style, by its index in `styles.xml`.
 #[derive(Clone, Copy)]
 pub(super) enum Style {
-    /// The default style.
     Plain,
     /// Headings.
     Bold,
@@ -49,13 +49,13 @@ struct WorkbookOutput(Arc<Mutex<Vec<u8>>>);
 
 impl WorkbookOutput {
     fn take(&self) -> Vec<u8> {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.lock())
     }
 }
 
 impl Write for WorkbookOutput {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(bytes);
+        self.0.lock().extend_from_slice(bytes);
         Ok(bytes.len())
     }
 
@@ -64,7 +64,6 @@ impl Write for WorkbookOutput {
     }
 }
 
-/// A workbook being written.
 pub(super) struct Workbook {
     archive: ZipWriter<StreamWriter<WorkbookOutput>>,
     ready: WorkbookOutput,
@@ -141,9 +140,9 @@ impl Workbook {
         write!(xml, "<row r=\"{line}\">")?;
         for (value, column) in cells.iter().zip(letters) {
             match value {
-                Value::Text(text) => put_text(xml, (column, *line), texts, text)?,
+                Value::Text(text) => put_text(xml, column, *line, texts, text)?,
                 Value::Count(count) if *count > COUNT_MAX => {
-                    put_text(xml, (column, *line), texts, &count.to_string())?;
+                    put_text(xml, column, *line, texts, &count.to_string())?;
                 }
                 Value::Count(count) => write!(xml, "<c r=\"{column}{line}\"{counts}><v>{count}</v></c>")?,
                 Value::Unknown => {}
@@ -180,7 +179,7 @@ fn letters(position: usize) -> String {
 }
 
 /// Writes a text cell. Characters that XML cannot represent become a replacement character.
-fn put_text(xml: &mut String, (column, line): (&str, u32), style: &str, text: &str) -> fmt::Result {
+fn put_text(xml: &mut String, column: &str, line: u32, style: &str, text: &str) -> fmt::Result {
     let spaces = if text.trim() == text { "" } else { " xml:space=\"preserve\"" };
     write!(xml, "<c r=\"{column}{line}\"{style} t=\"inlineStr\"><is><t{spaces}>")?;
     for (at, letter) in text.char_indices() {

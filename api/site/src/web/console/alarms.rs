@@ -1,4 +1,4 @@
-//! The console's alarms, each with its cure.
+//! The console's alarms, each with advice.
 
 use api_contract::advice::{self, CERTIFICATE_DAYS_MIN};
 use api_contract::dto::roles::DiskState;
@@ -10,7 +10,6 @@ use super::standing::lag;
 /// A member that lacks more entries raises an alarm, as in `rakit status`.
 pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
 
-/// One alarm.
 pub(super) struct Alarm {
     pub(super) tone: Tone,
     /// Text and commands alternate.

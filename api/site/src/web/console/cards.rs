@@ -8,10 +8,8 @@ use super::locale::say;
 use super::situation::{Situation, Tone};
 use super::standing::lag;
 
-/// Placeholder for an unknown value.
 pub(super) const UNKNOWN: &str = "\u{2013}";
 
-/// One member.
 pub(super) struct Card {
     pub(super) name: String,
     pub(super) is_here: bool,

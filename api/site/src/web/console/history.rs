@@ -1,12 +1,12 @@
-//! What a node remembers for its console: samples for the charts, recent events, and the last rollout.
+//! The console's history: samples for the charts, recent events, and the last rollout.
 //!
 //! Invariant: it is bounded and only in memory. Metrics and logs keep the long history.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use api_contract::dto::cluster::Cluster;
 use api_contract::dto::rollout::Rollout;
+use parking_lot::Mutex;
 use tally::ids::LogTime;
 
 use super::standing::{Standing, lag};
@@ -15,7 +15,7 @@ use super::standing::{Standing, lag};
 const SAMPLE_MS: u64 = 5_000;
 pub(super) const WINDOW_MS: u64 = 300_000;
 const EVENTS_MAX: usize = 30;
-/// A rollout that reports nothing for this many milliseconds excuses no missing node: its command may be gone.
+/// After this many milliseconds without a report, an outage counts as unplanned: the rollout command may have died.
 const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
 
 /// Counters that only grow.
@@ -141,17 +141,12 @@ impl Memory {
     }
 }
 
-/// One node's memory for its console.
 #[derive(Debug, Default)]
 pub struct History(Mutex<Memory>);
 
 impl History {
-    fn lock(&self) -> MutexGuard<'_, Memory> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn memory(&self) -> Memory {
-        self.lock().clone()
+        self.0.lock().clone()
     }
 
     /// Compares the cluster with the last call. Call it once a second. `counters` is read only when a sample is due.
@@ -162,7 +157,7 @@ impl History {
         leader_age_ms: i64,
         counters: impl FnOnce() -> Counters,
     ) {
-        let (mut memory, accepts) = (self.lock(), Standing::of(&cluster, leader_age_ms).accepts());
+        let (mut memory, accepts) = (self.0.lock(), Standing::of(&cluster, leader_age_ms).accepts());
         let events = match &memory.last {
             None => vec![Event::Started],
             Some((before, accepted)) => {
@@ -182,7 +177,7 @@ impl History {
 
     /// Keeps a rollout's report. `None` means that the rollout has ended.
     pub fn note_rollout(&self, now: LogTime, report: Option<Rollout>) {
-        let mut memory = self.lock();
+        let mut memory = self.0.lock();
         let open = memory.rollout.take_if(|known| !known.has_ended);
         let was_running = open.as_ref().is_some_and(|known| known.report.halted.is_none());
         let (event, record) = match (report, open) {

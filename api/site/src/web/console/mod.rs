@@ -27,7 +27,6 @@ use timeline::Chart;
 use super::assets;
 use super::frame::{Conditions, Frame};
 
-/// The console's input.
 pub struct ConsoleInput<'a> {
     /// The request's `Accept-Language`.
     pub languages: &'a str,
@@ -39,7 +38,6 @@ pub struct ConsoleInput<'a> {
     pub summary: NodeSummary,
     /// The age of this node's state.
     pub freshness: Freshness,
-    /// Samples and events.
     pub history: &'a History,
     /// Name and counters of each listener.
     pub listeners: [(&'static str, Counts); 3],
@@ -69,7 +67,6 @@ struct Console {
     listeners: Vec<(&'static str, [String; 5])>,
 }
 
-/// Renders the page.
 pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let ConsoleInput { languages, now, cluster, summary, freshness, history, listeners, .. } = input;
     let locale = Locale::from_accept_language(languages);

@@ -5,7 +5,7 @@
 use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::{DiskState, NodeRole};
 
-/// A leader that was not heard for this many milliseconds is taken as lost.
+/// The leader counts as lost after this many milliseconds without contact.
 const LEADER_AGE_MS_MAX: i64 = 3_000;
 
 /// The state of the whole cluster.

@@ -3,7 +3,7 @@
 //! All files of a release share one versioned URL prefix, so a device never mixes two releases. Only the page and the
 //! service worker have fixed URLs, and they are revalidated on every load.
 
-use std::sync::{Arc, LazyLock, Once};
+use std::sync::{LazyLock, Once};
 use std::thread;
 
 use axum::Router;
@@ -77,7 +77,6 @@ const SOURCES: &[Source] = &sources! {
     "icon-512.png": "image/png",
 };
 
-/// The app's prepared responses.
 struct EntryBundle {
     version: String,
     page: Page,
@@ -96,7 +95,7 @@ impl EntryBundle {
     }
 }
 
-static BUNDLE: LazyLock<Arc<EntryBundle>> = LazyLock::new(|| Arc::new(build_bundle()));
+static BUNDLE: LazyLock<EntryBundle> = LazyLock::new(build_bundle);
 
 /// The URL segment that changes whenever any file does.
 fn version() -> String {

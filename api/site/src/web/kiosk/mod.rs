@@ -3,7 +3,7 @@
 //! The page and the service worker are revalidated on every load. A device caches one complete release, and each file
 //! must match that release's digest.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use axum::Router;
 use axum::body::Body;
@@ -50,14 +50,13 @@ const SHARED: [(&str, &[u8]); 3] = [
     ("qr.js", include_bytes!("../entry/qr.js")),
 ];
 
-/// The kiosk's prepared responses.
 struct KioskBundle {
     page: Page,
     worker: Page,
     files: Vec<(&'static str, Page)>,
 }
 
-static BUNDLE: LazyLock<Arc<KioskBundle>> = LazyLock::new(|| Arc::new(build_bundle()));
+static BUNDLE: LazyLock<KioskBundle> = LazyLock::new(build_bundle);
 
 /// Name, media type and bytes of every file but the page and the worker.
 fn files() -> Vec<(&'static str, &'static str, Bytes)> {

@@ -36,7 +36,8 @@ impl ScratchFile for EmptyFile {
 async fn make(
     takes: Duration,
     bytes: u64,
-    (version, index): (u64, u64),
+    version: u64,
+    index: u64,
     mut disk_usage: ExportDiskUsage,
 ) -> Outcome {
     tokio::time::sleep(takes).await;
@@ -68,8 +69,8 @@ impl Node {
             let (takes, bytes) = (self.takes, self.bytes);
             let (forms, index) = (Arc::clone(&self.forms), Arc::clone(&self.index));
             let making = async move {
-                let state = (forms.load(Ordering::Relaxed), index.load(Ordering::Relaxed));
-                make(takes, bytes, state, disk_usage).await
+                make(takes, bytes, forms.load(Ordering::Relaxed), index.load(Ordering::Relaxed), disk_usage)
+                    .await
             };
             Ok(making.boxed())
         };
@@ -146,7 +147,7 @@ async fn open_downloads_count_against_the_disk_budget() {
     drop(first);
     assert_eq!(node.file_index(2).await, Ok(2));
     drop(second);
-    node.exports.cache().entries.clear();
+    node.exports.cache.lock().entries.clear();
     assert_eq!(node.exports.bytes.load(Ordering::Relaxed), 0);
 }
 
