@@ -21,22 +21,29 @@ const fn round_trip(kind: Kind, round_trip: RoundTrip) -> (Kind, RoundTrip) {
     (kind, round_trip)
 }
 
-/// Composes each decoder and its encoder into one function.
+/// Composes each decoder and its encoder into one function: first the codecs, then the pairs of functions.
 macro_rules! round_trips {
-    ($($kind:ident: $decode:expr => $encode:expr;)*) => {
-        &[$(round_trip(Kind::$kind, |frame| Some($encode($decode(frame).ok()?)))),*]
+    ([$($codec:expr),*] $($kind:ident: $decode:expr => $encode:expr;)*) => {
+        &[
+            $(round_trip($codec.kind, |frame| Some($codec.encode(&$codec.decode(frame).ok()?))),)*
+            $(round_trip(Kind::$kind, |frame| Some($encode($decode(frame).ok()?))),)*
+        ]
     };
 }
 
 /// Every kind of frame.
 const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
-    VoteRequest: vote::decode_request => |value| vote::encode_request(&value);
-    VoteResponse: vote::decode_response => |value| vote::encode_response(&value);
-    TransferRequest: vote::decode_transfer => |value| vote::encode_transfer(&value);
-    TransferResponse: vote::decode_transfer_response => |value| vote::encode_transfer_response(&value);
+    [
+        vote::REQUEST, vote::RESPONSE, vote::TRANSFER_REQUEST, vote::TRANSFER_RESPONSE,
+        query::READ_INDEX_REQUEST, query::HELLO_REQUEST, query::HELLO_RESPONSE, query::FENCED,
+        snapshot::OFFER, snapshot::STATE, snapshot::CHUNK, snapshot::FINISH,
+        snapshot::RESPONSE,
+        points::POINTS_REQUEST, points::POINTS_RESPONSE, points::SUMS_REQUEST, points::SUMS_RESPONSE,
+        blobs::HOLD_REQUEST, blobs::HOLD_RESPONSE, blobs::READ_REQUEST, blobs::READ_RESPONSE,
+        blobs::CHECK_REQUEST, blobs::CHECK_RESPONSE
+    ]
     AppendRequest: append::decode_request => |value| append::encode_request(&value);
     AppendResponse: append::decode_response => |(result, stamp)| append::encode_response(&result, stamp);
-    ReadIndexRequest: query::decode_read_index_request => |()| query::encode_read_index_request();
     ReadIndexResponse: query::decode_read_index_response => query::encode_read_index_response;
     ForwardRequest: forward::decode_request => forwarded;
     ForwardRequests: |frame| forward::decode_group(Kind::ForwardRequests, frame)
@@ -44,26 +51,8 @@ const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
     ForwardResponse: forward::decode_response => |value| forward::encode_response(&value);
     ForwardResponses: |frame| forward::decode_group(Kind::ForwardResponses, frame)
         => |value: Vec<_>| forward::encode_group(Kind::ForwardResponses, &value);
-    SnapshotOffer: snapshot::decode_offer => |value| snapshot::encode_offer(&value);
-    SnapshotState: snapshot::decode_state => |value: Vec<u64>| snapshot::encode_state(&value);
-    SnapshotChunk: snapshot::decode_chunk => |value| snapshot::encode_chunk(&value);
-    SnapshotFinish: snapshot::decode_finish => |(name, vote): (String, _)| snapshot::encode_finish(&name, &vote);
-    SnapshotResponse: snapshot::decode_response => |value| snapshot::encode_response(&value);
-    HelloRequest: query::decode_hello_request => |()| query::encode_hello_request();
-    HelloResponse: query::decode_hello_response => |value| query::encode_hello_response(&value);
     ChangeRequest: change::decode_request => |value| change::encode_request(&value);
     ChangeResponse: change::decode_response => |value| change::encode_response(&value, true);
-    PointsRequest: points::decode_points_request => |()| points::encode_points_request();
-    PointsResponse: points::decode_points_response => |value| points::encode_points_response(&value);
-    SumsRequest: points::decode_sums_request => points::encode_sums_request;
-    SumsResponse: points::decode_sums_response => |value: Option<_>| points::encode_sums_response(value.as_ref());
-    BlobHoldRequest: blobs::decode_hold_request => |(at, names): (_, Vec<_>)| blobs::encode_hold_request(at, &names);
-    BlobHoldResponse: blobs::decode_hold_response => |value: Vec<_>| blobs::encode_hold_response(&value);
-    BlobReadRequest: blobs::decode_read_request => |value| blobs::encode_read_request(&value);
-    BlobReadResponse: blobs::decode_read_response => |value: Option<_>| blobs::encode_read_response(value.as_ref());
-    BlobCheckRequest: blobs::decode_check_request => |value: Vec<_>| blobs::encode_check_request(&value);
-    BlobCheckResponse: blobs::decode_check_response => |value: Vec<_>| blobs::encode_check_response(&value);
-    Fenced: query::decode_fenced => query::encode_fenced;
 };
 
 fn forwarded((principal, items): (tally::command::Principal, Vec<tally::command::Item>)) -> Bytes {

@@ -36,7 +36,7 @@ use crate::rpc::route::Route;
 use crate::rpc::transfers::Transfers;
 use crate::rpc::wire::append::Append;
 use crate::rpc::wire::vote::VoteFrame;
-use crate::rpc::wire::{self, WireError};
+use crate::rpc::wire::{self, Codec, Field};
 use crate::rpc::{hello, snapshot};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig};
@@ -112,16 +112,16 @@ impl<E: Engine> RaftNetworkFactory<TypeConfig> for Network<E> {
 }
 
 impl<E: Engine> Client<E> {
-    async fn ask<T>(
+    async fn ask<T: Field>(
         &self,
         route: Route,
         frame: Bytes,
         action: RPCTypes,
-        decode: fn(Bytes) -> Result<T, WireError>,
+        response: &Codec<T>,
     ) -> Rpc<T> {
         let answer = self.control.link.call(route, frame, self.control.deadline).await;
-        let answer =
-            answer.and_then(|frame| decode(frame).map_err(|error| PeerError::Broken(error.to_string())));
+        let answer = answer
+            .and_then(|frame| response.decode(frame).map_err(|error| PeerError::Broken(error.to_string())));
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
 
@@ -238,8 +238,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::encode_request(&VoteFrame::of(&request));
-        self.ask(Route::Vote, frame, RPCTypes::Vote, wire::vote::decode_response).await
+        let frame = wire::vote::REQUEST.encode(&VoteFrame::of(&request));
+        self.ask(Route::Vote, frame, RPCTypes::Vote, &wire::vote::RESPONSE).await
     }
 
     async fn pre_vote(
@@ -247,8 +247,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::encode_request(&VoteFrame::of(&request));
-        self.ask(Route::PreVote, frame, RPCTypes::PreVote, wire::vote::decode_response).await
+        let frame = wire::vote::REQUEST.encode(&VoteFrame::of(&request));
+        self.ask(Route::PreVote, frame, RPCTypes::PreVote, &wire::vote::RESPONSE).await
     }
 
     async fn full_snapshot(
@@ -285,8 +285,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: TransferLeaderRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<TransferLeaderResponse<TypeConfig>> {
-        let frame = wire::vote::encode_transfer(&request);
-        self.ask(Route::Transfer, frame, RPCTypes::TransferLeader, wire::vote::decode_transfer_response).await
+        let frame = wire::vote::TRANSFER_REQUEST.encode(&request);
+        self.ask(Route::Transfer, frame, RPCTypes::TransferLeader, &wire::vote::TRANSFER_RESPONSE).await
     }
 
     fn backoff(&self) -> Option<Backoff> {

@@ -169,10 +169,10 @@ impl<E: Engine> Attachments<E> {
         let mut offset = 0_u64;
         loop {
             let length = u32::try_from(ATTACHMENT_PART_BYTES).unwrap_or(u32::MAX);
-            let request = wire::blobs::encode_read_request(&Part { id, offset, length });
+            let request = wire::blobs::READ_REQUEST.encode(&Part { id, offset, length });
             let answer = link.call(Route::BlobRead, request, PART_DEADLINE).await;
             let answer = answer.map_err(|error| broken(&error))?;
-            let found = wire::blobs::decode_read_response(answer).map_err(|error| broken(&error))?;
+            let found = wire::blobs::READ_RESPONSE.decode(answer).map_err(|error| broken(&error))?;
             let PartResponse { size, about, bytes } = found.ok_or(BlobError::Unknown)?;
             let length = units::to_u64(bytes.len());
             offset += length;

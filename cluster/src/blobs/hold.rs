@@ -127,9 +127,9 @@ impl<E: Engine> Attachments<E> {
         let link = self.node.peers().link(&member, Purpose::Bulk);
         let mut held = Vec::with_capacity(ids.len());
         for names in ids.chunks(ATTACHMENT_NAMES_MAX) {
-            let request = wire::blobs::encode_hold_request(at, names);
+            let request = wire::blobs::HOLD_REQUEST.encode(&(at, names.to_vec()));
             let answer = link.call(Route::BlobHold, request, HOLD_DEADLINE).await.ok()?;
-            let flags = wire::blobs::decode_hold_response(answer).ok()?;
+            let flags = wire::blobs::HOLD_RESPONSE.decode(answer).ok()?;
             if flags.len() != names.len() {
                 return None;
             }

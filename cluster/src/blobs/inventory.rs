@@ -127,9 +127,10 @@ impl<E: Engine> Attachments<E> {
     async fn ask_present(&self, member: NodeId, names: &[AttachmentId]) -> Result<Vec<bool>, BlobError> {
         let member = self.node.member(member).ok_or(BlobError::Unknown)?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
-        let answer =
-            link.call(Route::BlobCheck, wire::blobs::encode_check_request(names), CHECK_DEADLINE).await;
+        let answer = link
+            .call(Route::BlobCheck, wire::blobs::CHECK_REQUEST.encode(&names.to_vec()), CHECK_DEADLINE)
+            .await;
         let answer = answer.map_err(|error| BlobError::Unavailable(error.to_string()))?;
-        wire::blobs::decode_check_response(answer).map_err(|error| BlobError::Unavailable(error.to_string()))
+        wire::blobs::CHECK_RESPONSE.decode(answer).map_err(|error| BlobError::Unavailable(error.to_string()))
     }
 }

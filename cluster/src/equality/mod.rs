@@ -160,8 +160,8 @@ impl<E: Engine> Equality<E> {
 
     async fn ask_points(&self, member: &Member) -> Option<Points> {
         let link = self.node.peers().link(member, Purpose::Control);
-        let answer = link.call(Route::Points, points::encode_points_request(), ASK_DEADLINE).await;
-        points::decode_points_response(answer.ok()?).ok()
+        let answer = link.call(Route::Points, points::POINTS_REQUEST.encode(&()), ASK_DEADLINE).await;
+        points::POINTS_RESPONSE.decode(answer.ok()?).ok()
     }
 
     /// Logs the findings that are new since the previous comparison.
@@ -200,8 +200,8 @@ impl<E: Engine> Equality<E> {
         for node in &others {
             let Some(member) = self.node.member(NodeId(*node)) else { continue };
             let link = self.node.peers().link(&member, Purpose::Control);
-            let answer = link.call(Route::Sums, points::encode_sums_request(index), ASK_DEADLINE).await;
-            let theirs = answer.ok().and_then(|frame| points::decode_sums_response(frame).ok()).flatten();
+            let answer = link.call(Route::Sums, points::SUMS_REQUEST.encode(&index), ASK_DEADLINE).await;
+            let theirs = answer.ok().and_then(|frame| points::SUMS_RESPONSE.decode(frame).ok()).flatten();
             if let (Some(mine), Some(theirs)) = (mine, theirs) {
                 parts = Some(differing_parts(&mine.sums, &theirs));
                 break;

@@ -159,7 +159,7 @@ impl<E: Engine> Reads<E> {
         }
         let member = self.node.member(leader)?;
         let link = self.node.peers().link(&member, Purpose::Control);
-        let frame = wire::query::encode_read_index_request();
+        let frame = wire::query::READ_INDEX_REQUEST.encode(&());
         let answer = link.call(Route::ReadIndex, frame, ROUND_DEADLINE).await.ok()?;
         wire::query::decode_read_index_response(answer).ok().flatten()
     }

@@ -93,7 +93,7 @@ impl Session {
     fn notify_fenced(&self, index: u64) {
         let (link, deadline) = (Arc::clone(&self.link), self.deadline);
         runtime::spawn(async move {
-            if let Err(error) = link.call(Route::Fenced, wire::query::encode_fenced(index), deadline).await {
+            if let Err(error) = link.call(Route::Fenced, wire::query::FENCED.encode(&index), deadline).await {
                 tracing::warn!(%error, peer = link.peer().id.0, "a fenced peer could not be notified");
             }
         });

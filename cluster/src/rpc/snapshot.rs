@@ -122,9 +122,9 @@ async fn send_files<E: Engine>(
     let asked_at = runtime::now();
     hello::request(link).await?;
     let (round_trip, mut chunk_bytes) = (runtime::since(asked_at), CHUNK_BYTES_MIN);
-    let offer = wire::snapshot::encode_offer(&manifest.encode());
+    let offer = wire::snapshot::OFFER.encode(&manifest.encode());
     let state = link.call(Route::SnapshotOffer, offer, CHUNK_DEADLINE).await?;
-    let offsets = wire::snapshot::decode_state(state).map_err(broken)?;
+    let offsets = wire::snapshot::STATE.decode(state).map_err(broken)?;
     if offsets.len() != manifest.files.len() {
         return Err(PeerError::Broken("the receiver reports a different number of files".into()));
     }
@@ -140,7 +140,7 @@ async fn send_files<E: Engine>(
             let sent = units::to_u64(bytes.len());
             let chunk = Chunk { snapshot: manifest.id.clone(), file: position, offset, bytes };
             let sent_at = runtime::now();
-            link.call(Route::SnapshotChunk, wire::snapshot::encode_chunk(&chunk), CHUNK_DEADLINE).await?;
+            link.call(Route::SnapshotChunk, wire::snapshot::CHUNK.encode(&chunk), CHUNK_DEADLINE).await?;
             let took = runtime::since(sent_at).saturating_sub(round_trip);
             chunk_bytes = next_chunk_bytes(chunk_bytes, chunk.bytes.len(), took);
             (offset, left_bytes) = (offset + sent, left_bytes.saturating_sub(sent));
@@ -149,9 +149,9 @@ async fn send_files<E: Engine>(
         }
     }
     check()?;
-    let finish = wire::snapshot::encode_finish(&manifest.id, &vote);
+    let finish = wire::snapshot::FINISH.encode(&(manifest.id.clone(), vote));
     let response = link.call(Route::SnapshotFinish, finish, FINISH_DEADLINE).await?;
-    wire::snapshot::decode_response(response).map_err(broken)
+    wire::snapshot::RESPONSE.decode(response).map_err(broken)
 }
 
 /// Adapts the chunk size to the link. The short last chunk of a file is no evidence of a fast link.

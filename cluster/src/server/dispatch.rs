@@ -64,15 +64,15 @@ impl<E: Engine> Handlers<E> {
             Route::PreVote => self.raft.pre_vote(read_frame(body).await?).await?,
             Route::Transfer => self.raft.take_over(read_frame(body).await?).await?,
             Route::Fenced => {
-                let index = wire::query::decode_fenced(read_frame(body).await?)?;
-                wire::query::encode_fenced(self.raft.fenced_by_leader(index).await)
+                let index = wire::query::FENCED.decode(read_frame(body).await?)?;
+                wire::query::FENCED.encode(&self.raft.fenced_by_leader(index).await)
             }
             Route::Hello => {
-                wire::query::decode_hello_request(read_frame(body).await?)?;
-                wire::query::encode_hello_response(&self.hello().await)
+                wire::query::HELLO_REQUEST.decode(read_frame(body).await?)?;
+                wire::query::HELLO_RESPONSE.encode(&self.hello().await)
             }
             Route::ReadIndex => {
-                wire::query::decode_read_index_request(read_frame(body).await?)?;
+                wire::query::READ_INDEX_REQUEST.decode(read_frame(body).await?)?;
                 wire::query::encode_read_index_response(self.reads.read_index_for_peer().await)
             }
             Route::Forward => {
@@ -81,39 +81,39 @@ impl<E: Engine> Handlers<E> {
             }
             Route::Change => self.change(read_frame(body).await?).await?,
             Route::Points => {
-                wire::points::decode_points_request(read_frame(body).await?)?;
-                wire::points::encode_points_response(&self.equality.own_points())
+                wire::points::POINTS_REQUEST.decode(read_frame(body).await?)?;
+                wire::points::POINTS_RESPONSE.encode(&self.equality.own_points())
             }
             Route::Sums => {
-                let index = wire::points::decode_sums_request(read_frame(body).await?)?;
-                wire::points::encode_sums_response(self.equality.own_sums(index).as_ref())
+                let index = wire::points::SUMS_REQUEST.decode(read_frame(body).await?)?;
+                wire::points::SUMS_RESPONSE.encode(&self.equality.own_sums(index))
             }
             Route::SnapshotOffer => {
-                let manifest = wire::snapshot::decode_offer(read_frame(body).await?)?;
+                let manifest = wire::snapshot::OFFER.decode(read_frame(body).await?)?;
                 let offsets = self.snapshots.offer(peer, manifest).await.map_err(Refusal::unavailable)?;
-                wire::snapshot::encode_state(&offsets)
+                wire::snapshot::STATE.encode(&offsets)
             }
             Route::SnapshotChunk => {
-                let chunk = wire::snapshot::decode_chunk(read_frame(body).await?)?;
+                let chunk = wire::snapshot::CHUNK.decode(read_frame(body).await?)?;
                 self.snapshots.chunk(peer, chunk).await.map_err(Refusal::unavailable)?;
-                wire::snapshot::encode_state(&[])
+                wire::snapshot::STATE.encode(&Vec::new())
             }
             Route::SnapshotFinish => {
-                let (id, vote) = wire::snapshot::decode_finish(read_frame(body).await?)?;
+                let (id, vote) = wire::snapshot::FINISH.decode(read_frame(body).await?)?;
                 let response = self.snapshots.finish(peer, id, vote).await.map_err(Refusal::unavailable)?;
-                wire::snapshot::encode_response(&response)
+                wire::snapshot::RESPONSE.encode(&response)
             }
             Route::BlobHold => {
-                let (at, names) = wire::blobs::decode_hold_request(read_frame(body).await?)?;
-                wire::blobs::encode_hold_response(&self.attachments.hold_for_peer(at, names, peer).await?)
+                let (at, names) = wire::blobs::HOLD_REQUEST.decode(read_frame(body).await?)?;
+                wire::blobs::HOLD_RESPONSE.encode(&self.attachments.hold_for_peer(at, names, peer).await?)
             }
             Route::BlobRead => {
-                let part = wire::blobs::decode_read_request(read_frame(body).await?)?;
-                wire::blobs::encode_read_response(self.attachments.read_for_peer(part).await?.as_ref())
+                let part = wire::blobs::READ_REQUEST.decode(read_frame(body).await?)?;
+                wire::blobs::READ_RESPONSE.encode(&self.attachments.read_for_peer(part).await?)
             }
             Route::BlobCheck => {
-                let names = wire::blobs::decode_check_request(read_frame(body).await?)?;
-                wire::blobs::encode_check_response(&self.attachments.present(names).await?)
+                let names = wire::blobs::CHECK_REQUEST.decode(read_frame(body).await?)?;
+                wire::blobs::CHECK_RESPONSE.encode(&self.attachments.present(names).await?)
             }
         };
         Ok(PeerBody::whole(response))

@@ -104,7 +104,7 @@ impl<E: Engine> RaftHandlers<E> {
     }
 
     pub(super) async fn vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let frame = wire::vote::decode_request(frame)?;
+        let frame = wire::vote::REQUEST.decode(frame)?;
         let request = if frame.transfer {
             // Not from the metrics, which may lag. Raft compares the vote again when it handles the request.
             let own = self.raft.with_raft_state(|state| *state.vote_ref()).await;
@@ -113,23 +113,23 @@ impl<E: Engine> RaftHandlers<E> {
             frame.request()
         };
         let response = self.raft.vote(request).await.map_err(Refusal::unavailable)?;
-        Ok(wire::vote::encode_response(&response))
+        Ok(wire::vote::RESPONSE.encode(&response))
     }
 
     pub(super) async fn pre_vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let request = wire::vote::decode_request(frame)?.request();
+        let request = wire::vote::REQUEST.decode(frame)?.request();
         let response = self.raft.pre_vote(request).await.map_err(Refusal::unavailable)?;
-        Ok(wire::vote::encode_response(&response))
+        Ok(wire::vote::RESPONSE.encode(&response))
     }
 
     /// Handles the leader's announcement of a leadership transfer.
     pub(super) async fn take_over(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let request = wire::vote::decode_transfer(frame)?;
+        let request = wire::vote::TRANSFER_REQUEST.decode(frame)?;
         if self.node.machine().is_quarantined() {
             return Err(Refusal::unavailable("this node's state is quarantined; it may not lead"));
         }
         let response = self.raft.handle_transfer_leader(request).await.map_err(Refusal::unavailable)?;
-        Ok(wire::vote::encode_transfer_response(&response))
+        Ok(wire::vote::TRANSFER_RESPONSE.encode(&response))
     }
 
     /// Handles a leader's report that this node lost an acknowledged entry. If the log confirms it, this node cannot be

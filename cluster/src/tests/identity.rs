@@ -31,10 +31,10 @@ async fn call_as(
     let dial: Arc<dyn Dial> = Arc::new(pipes);
     let link = Peers::new(myself, dial, Runs::default()).link(&to, Purpose::Control);
     let frame = if route == Route::Hello {
-        wire::query::encode_hello_request()
+        wire::query::HELLO_REQUEST.encode(&())
     } else {
         let vote = crate::types::raft_vote(store::Vote { term: 1, node: 3, committed: false });
-        wire::vote::encode_request(&wire::vote::VoteFrame { vote, last_log_id: None, transfer: false })
+        wire::vote::REQUEST.encode(&wire::vote::VoteFrame { vote, last_log_id: None, transfer: false })
     };
     match link.call(route, frame, DEADLINE).await {
         Ok(_) => Ok(()),

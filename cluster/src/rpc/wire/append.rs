@@ -9,8 +9,9 @@ use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use super::fields::{Reader, WireError, Writer};
 use super::frame::{Kind, decode, encode};
 use super::membership;
+use super::record::{Field as _, record};
 use crate::freshness::Pulse;
-use crate::types::{ProposalBytes, RaftEntry, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
+use crate::types::{ProposalBytes, RaftEntry, RaftLogId, RaftVote, TypeConfig};
 
 /// An append request with the leader's freshness data.
 #[derive(Debug)]
@@ -18,6 +19,8 @@ pub(crate) struct Append {
     pub(crate) request: AppendEntriesRequest<TypeConfig>,
     pub(crate) pulse: Pulse,
 }
+
+record!(impl Pulse { age_ms: u32, stamp: u64, held_ms: u32, applied: u64 });
 
 /// Fewest bytes an entry takes: term, index, kind.
 const ENTRY_BYTES_MIN: usize = 17;
@@ -37,13 +40,10 @@ pub(crate) fn encode_request(append: &Append) -> Bytes {
     let request = &append.request;
     let capacity = FIXED_BYTES + request.entries.iter().map(size_of).sum::<usize>();
     encode(Kind::AppendRequest, capacity, |writer| {
-        writer.u32(append.pulse.age_ms);
-        writer.u64(append.pulse.stamp);
-        writer.u32(append.pulse.held_ms);
-        writer.u64(append.pulse.applied);
-        writer.vote(store_vote(&request.vote));
-        writer.log_id(request.prev_log_id.map(store_log_id));
-        writer.log_id(request.leader_commit.map(store_log_id));
+        append.pulse.write(writer);
+        request.vote.write(writer);
+        request.prev_log_id.write(writer);
+        request.leader_commit.write(writer);
         writer.length(request.entries.len());
         for entry in &request.entries {
             write_entry(writer, entry);
@@ -52,9 +52,7 @@ pub(crate) fn encode_request(append: &Append) -> Bytes {
 }
 
 fn write_entry(writer: &mut Writer, entry: &RaftEntry) {
-    let id = store_log_id(entry.log_id);
-    writer.u64(id.term);
-    writer.u64(id.index);
+    entry.log_id.write(writer);
     match &entry.payload {
         openraft::EntryPayload::Blank => writer.u8(0),
         openraft::EntryPayload::Normal(proposal) => {
@@ -69,7 +67,7 @@ fn write_entry(writer: &mut Writer, entry: &RaftEntry) {
 }
 
 fn read_entry(reader: &mut Reader) -> Result<RaftEntry, WireError> {
-    let log_id = raft_log_id(store::LogId { term: reader.u64()?, index: reader.u64()? });
+    let log_id = RaftLogId::read(reader)?;
     let payload = match reader.u8()? {
         0 => openraft::EntryPayload::Blank,
         1 => openraft::EntryPayload::Normal(ProposalBytes(reader.bytes()?)),
@@ -82,11 +80,10 @@ fn read_entry(reader: &mut Reader) -> Result<RaftEntry, WireError> {
 #[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let mut reader = decode(Kind::AppendRequest, frame)?;
-    let pulse =
-        Pulse { age_ms: reader.u32()?, stamp: reader.u64()?, held_ms: reader.u32()?, applied: reader.u64()? };
-    let vote = raft_vote(reader.vote()?);
-    let prev_log_id = reader.log_id()?.map(raft_log_id);
-    let leader_commit = reader.log_id()?.map(raft_log_id);
+    let pulse = Pulse::read(&mut reader)?;
+    let vote = RaftVote::read(&mut reader)?;
+    let prev_log_id = Option::<RaftLogId>::read(&mut reader)?;
+    let leader_commit = Option::<RaftLogId>::read(&mut reader)?;
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
     // A leader that runs Rakit 0.3.0 or older can purge entries while it reads them. It then sends a gap, also before
@@ -112,16 +109,16 @@ pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> 
         match result {
             Ok(matching) => {
                 writer.u8(0);
-                writer.log_id(matching.map(store_log_id));
+                matching.write(writer);
             }
             // The frame has no field for the hint. The leader then searches for the matching entry.
             Err(AppendError::Conflict { log_id, hint: _ }) => {
                 writer.u8(1);
-                writer.log_id(Some(store_log_id(*log_id)));
+                Some(*log_id).write(writer);
             }
             Err(AppendError::HigherVote(vote)) => {
                 writer.u8(2);
-                writer.vote(store_vote(vote));
+                vote.write(writer);
             }
         }
     })
@@ -134,12 +131,12 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<StampedResult, WireError> 
     let mut reader = decode(Kind::AppendResponse, frame)?;
     let stamp = reader.u64()?;
     let result = match reader.u8()? {
-        0 => Ok(reader.log_id()?.map(raft_log_id)),
+        0 => Ok(Option::<RaftLogId>::read(&mut reader)?),
         1 => Err(AppendError::Conflict {
-            log_id: raft_log_id(reader.log_id()?.ok_or(WireError::Value)?),
+            log_id: Option::<RaftLogId>::read(&mut reader)?.ok_or(WireError::Value)?,
             hint: None,
         }),
-        2 => Err(AppendError::HigherVote(raft_vote(reader.vote()?))),
+        2 => Err(AppendError::HigherVote(RaftVote::read(&mut reader)?)),
         _ => return Err(WireError::Value),
     };
     reader.end()?;

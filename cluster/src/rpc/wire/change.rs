@@ -10,15 +10,15 @@ use texts::Message;
 
 use super::fields::{Reader, WireError};
 use super::frame::{Kind, decode, encode};
-use super::membership;
+use super::record::Field as _;
 use crate::error::OperateError;
-use crate::member::Change;
+use crate::member::{Change, Member};
 
 pub(crate) fn encode_request(change: &Change) -> Bytes {
     encode(Kind::ChangeRequest, 128, |writer| match change {
         Change::Add(member) => {
             writer.u8(0);
-            membership::write_member(writer, member);
+            member.write(writer);
         }
         Change::Promote(id) => {
             writer.u8(1);
@@ -40,7 +40,7 @@ pub(crate) fn encode_request(change: &Change) -> Bytes {
         }
         Change::Move(member) => {
             writer.u8(5);
-            membership::write_member(writer, member);
+            member.write(writer);
         }
     })
 }
@@ -48,12 +48,12 @@ pub(crate) fn encode_request(change: &Change) -> Bytes {
 pub(crate) fn decode_request(frame: Bytes) -> Result<Change, WireError> {
     let mut reader = decode(Kind::ChangeRequest, frame)?;
     let change = match reader.u8()? {
-        0 => Change::Add(membership::read_member(&mut reader)?),
+        0 => Change::Add(Member::read(&mut reader)?),
         1 => Change::Promote(NodeId(reader.u64()?)),
         2 => Change::Remove { id: NodeId(reader.u64()?), forced: reader.flag()? },
         3 => Change::Transfer(Some(NodeId(reader.u64()?)).filter(|id| id.0 != 0)),
         4 => Change::Replace { old: NodeId(reader.u64()?), new: NodeId(reader.u64()?) },
-        5 => Change::Move(membership::read_member(&mut reader)?),
+        5 => Change::Move(Member::read(&mut reader)?),
         _ => return Err(WireError::Value),
     };
     reader.end()?;

@@ -69,23 +69,6 @@ impl Writer {
     pub(crate) fn text(&mut self, value: &str) {
         self.bytes(value.as_bytes());
     }
-
-    pub(crate) fn log_id(&mut self, value: Option<store::LogId>) {
-        match value {
-            None => self.u8(0),
-            Some(id) => {
-                self.u8(1);
-                self.u64(id.term);
-                self.u64(id.index);
-            }
-        }
-    }
-
-    pub(crate) fn vote(&mut self, value: store::Vote) {
-        self.u64(value.term);
-        self.u64(value.node);
-        self.flag(value.committed);
-    }
 }
 
 #[derive(Debug)]
@@ -142,20 +125,8 @@ impl Reader {
         String::from_utf8(self.bytes()?.to_vec()).map_err(|_| WireError::Value)
     }
 
-    pub(crate) fn log_id(&mut self) -> Result<Option<store::LogId>, WireError> {
-        match self.u8()? {
-            0 => Ok(None),
-            1 => Ok(Some(store::LogId { term: self.u64()?, index: self.u64()? })),
-            _ => Err(WireError::Value),
-        }
-    }
-
     /// Fails if any bytes remain.
     pub(crate) fn end(self) -> Result<(), WireError> {
         if self.buffer.has_remaining() { Err(WireError::Leftover) } else { Ok(()) }
-    }
-
-    pub(crate) fn vote(&mut self) -> Result<store::Vote, WireError> {
-        Ok(store::Vote { term: self.u64()?, node: self.u64()?, committed: self.flag()? })
     }
 }

@@ -2,14 +2,19 @@
 //!
 //! Invariant: a frame is `{format, kind, body length, CRC-32C of the body, body}`.
 
+use std::marker::PhantomData;
+
 use bytes::{BufMut as _, Bytes, BytesMut};
 
 use super::fields::{Reader, WireError, Writer};
+use super::record::Field;
 use crate::settings::FRAME_BYTES_MAX;
 
 /// The format that this release writes and reads.
 const FORMAT: u8 = 1;
 pub(crate) const HEADER_BYTES: usize = 10;
+/// Initial capacity for the body of a [`Codec`]. Votes and greetings fit without a second allocation.
+const BODY_BYTES: usize = 64;
 
 /// The type of a frame. The numbers never change.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -65,6 +70,29 @@ pub(crate) enum Kind {
     BlobCheckResponse = 35,
     /// A leader reports which entry the peer lost. The response holds the peer's last index.
     Fenced = 40,
+}
+
+/// Encodes and decodes the frames of one kind, whose body is a `T`.
+pub(crate) struct Codec<T> {
+    pub(crate) kind: Kind,
+    body: PhantomData<fn() -> T>,
+}
+
+impl<T: Field> Codec<T> {
+    pub(super) const fn new(kind: Kind) -> Self {
+        Self { kind, body: PhantomData }
+    }
+
+    pub(crate) fn encode(&self, body: &T) -> Bytes {
+        encode(self.kind, BODY_BYTES, |writer| body.write(writer))
+    }
+
+    pub(crate) fn decode(&self, frame: Bytes) -> Result<T, WireError> {
+        let mut reader = decode(self.kind, frame)?;
+        let body = T::read(&mut reader)?;
+        reader.end()?;
+        Ok(body)
+    }
 }
 
 /// Writes a frame around what `fill` writes.

@@ -8,6 +8,7 @@ use bytes::{Bytes, BytesMut};
 use tally::ids::NodeId;
 
 use super::fields::{Reader, WireError, Writer};
+use super::record::{Field, record};
 use crate::member::{Member, MemberRole};
 use crate::types::RaftMembership;
 
@@ -30,7 +31,7 @@ pub(crate) fn encode(membership: &RaftMembership) -> Bytes {
     writer.length(members.len());
     for (id, member) in members {
         writer.u64(*id);
-        write_member(&mut writer, member);
+        member.write(&mut writer);
     }
     writer.into_bytes()
 }
@@ -52,7 +53,7 @@ pub(crate) fn decode(bytes: &Bytes) -> Result<RaftMembership, WireError> {
     let mut members = BTreeMap::new();
     for _ in 0..count {
         let id = reader.u64()?;
-        members.insert(id, read_member(&mut reader)?);
+        members.insert(id, Member::read(&mut reader)?);
     }
     reader.end()?;
     if configurations.is_empty() && members.is_empty() {
@@ -61,31 +62,25 @@ pub(crate) fn decode(bytes: &Bytes) -> Result<RaftMembership, WireError> {
     RaftMembership::new(configurations, members).map_err(|_| WireError::Value)
 }
 
-pub(super) fn write_member(writer: &mut Writer, member: &Member) {
-    writer.u64(member.id.0);
-    writer.u8(match member.role {
-        MemberRole::Voter => 0,
-        MemberRole::Edge => 1,
-    });
-    writer.fixed(&member.incarnation);
-    writer.text(&member.peer_address);
-    writer.text(&member.officer_url);
-    writer.text(&member.public_url);
-    writer.text(&member.ops_url);
-}
+record!(impl Member {
+    id: NodeId,
+    role: MemberRole,
+    incarnation: [u8; 16],
+    peer_address: String,
+    officer_url: String,
+    public_url: String,
+    ops_url: String
+});
 
-pub(super) fn read_member(reader: &mut Reader) -> Result<Member, WireError> {
-    Ok(Member {
-        id: NodeId(reader.u64()?),
-        role: match reader.u8()? {
-            0 => MemberRole::Voter,
-            1 => MemberRole::Edge,
-            _ => return Err(WireError::Value),
-        },
-        incarnation: reader.fixed()?,
-        peer_address: reader.text()?,
-        officer_url: reader.text()?,
-        public_url: reader.text()?,
-        ops_url: reader.text()?,
-    })
+impl Field for MemberRole {
+    fn write(&self, writer: &mut Writer) {
+        writer.flag(match self {
+            Self::Voter => false,
+            Self::Edge => true,
+        });
+    }
+
+    fn read(reader: &mut Reader) -> Result<Self, WireError> {
+        Ok(if reader.flag()? { Self::Edge } else { Self::Voter })
+    }
 }

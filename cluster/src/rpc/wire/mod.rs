@@ -11,13 +11,15 @@ mod frame;
 pub(crate) mod membership;
 pub(crate) mod points;
 pub(crate) mod query;
+mod record;
 pub(crate) mod snapshot;
 pub(crate) mod vote;
 
 pub(crate) use fields::{Reader, WireError, Writer};
 #[cfg(any(test, fuzzing))]
 pub(crate) use frame::encode;
-pub(crate) use frame::{HEADER_BYTES, Kind, take_frame};
+pub(crate) use frame::{Codec, HEADER_BYTES, Kind, take_frame};
+pub(crate) use record::Field;
 
 #[cfg(test)]
 mod tests;

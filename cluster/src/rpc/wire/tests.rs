@@ -60,27 +60,27 @@ fn a_part_response() -> blobs::PartResponse {
 #[test]
 fn attachment_frames_round_trip() {
     let names = vec![AttachmentId([1; 32]), AttachmentId([2; 32])];
-    let hold = blobs::encode_hold_request(LogTime(9), &names);
-    assert_eq!(blobs::decode_hold_request(hold), Ok((LogTime(9), names.clone())));
-    assert_eq!(blobs::decode_hold_response(blobs::encode_hold_response(&[true])), Ok(vec![true]));
-    assert_eq!(blobs::decode_read_request(blobs::encode_read_request(&a_part())), Ok(a_part()));
+    let hold = blobs::HOLD_REQUEST.encode(&(LogTime(9), names.clone()));
+    assert_eq!(blobs::HOLD_REQUEST.decode(hold), Ok((LogTime(9), names.clone())));
+    assert_eq!(blobs::HOLD_RESPONSE.decode(blobs::HOLD_RESPONSE.encode(&vec![true])), Ok(vec![true]));
+    assert_eq!(blobs::READ_REQUEST.decode(blobs::READ_REQUEST.encode(&a_part())), Ok(a_part()));
     for found in [None, Some(a_part_response())] {
-        let frame = blobs::encode_read_response(found.as_ref());
-        assert_eq!(blobs::decode_read_response(frame), Ok(found));
+        let frame = blobs::READ_RESPONSE.encode(&found);
+        assert_eq!(blobs::READ_RESPONSE.decode(frame), Ok(found));
     }
-    assert_eq!(blobs::decode_check_request(blobs::encode_check_request(&names)), Ok(names));
-    assert_eq!(blobs::decode_check_response(blobs::encode_check_response(&[])), Ok(vec![]));
+    assert_eq!(blobs::CHECK_REQUEST.decode(blobs::CHECK_REQUEST.encode(&names)), Ok(names));
+    assert_eq!(blobs::CHECK_RESPONSE.decode(blobs::CHECK_RESPONSE.encode(&vec![])), Ok(vec![]));
     // An engine name that is too long for its field on disk.
     let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
-    let frame = blobs::encode_read_response(Some(&long));
-    assert_eq!(blobs::decode_read_response(frame), Err(WireError::TooLarge));
+    let frame = blobs::READ_RESPONSE.encode(&Some(long));
+    assert_eq!(blobs::READ_RESPONSE.decode(frame), Err(WireError::TooLarge));
 }
 
 #[test]
 fn frames_match_golden_bytes() {
     let vote = vote::VoteFrame { vote: a_vote(), last_log_id: Some(id(6, 5)), transfer: true };
-    assert_eq!(hex(&vote::encode_request(&vote)), GOLDEN_VOTE);
+    assert_eq!(hex(&vote::REQUEST.encode(&vote)), GOLDEN_VOTE);
     let append = Append {
         request: AppendEntriesRequest {
             vote: a_vote(),
@@ -99,12 +99,12 @@ fn frames_match_golden_bytes() {
     assert_eq!(hex(&append::encode_request(&append)), GOLDEN_APPEND);
     assert_eq!(hex(&append::encode_response(&Ok(Some(id(7, 7))), 15)), GOLDEN_APPEND_RESPONSE);
     let names = [AttachmentId([1; 32]), AttachmentId([2; 32])];
-    assert_eq!(hex(&blobs::encode_hold_request(LogTime(9), &names)), GOLDEN_BLOB_HOLD);
-    assert_eq!(hex(&blobs::encode_hold_response(&[true, false])), GOLDEN_BLOB_HELD);
-    assert_eq!(hex(&blobs::encode_read_request(&a_part())), GOLDEN_BLOB_READ);
-    assert_eq!(hex(&blobs::encode_read_response(Some(&a_part_response()))), GOLDEN_BLOB_FOUND);
-    assert_eq!(hex(&blobs::encode_check_request(&names[..1])), GOLDEN_BLOB_CHECK);
-    assert_eq!(hex(&blobs::encode_check_response(&[false])), GOLDEN_BLOB_CHECKED);
+    assert_eq!(hex(&blobs::HOLD_REQUEST.encode(&(LogTime(9), names.to_vec()))), GOLDEN_BLOB_HOLD);
+    assert_eq!(hex(&blobs::HOLD_RESPONSE.encode(&vec![true, false])), GOLDEN_BLOB_HELD);
+    assert_eq!(hex(&blobs::READ_REQUEST.encode(&a_part())), GOLDEN_BLOB_READ);
+    assert_eq!(hex(&blobs::READ_RESPONSE.encode(&Some(a_part_response()))), GOLDEN_BLOB_FOUND);
+    assert_eq!(hex(&blobs::CHECK_REQUEST.encode(&names[..1].to_vec())), GOLDEN_BLOB_CHECK);
+    assert_eq!(hex(&blobs::CHECK_RESPONSE.encode(&vec![false])), GOLDEN_BLOB_CHECKED);
     assert_eq!(hex(&membership::encode(&a_membership())), GOLDEN_MEMBERSHIP);
     assert_eq!(hex(&change::encode_request(&Change::Promote(NodeId(4)))), GOLDEN_CHANGE);
 }
@@ -120,27 +120,27 @@ fn hello_and_fenced_frames_match_golden_bytes() {
         applied: 7,
         clock_ms: 8,
     };
-    assert_eq!(hex(&query::encode_hello_response(&hello)), GOLDEN_HELLO);
-    assert_eq!(hex(&query::encode_fenced(9)), GOLDEN_FENCED);
-    assert_eq!(query::decode_fenced(query::encode_fenced(9)), Ok(9));
-    assert_eq!(query::decode_hello_response(query::encode_hello_response(&hello)), Ok(hello));
+    assert_eq!(hex(&query::HELLO_RESPONSE.encode(&hello)), GOLDEN_HELLO);
+    assert_eq!(hex(&query::FENCED.encode(&9)), GOLDEN_FENCED);
+    assert_eq!(query::FENCED.decode(query::FENCED.encode(&9)), Ok(9));
+    assert_eq!(query::HELLO_RESPONSE.decode(query::HELLO_RESPONSE.encode(&hello)), Ok(hello));
 }
 
 #[test]
 fn raft_and_membership_frames_round_trip() {
     let request = vote::VoteFrame { vote: a_vote(), last_log_id: None, transfer: false };
-    assert_eq!(vote::decode_request(vote::encode_request(&request)), Ok(request));
+    assert_eq!(vote::REQUEST.decode(vote::REQUEST.encode(&request)), Ok(request));
     let response = VoteResponse { vote: a_vote(), vote_granted: true, last_log_id: Some(id(1, 2)) };
-    assert_eq!(vote::decode_response(vote::encode_response(&response)), Ok(response));
+    assert_eq!(vote::RESPONSE.decode(vote::RESPONSE.encode(&response)), Ok(response));
     let transfer = TransferLeaderRequest::new(a_vote(), 3, Some(id(2, 9)));
-    assert_eq!(vote::decode_transfer(vote::encode_transfer(&transfer)), Ok(transfer));
+    assert_eq!(vote::TRANSFER_REQUEST.decode(vote::TRANSFER_REQUEST.encode(&transfer)), Ok(transfer));
     for answer in [
         Ok(()),
         Err(TransferLeaderError::VoteChanged { expected: a_vote(), actual: a_vote() }),
         Err(TransferLeaderError::LogNotFlushed { expected: Some(id(1, 1)), actual: None }),
     ] {
-        let frame = vote::encode_transfer_response(&answer);
-        assert_eq!(vote::decode_transfer_response(frame), Ok(answer));
+        let frame = vote::TRANSFER_RESPONSE.encode(&answer);
+        assert_eq!(vote::TRANSFER_RESPONSE.decode(frame), Ok(answer));
     }
     for answer in [
         Ok(None),
@@ -182,12 +182,12 @@ fn raft_and_membership_frames_round_trip() {
     }
     let chunk =
         snapshot::Chunk { snapshot: "s".into(), file: 1, offset: 2, bytes: Bytes::from_static(b"data") };
-    assert_eq!(snapshot::decode_chunk(snapshot::encode_chunk(&chunk)), Ok(chunk));
-    assert_eq!(snapshot::decode_state(snapshot::encode_state(&[1, 2])), Ok(vec![1, 2]));
-    let finish = snapshot::decode_finish(snapshot::encode_finish("s", &a_vote()));
+    assert_eq!(snapshot::CHUNK.decode(snapshot::CHUNK.encode(&chunk)), Ok(chunk));
+    assert_eq!(snapshot::STATE.decode(snapshot::STATE.encode(&vec![1, 2])), Ok(vec![1, 2]));
+    let finish = snapshot::FINISH.decode(snapshot::FINISH.encode(&("s".into(), a_vote())));
     assert_eq!(finish, Ok(("s".into(), a_vote())));
     let response = SnapshotResponse::new(a_vote());
-    assert_eq!(snapshot::decode_response(snapshot::encode_response(&response)), Ok(response));
+    assert_eq!(snapshot::RESPONSE.decode(snapshot::RESPONSE.encode(&response)), Ok(response));
 }
 
 #[test]
@@ -235,21 +235,21 @@ fn points_and_sums_frames_round_trip() {
         quarantined: true,
         points: vec![store::HashPoint { index: 7, hash: 5 }, store::HashPoint { index: 9, hash: u128::MAX }],
     };
-    let frame = points::encode_points_response(&reported);
+    let frame = points::POINTS_RESPONSE.encode(&reported);
     assert_eq!(hex(&frame), GOLDEN_POINTS);
-    assert_eq!(points::decode_points_response(frame), Ok(reported.clone()));
+    assert_eq!(points::POINTS_RESPONSE.decode(frame), Ok(reported.clone()));
     let many = points::Points { points: vec![reported.points[0]; points::POINTS_MAX + 1], ..reported };
-    let refused = points::decode_points_response(points::encode_points_response(&many));
+    let refused = points::POINTS_RESPONSE.decode(points::POINTS_RESPONSE.encode(&many));
     assert_eq!(refused, Err(WireError::TooLarge));
-    assert_eq!(points::decode_points_request(points::encode_points_request()), Ok(()));
-    assert_eq!(hex(&points::encode_sums_request(258)), GOLDEN_SUMS_REQUEST);
-    assert_eq!(points::decode_sums_request(points::encode_sums_request(258)), Ok(258));
+    assert_eq!(points::POINTS_REQUEST.decode(points::POINTS_REQUEST.encode(&())), Ok(()));
+    assert_eq!(hex(&points::SUMS_REQUEST.encode(&258)), GOLDEN_SUMS_REQUEST);
+    assert_eq!(points::SUMS_REQUEST.decode(points::SUMS_REQUEST.encode(&258)), Ok(258));
     let mut sums = store::StateSums { hash: 3, ..store::StateSums::default() };
     sums.buckets[63] = 2;
     for sums in [None, Some(sums)] {
-        let frame = points::encode_sums_response(sums.as_ref());
+        let frame = points::SUMS_RESPONSE.encode(&sums);
         assert_eq!(frame.len(), HEADER_BYTES + 1 + sums.as_ref().map_or(0, |_| 16 + 8 * store::BUCKETS));
-        assert_eq!(points::decode_sums_response(frame), Ok(sums));
+        assert_eq!(points::SUMS_RESPONSE.decode(frame), Ok(sums));
     }
 }
 
@@ -275,7 +275,7 @@ fn append_with_index_gap_is_refused() {
 #[test]
 fn stream_split_at_any_byte_yields_same_frames() {
     let one = query::encode_read_index_response(Some(1));
-    let two = query::encode_hello_request();
+    let two = query::HELLO_REQUEST.encode(&());
     let stream = [one.as_ref(), two.as_ref()].concat();
     for cut in 0..=stream.len() {
         let mut buffer = BytesMut::from(&stream[..cut]);
@@ -294,37 +294,37 @@ fn stream_split_at_any_byte_yields_same_frames() {
 /// Wraps a body in valid frames and feeds them to every decoder.
 fn decode_as_every_kind(body: &[u8]) {
     let frame = |kind| encode(kind, body.len(), |writer| writer.fixed(body));
-    vote::decode_request(frame(Kind::VoteRequest)).ok();
-    drop(vote::decode_response(frame(Kind::VoteResponse)));
-    drop(vote::decode_transfer(frame(Kind::TransferRequest)));
-    drop(vote::decode_transfer_response(frame(Kind::TransferResponse)));
+    vote::REQUEST.decode(frame(Kind::VoteRequest)).ok();
+    drop(vote::RESPONSE.decode(frame(Kind::VoteResponse)));
+    drop(vote::TRANSFER_REQUEST.decode(frame(Kind::TransferRequest)));
+    drop(vote::TRANSFER_RESPONSE.decode(frame(Kind::TransferResponse)));
     drop(append::decode_request(frame(Kind::AppendRequest)));
     drop(append::decode_response(frame(Kind::AppendResponse)));
     drop(forward::decode_request(frame(Kind::ForwardRequest)));
     drop(forward::decode_response(frame(Kind::ForwardResponse)));
     drop(forward::decode_group(Kind::ForwardRequests, frame(Kind::ForwardRequests)));
-    drop(query::decode_hello_response(frame(Kind::HelloResponse)));
-    query::decode_fenced(frame(Kind::Fenced)).ok();
-    points::decode_points_request(frame(Kind::PointsRequest)).ok();
-    drop(points::decode_points_response(frame(Kind::PointsResponse)));
-    points::decode_sums_request(frame(Kind::SumsRequest)).ok();
-    drop(points::decode_sums_response(frame(Kind::SumsResponse)));
+    drop(query::HELLO_RESPONSE.decode(frame(Kind::HelloResponse)));
+    query::FENCED.decode(frame(Kind::Fenced)).ok();
+    points::POINTS_REQUEST.decode(frame(Kind::PointsRequest)).ok();
+    drop(points::POINTS_RESPONSE.decode(frame(Kind::PointsResponse)));
+    points::SUMS_REQUEST.decode(frame(Kind::SumsRequest)).ok();
+    drop(points::SUMS_RESPONSE.decode(frame(Kind::SumsResponse)));
     query::decode_read_index_response(frame(Kind::ReadIndexResponse)).ok();
-    drop(snapshot::decode_offer(frame(Kind::SnapshotOffer)));
-    drop(snapshot::decode_state(frame(Kind::SnapshotState)));
-    drop(snapshot::decode_chunk(frame(Kind::SnapshotChunk)));
-    drop(snapshot::decode_finish(frame(Kind::SnapshotFinish)));
-    drop(snapshot::decode_response(frame(Kind::SnapshotResponse)));
-    drop(blobs::decode_hold_request(frame(Kind::BlobHoldRequest)));
-    drop(blobs::decode_hold_response(frame(Kind::BlobHoldResponse)));
-    blobs::decode_read_request(frame(Kind::BlobReadRequest)).ok();
-    drop(blobs::decode_read_response(frame(Kind::BlobReadResponse)));
-    drop(blobs::decode_check_request(frame(Kind::BlobCheckRequest)));
-    drop(blobs::decode_check_response(frame(Kind::BlobCheckResponse)));
+    drop(snapshot::OFFER.decode(frame(Kind::SnapshotOffer)));
+    drop(snapshot::STATE.decode(frame(Kind::SnapshotState)));
+    drop(snapshot::CHUNK.decode(frame(Kind::SnapshotChunk)));
+    drop(snapshot::FINISH.decode(frame(Kind::SnapshotFinish)));
+    drop(snapshot::RESPONSE.decode(frame(Kind::SnapshotResponse)));
+    drop(blobs::HOLD_REQUEST.decode(frame(Kind::BlobHoldRequest)));
+    drop(blobs::HOLD_RESPONSE.decode(frame(Kind::BlobHoldResponse)));
+    blobs::READ_REQUEST.decode(frame(Kind::BlobReadRequest)).ok();
+    drop(blobs::READ_RESPONSE.decode(frame(Kind::BlobReadResponse)));
+    drop(blobs::CHECK_REQUEST.decode(frame(Kind::BlobCheckRequest)));
+    drop(blobs::CHECK_RESPONSE.decode(frame(Kind::BlobCheckResponse)));
     drop(change::decode_request(frame(Kind::ChangeRequest)));
     drop(change::decode_response(frame(Kind::ChangeResponse)));
     drop(membership::decode(&Bytes::copy_from_slice(body)));
-    query::decode_hello_request(Bytes::copy_from_slice(body)).ok();
+    query::HELLO_REQUEST.decode(Bytes::copy_from_slice(body)).ok();
     drop(take_frame(&mut BytesMut::from(body)));
 }
 

@@ -3,25 +3,34 @@
 //! Invariant: decoding yields the encoded value or a [`WireError`].
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
-use bytes::Bytes;
 use openraft::raft::{
     TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
-use super::fields::WireError;
-use super::frame::{Kind, decode, encode};
-use crate::types::{RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote};
+use super::fields::{Reader, WireError, Writer};
+use super::frame::{Codec, Kind};
+use super::record::{Field, record};
+use crate::types::{RaftLogId, RaftVote, TypeConfig};
 
-const CAPACITY: usize = 64;
+pub(crate) const REQUEST: Codec<VoteFrame> = Codec::new(Kind::VoteRequest);
+pub(crate) const RESPONSE: Codec<VoteResponse<TypeConfig>> = Codec::new(Kind::VoteResponse);
+pub(crate) const TRANSFER_REQUEST: Codec<TransferLeaderRequest<TypeConfig>> =
+    Codec::new(Kind::TransferRequest);
+pub(crate) const TRANSFER_RESPONSE: Codec<TransferLeaderResponse<TypeConfig>> =
+    Codec::new(Kind::TransferResponse);
 
-/// A request for a vote or pre-vote as it is sent. It marks a leadership transfer, but does not name the leader that
-/// authorised it.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct VoteFrame {
-    pub(crate) vote: RaftVote,
-    pub(crate) last_log_id: Option<RaftLogId>,
-    pub(crate) transfer: bool,
+record! {
+    /// A request for a vote or pre-vote as it is sent. It marks a leadership transfer, but does not name the leader
+    /// that authorised it.
+    #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+    struct VoteFrame {
+        vote: RaftVote,
+        last_log_id: Option<RaftLogId>,
+        transfer: bool,
+    }
 }
+
+record!(impl VoteResponse<TypeConfig> { vote: RaftVote, vote_granted: bool, last_log_id: Option<RaftLogId> });
 
 impl VoteFrame {
     pub(crate) const fn of(request: &VoteRequest<TypeConfig>) -> Self {
@@ -43,100 +52,53 @@ impl VoteFrame {
     }
 }
 
-pub(crate) fn encode_request(request: &VoteFrame) -> Bytes {
-    encode(Kind::VoteRequest, CAPACITY, |writer| {
-        writer.vote(store_vote(&request.vote));
-        writer.log_id(request.last_log_id.map(store_log_id));
-        writer.flag(request.transfer);
-    })
+impl Field for TransferLeaderRequest<TypeConfig> {
+    fn write(&self, writer: &mut Writer) {
+        self.from_leader().write(writer);
+        writer.u64(*self.to_node_id());
+        self.last_log_id().copied().write(writer);
+    }
+
+    fn read(reader: &mut Reader) -> Result<Self, WireError> {
+        Ok(Self::new(RaftVote::read(reader)?, reader.u64()?, Field::read(reader)?))
+    }
 }
 
-pub(crate) fn decode_request(frame: Bytes) -> Result<VoteFrame, WireError> {
-    let mut reader = decode(Kind::VoteRequest, frame)?;
-    let request = VoteFrame {
-        vote: raft_vote(reader.vote()?),
-        last_log_id: reader.log_id()?.map(raft_log_id),
-        transfer: reader.flag()?,
-    };
-    reader.end()?;
-    Ok(request)
-}
-
-pub(crate) fn encode_response(response: &VoteResponse<TypeConfig>) -> Bytes {
-    encode(Kind::VoteResponse, CAPACITY, |writer| {
-        writer.vote(store_vote(&response.vote));
-        writer.flag(response.vote_granted);
-        writer.log_id(response.last_log_id.map(store_log_id));
-    })
-}
-
-pub(crate) fn decode_response(frame: Bytes) -> Result<VoteResponse<TypeConfig>, WireError> {
-    let mut reader = decode(Kind::VoteResponse, frame)?;
-    let response = VoteResponse {
-        vote: raft_vote(reader.vote()?),
-        vote_granted: reader.flag()?,
-        last_log_id: reader.log_id()?.map(raft_log_id),
-    };
-    reader.end()?;
-    Ok(response)
-}
-
-pub(crate) fn encode_transfer(request: &TransferLeaderRequest<TypeConfig>) -> Bytes {
-    encode(Kind::TransferRequest, CAPACITY, |writer| {
-        writer.vote(store_vote(request.from_leader()));
-        writer.u64(*request.to_node_id());
-        writer.log_id(request.last_log_id().copied().map(store_log_id));
-    })
-}
-
-pub(crate) fn decode_transfer(frame: Bytes) -> Result<TransferLeaderRequest<TypeConfig>, WireError> {
-    let mut reader = decode(Kind::TransferRequest, frame)?;
-    let from = raft_vote(reader.vote()?);
-    let to = reader.u64()?;
-    let last = reader.log_id()?.map(raft_log_id);
-    reader.end()?;
-    Ok(TransferLeaderRequest::new(from, to, last))
-}
-
-pub(crate) fn encode_transfer_response(response: &TransferLeaderResponse<TypeConfig>) -> Bytes {
-    encode(Kind::TransferResponse, CAPACITY, |writer| match response {
-        Ok(()) => writer.u8(0),
-        Err(TransferLeaderError::VoteChanged { expected, actual }) => {
-            writer.u8(1);
-            writer.vote(store_vote(expected));
-            writer.vote(store_vote(actual));
+impl Field for TransferLeaderResponse<TypeConfig> {
+    fn write(&self, writer: &mut Writer) {
+        match self {
+            Ok(()) => writer.u8(0),
+            Err(TransferLeaderError::VoteChanged { expected, actual }) => {
+                writer.u8(1);
+                (*expected, *actual).write(writer);
+            }
+            Err(TransferLeaderError::LogNotFlushed { expected, actual }) => {
+                writer.u8(2);
+                (*expected, *actual).write(writer);
+            }
         }
-        Err(TransferLeaderError::LogNotFlushed { expected, actual }) => {
-            writer.u8(2);
-            writer.log_id(expected.map(store_log_id));
-            writer.log_id(actual.map(store_log_id));
-        }
-    })
-}
+    }
 
-pub(crate) fn decode_transfer_response(
-    frame: Bytes,
-) -> Result<TransferLeaderResponse<TypeConfig>, WireError> {
-    let mut reader = decode(Kind::TransferResponse, frame)?;
-    let response = match reader.u8()? {
-        0 => Ok(()),
-        1 => Err(TransferLeaderError::VoteChanged {
-            expected: raft_vote(reader.vote()?),
-            actual: raft_vote(reader.vote()?),
-        }),
-        2 => Err(TransferLeaderError::LogNotFlushed {
-            expected: reader.log_id()?.map(raft_log_id),
-            actual: reader.log_id()?.map(raft_log_id),
-        }),
-        _ => return Err(WireError::Value),
-    };
-    reader.end()?;
-    Ok(response)
+    fn read(reader: &mut Reader) -> Result<Self, WireError> {
+        Ok(match reader.u8()? {
+            0 => Ok(()),
+            1 => Err(TransferLeaderError::VoteChanged {
+                expected: Field::read(reader)?,
+                actual: Field::read(reader)?,
+            }),
+            2 => Err(TransferLeaderError::LogNotFlushed {
+                expected: Field::read(reader)?,
+                actual: Field::read(reader)?,
+            }),
+            _ => return Err(WireError::Value),
+        })
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::types::raft_vote;
 
     #[test]
     fn transfer_flag_overrides_only_the_leader_of_the_previous_term() {
@@ -147,7 +109,7 @@ mod tests {
             last_log_id: None,
             leadership_transfer_from: Some(leader),
         };
-        let frame = decode_request(encode_request(&VoteFrame::of(&sent))).unwrap();
+        let frame = REQUEST.decode(REQUEST.encode(&VoteFrame::of(&sent))).unwrap();
         assert_eq!(frame.request_at(leader), sent);
         for own in [vote(6, 3, true), vote(7, 1, false), vote(8, 3, true), vote(u64::MAX, 3, true)] {
             assert_eq!(frame.request_at(own).leadership_transfer_from, None, "{own}");
