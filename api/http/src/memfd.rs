@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     #[expect(clippy::disallowed_methods, reason = "settings of a kernel that is not there")]
-    fn nothing_is_shelved_where_giving_it_back_could_clear_what_is_on_its_way() {
+    fn detects_huge_page_shmem() {
         let folder = tempfile::tempdir().unwrap();
         let size = folder.path().join("hugepages-64kB");
         std::fs::create_dir(&size).unwrap();

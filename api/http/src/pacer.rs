@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_flood_gets_its_rate_and_another_address_waits_for_one_response() {
+    async fn flood_is_paced_without_starving_other_address() {
         let (pacer, began) = (Pacer::default(), Instant::now());
         let cell = |address| cell_of(&pacer.secret, CELLS, address);
         let flooder = IpAddr::from([10, 0, 0, 0]);

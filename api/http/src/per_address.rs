@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_so_many_and_gives_them_back() {
+    fn address_limit_frees_units_on_drop() {
         let crowd = AddressCounters::default();
         let first = crowd.enter(address("192.0.2.1"), 2);
         let second = crowd.enter(address("::ffff:192.0.2.1"), 2);
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn places_are_shared_out_once_they_are_scarce() {
+    fn address_limit_shrinks_when_slots_are_scarce() {
         assert_eq!(most_of(4_096, 0), 1_024);
         assert_eq!(most_of(4_096, 2_048), 128);
         assert_eq!(most_of(4, 4), 64);

@@ -20,7 +20,7 @@ fn told(values: &[&str]) -> HeaderMap {
 }
 
 #[test]
-fn nobody_but_a_proxy_is_believed() {
+fn forwarded_for_is_trusted_only_from_proxies() {
     let proxies = proxies(false);
     let client = |from: &str, values: &[&str]| proxies.client(address(from), &told(values)).to_string();
     assert_eq!(client("192.0.2.1", &["198.51.100.7"]), "192.0.2.1", "a stranger's word");
@@ -30,7 +30,7 @@ fn nobody_but_a_proxy_is_believed() {
 }
 
 #[test]
-fn what_proxies_add_is_read_from_the_right() {
+fn forwarded_for_is_read_right_to_left() {
     let proxies = proxies(false);
     let client = |values: &[&str]| proxies.client(address("127.0.0.1"), &told(values)).to_string();
     assert_eq!(client(&["203.0.113.9, 198.51.100.7, 10.1.2.3"]), "198.51.100.7");
@@ -43,7 +43,7 @@ fn what_proxies_add_is_read_from_the_right() {
 }
 
 #[test]
-fn what_is_no_network_is_named() {
+fn parse_returns_first_invalid_network() {
     assert_eq!(Proxies::parse(["10.0.0.0/8", "10.0.0.0/99"], false), Err("10.0.0.0/99"));
     assert_eq!(Proxies::parse(["localhost"], false), Err("localhost"));
 }
@@ -88,7 +88,7 @@ fn version2(command: u8, family: u8, rest: &[u8]) -> Vec<u8> {
 const HERE: &str = "127.0.0.1:0";
 
 #[tokio::test]
-async fn a_header_names_the_client_and_nothing_behind_it_is_read() {
+async fn proxy_header_gives_client_and_leaves_request_unread() {
     let proxies = proxies(true);
     let four = version2(1, 0x11, &[198, 51, 100, 7, 192, 0, 2, 1, 0x12, 0x67, 1, 187, 4, 0, 1, 0]);
     let mut six = vec![0; 36];
@@ -115,7 +115,7 @@ async fn a_header_names_the_client_and_nothing_behind_it_is_read() {
 }
 
 #[tokio::test]
-async fn a_proxy_without_a_whole_header_is_not_served() {
+async fn missing_or_malformed_proxy_header_is_refused() {
     let proxies = proxies(true);
     let long = [&b"PROXY TCP4 "[..], &[b'1'; 200]].concat();
     let large = version2(1, 0x11, &[0; 4_000]);
@@ -133,7 +133,7 @@ async fn a_proxy_without_a_whole_header_is_not_served() {
 }
 
 #[tokio::test]
-async fn who_is_no_proxy_sends_no_header() {
+async fn proxy_header_from_untrusted_peer_is_not_parsed() {
     let strangers = Proxies::parse(["192.0.2.0/24"], true).unwrap();
     let header = b"PROXY TCP4 198.51.100.7 192.0.2.1 4711 443\r\n";
     let (arrived, rest) = arrive(&strangers, &[header]).await.unwrap();

@@ -177,7 +177,7 @@ mod tests {
 
     /// Both ends block repeatedly, so a lost readiness event would hang the test.
     #[tokio::test]
-    async fn nothing_is_lost_between_ends_that_wait_for_each_other() {
+    async fn socket_loses_no_bytes_when_both_ends_block() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (near, far) = tokio::join!(TcpStream::connect(address), listener.accept());

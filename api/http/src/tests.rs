@@ -142,7 +142,7 @@ async fn end(running: Running) {
 }
 
 #[tokio::test]
-async fn a_request_is_answered_and_knows_its_sender() {
+async fn request_carries_remote_address() {
     let running = start(patient(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     let own = client.local_addr().unwrap();
@@ -154,7 +154,7 @@ async fn a_request_is_answered_and_knows_its_sender() {
 }
 
 #[tokio::test]
-async fn a_head_that_is_begun_and_not_ended_closes_the_connection() {
+async fn incomplete_request_head_times_out() {
     let limits = Limits { header_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
@@ -166,7 +166,7 @@ async fn a_head_that_is_begun_and_not_ended_closes_the_connection() {
 }
 
 #[tokio::test]
-async fn a_second_head_that_is_not_ended_closes_the_connection_too() {
+async fn incomplete_second_request_head_times_out() {
     let limits = Limits { header_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
@@ -179,7 +179,7 @@ async fn a_second_head_that_is_not_ended_closes_the_connection_too() {
 }
 
 #[tokio::test]
-async fn an_idle_connection_is_closed() {
+async fn idle_connection_is_closed() {
     let limits = Limits { idle_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let (mut silent, mut idle) = (connect(&running).await, connect(&running).await);
@@ -190,7 +190,7 @@ async fn an_idle_connection_is_closed() {
 }
 
 #[tokio::test]
-async fn one_connection_too_many_is_shed_and_room_is_given_back() {
+async fn connection_above_limit_is_shed_until_slot_frees() {
     let limits = Limits { connections_max: 1, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut first = connect(&running).await;
@@ -208,7 +208,7 @@ async fn one_connection_too_many_is_shed_and_room_is_given_back() {
 }
 
 #[tokio::test]
-async fn a_slow_answer_becomes_a_refusal_in_time() {
+async fn slow_handler_times_out_with_503() {
     let limits = Limits { request_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
@@ -221,7 +221,7 @@ async fn a_slow_answer_becomes_a_refusal_in_time() {
 }
 
 #[tokio::test]
-async fn a_body_that_does_not_arrive_is_given_up() {
+async fn incomplete_request_body_times_out() {
     let limits = Limits { body_timeout: SHORT, header_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
@@ -233,7 +233,7 @@ async fn a_body_that_does_not_arrive_is_given_up() {
 }
 
 #[tokio::test]
-async fn http2_by_guess_is_refused() {
+async fn cleartext_http2_preface_is_refused() {
     let running = start(patient(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     client.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
@@ -267,7 +267,7 @@ impl Accept for FakeAlpn {
 }
 
 #[tokio::test]
-async fn http2_is_served_where_it_was_agreed_and_idle_ones_are_closed() {
+async fn negotiated_http2_is_served_until_idle() {
     let limits = Limits { idle_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(FakeAlpn { ends: true }), Gate::default());
     let stream = TokioIo::new(connect(&running).await);
@@ -285,7 +285,7 @@ async fn http2_is_served_where_it_was_agreed_and_idle_ones_are_closed() {
 }
 
 #[tokio::test]
-async fn a_handshake_that_does_not_end_is_given_up() {
+async fn stalled_handshake_times_out() {
     let limits = Limits { handshake_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(FakeAlpn { ends: false }), Gate::default());
     let mut client = connect(&running).await;
@@ -325,7 +325,7 @@ fn shelved(limits: Limits) -> Running {
 }
 
 #[tokio::test]
-async fn what_is_ready_is_answered_in_order_however_it_arrives() {
+async fn fast_path_answers_fragmented_pipeline_in_order() {
     let running = shelved(patient());
     let mut stream = connect(&running).await;
     let many = "GET /small HTTP/1.1\r\nHost: a\r\n\r\nHEAD /large?q HTTP/1.1\r\nHost: a\r\n\r\nGET /large HTTP/1.1\r\nHost: a\r\n\r\nGET /other HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
@@ -343,7 +343,7 @@ async fn what_is_ready_is_answered_in_order_however_it_arrives() {
 }
 
 #[tokio::test]
-async fn what_the_kernel_sends_without_a_copy_arrives_whole_though_nobody_keeps_it() {
+async fn sendfile_delivers_whole_body_after_drop() {
     assert!(ReadyBody::for_many(huge().into()).in_memfd().is_some(), "this machine has no such memory");
     let running = shelved(patient());
     let mut stream = connect(&running).await;
@@ -358,7 +358,7 @@ async fn what_the_kernel_sends_without_a_copy_arrives_whole_though_nobody_keeps_
 }
 
 #[tokio::test]
-async fn whatever_is_not_plain_goes_on_elsewhere() {
+async fn unusual_requests_fall_back_to_hyper() {
     for request in [
         "POST /small HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
         "GET /small HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx",
@@ -381,7 +381,7 @@ async fn whatever_is_not_plain_goes_on_elsewhere() {
 }
 
 #[tokio::test]
-async fn a_head_that_does_not_end_and_an_idle_connection_are_closed() {
+async fn fast_path_closes_idle_and_stalled_connections() {
     for begun in [&b"GET /sm"[..], b"", b"GET /small HTTP/1.1\r\nHost: a\r\n\r\nGET"] {
         let limits = Limits { header_timeout: SHORT, idle_timeout: SHORT, ..patient() };
         let running = shelved(limits);

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_waits_for_a_turn_holds_no_thread() {
+    async fn queued_job_stays_pending_and_counts_towards_limit() {
         let address = IpAddr::from([192, 0, 2, 1]);
         let aside = BlockingPool::new(SlotPool::new(3, 3), 1);
         let (release, released) = mpsc::channel::<()>();

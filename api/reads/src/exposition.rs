@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn families_are_told_as_prometheus_reads_them() {
+    fn families_match_prometheus_text_format() {
         let mut told = Exposition::default();
         told.gauge("a_bytes", "One\nline, one \\").is(3_usize);
         told.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_told_in_seconds() {
+    fn durations_are_written_in_seconds() {
         for (figure, text) in [
             (Figure::Milliseconds(-150), "-0.15"),
             (Figure::Milliseconds(15_000), "15"),

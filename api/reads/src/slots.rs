@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_leaves_places_to_others_and_gives_its_own_back() {
+    fn slots_are_limited_per_address_and_freed_on_drop() {
         let places = SlotPool::new(3, 2);
         let (first, second) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([192, 0, 2, 2]));
         let refused = |address| places.take(address).err().map(|problem| problem.code);

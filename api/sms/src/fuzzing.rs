@@ -33,7 +33,7 @@ mod tests {
     use super::texts;
 
     #[test]
-    fn kept_texts_and_their_beginnings_break_nothing() {
+    fn fuzz_corpus_and_prefixes_replay_cleanly() {
         replay("sms_texts", |data| (0..=data.len()).for_each(|end| texts(&data[..end])));
     }
 }

@@ -60,7 +60,7 @@ fn ods(rows: &str) -> Vec<u8> {
 }
 
 #[test]
-fn every_way_of_saving_gives_the_same_rows() {
+fn all_file_formats_give_same_rows() {
     let with = |separator: &str| CLEAN.replace(", ", "\0").replace(',', separator).replace('\0', ", ");
     let texts = [
         CLEAN.to_owned(),
@@ -105,7 +105,7 @@ fn every_way_of_saving_gives_the_same_rows() {
 }
 
 #[test]
-fn a_faulty_row_names_its_line_and_costs_no_other_row() {
+fn faulty_row_reports_its_line_and_spares_other_rows() {
     for (row, message) in [
         ("31,\"DKI,1", "line 3: a quote opens in this line"),
         ("31,DKI", "line 3: 2 cells, but the header has 3"),
@@ -126,7 +126,7 @@ fn a_faulty_row_names_its_line_and_costs_no_other_row() {
 }
 
 #[test]
-fn a_faulty_file_says_why() {
+fn faulty_file_reports_cause() {
     let cell = "<table:table-cell office:value-type=\"float\" office:value=\"1\" table:number-columns-repeated=\"9000\"/>";
     for (bytes, message) in [
         (
@@ -152,7 +152,7 @@ fn a_faulty_file_says_why() {
 }
 
 #[test]
-fn a_sheet_keeps_its_row_numbers_and_whole_codes() {
+fn ods_sheet_keeps_row_numbers_and_full_codes() {
     let text = |text: &str| {
         format!("<table:table-cell office:value-type=\"string\"><text:p>{text}</text:p></table:table-cell>")
     };
@@ -171,7 +171,7 @@ fn a_sheet_keeps_its_row_numbers_and_whole_codes() {
 }
 
 #[test]
-fn numbers_are_read_only_where_they_are_clear() {
+fn count_accepts_only_unambiguous_numbers() {
     for (text, separator, count) in [
         ("100.0", b',', 100),
         ("100,00", b';', 100),
@@ -204,7 +204,7 @@ fn numbers_are_read_only_where_they_are_clear() {
 
 proptest! {
     #[test]
-    fn escaped_text_starts_no_formula_and_reads_back(text in "[=+@a;' \"\t\n-]{0,12}") {
+    fn escaped_text_round_trips_and_starts_no_formula(text in "[=+@a;' \"\t\n-]{0,12}") {
         let escaped = cell::escaped(&text);
         prop_assert_eq!(cell::unescaped(&escaped), text.as_str());
         let formula = |part: &str| part.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn a_reject_reads_as_the_row_did(name in "[=a;,'\" ]{1,12}") {
+    fn reject_file_reads_back_as_original_row(name in "[=a;,'\" ]{1,12}") {
         let write = |records: &[Vec<String>]| {
             let mut writer = csv::Writer::from_writer(Vec::new());
             records.iter().try_for_each(|record| writer.write_record(record)).unwrap();
@@ -226,14 +226,14 @@ proptest! {
     }
 
     #[test]
-    fn no_broken_line_hides_the_rows_after_it(broken in "1,[1a,\"]{0,12}") {
+    fn broken_line_does_not_hide_later_rows(broken in "1,[1a,\"]{0,12}") {
         let found = rows(CLEAN.replacen('\n', &format!("\n{broken},,\n"), 1));
         prop_assert_eq!(&found[1..], &expected()[..]);
     }
 }
 
 #[test]
-fn a_repeated_header_is_skipped_in_any_spelling_and_another_one_ends_the_table() {
+fn repeated_header_is_skipped_different_header_is_refused() {
     for same in ["KODE,Nama:,SUARA", "code, nama ,suara", "kode,nama,suara,"] {
         assert_eq!(rows(CLEAN.replace("1234\n", &format!("1234\n{same}\n"))), expected(), "{same}");
     }
@@ -256,7 +256,7 @@ fn a_repeated_header_is_skipped_in_any_spelling_and_another_one_ends_the_table()
 }
 
 #[test]
-fn a_row_of_sums_is_skipped_where_keys_are_words() {
+fn sum_row_is_skipped_when_keys_are_words() {
     let shape =
         Shape { columns: vec![Column::required(&["akun"]), Column::required(&["peran"])], skips_sums: false };
     let input =
@@ -269,7 +269,7 @@ fn a_row_of_sums_is_skipped_where_keys_are_words() {
 }
 
 #[test]
-fn a_json_entry_is_limited_like_a_line_and_a_long_list_is_not() {
+fn json_size_limit_applies_per_entry() {
     let open = |text: String| Input::of_bytes(text.into(), 1 << 30).unwrap().into_rows();
     let huge = open(format!(r#"[{{"kode":"33","nama":"A","x":[{}0]}}]"#, "0,".repeat(600_000)));
     assert!(huge.unwrap_err().message().english.contains("more than 1 MiB"));

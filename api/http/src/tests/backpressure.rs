@@ -9,7 +9,7 @@ use super::*;
 const HELD_MAX: u64 = 30;
 
 #[tokio::test]
-async fn nobody_is_answered_further_than_they_take() {
+async fn slow_reader_limits_pipelined_responses() {
     const ASKED: u64 = 100;
     let running = start(patient(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
@@ -27,7 +27,7 @@ async fn nobody_is_answered_further_than_they_take() {
 }
 
 #[tokio::test]
-async fn a_client_is_read_from_again_once_it_takes() {
+async fn reading_resumes_when_stalled_write_completes() {
     let (mut client, server) = tokio::io::duplex(64);
     let mut server = TimeoutStream::new(Box::new(server), Arc::default(), Some(LONG), LONG);
     client.write_all(b"next").await.unwrap();
@@ -43,7 +43,7 @@ async fn a_client_is_read_from_again_once_it_takes() {
 }
 
 #[tokio::test]
-async fn whoever_takes_nothing_of_an_answer_over_http2_is_left() {
+async fn http2_client_with_zero_window_is_disconnected() {
     let limits = Limits { idle_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(FakeAlpn { ends: true }), Gate::default());
     let stream = TokioIo::new(connect(&running).await);

@@ -46,7 +46,7 @@ async fn is_served(running: &Running, address: [u8; 4]) {
 }
 
 #[tokio::test]
-async fn whoever_says_nothing_keeps_nobody_from_shaking_hands() {
+async fn silent_clients_hold_no_handshake_slots() {
     let (limits, greeting) = (Limits { handshakes_max: 2 * SHARE, ..patient() }, Arc::<Greeting>::default());
     let running = start(limits, Arc::<Greeting>::clone(&greeting), Gate::default());
     let silent = begin(&running, [127, 0, 0, 2], 3 * SHARE, b"").await;
@@ -57,7 +57,7 @@ async fn whoever_says_nothing_keeps_nobody_from_shaking_hands() {
 }
 
 #[tokio::test]
-async fn whoever_stops_half_way_has_a_share_of_the_places() {
+async fn stalled_handshakes_are_limited_per_address() {
     let (limits, greeting) = (Limits { handshakes_max: 2 * SHARE, ..patient() }, Arc::<Greeting>::default());
     let running = start(limits, Arc::<Greeting>::clone(&greeting), Gate::default());
     let mut stuck = begin(&running, [127, 0, 0, 2], 3 * SHARE, b"h").await;

@@ -67,7 +67,7 @@ impl Guest {
 }
 
 #[tokio::test]
-async fn what_is_not_whole_or_not_ready_goes_back_unanswered() {
+async fn event_loop_returns_partial_or_unprepared_requests() {
     for other in ["GET /sm", "GET /other HTTP/1.1\r\nHost: a\r\n\r\nGET /small", "no HTTP\r\n"] {
         let mut guest = Guest::new(LONG).await;
         for _ in 0..3 {
@@ -86,7 +86,7 @@ async fn what_is_not_whole_or_not_ready_goes_back_unanswered() {
 }
 
 #[tokio::test]
-async fn what_a_client_does_not_take_at_once_goes_back_with_all_that_is_left_of_it() {
+async fn event_loop_returns_unsent_output_when_write_blocks() {
     let mut guest = Guest::new(LONG).await;
     let asked = format!("GET /huge HTTP/1.1\r\nHost: a\r\n\r\n{SMALL}");
     guest.client.write_all(asked.as_bytes()).await.unwrap();
@@ -106,7 +106,7 @@ async fn what_a_client_does_not_take_at_once_goes_back_with_all_that_is_left_of_
 }
 
 #[tokio::test]
-async fn whoever_is_quiet_goes_back() {
+async fn event_loop_returns_idle_connection() {
     let guest = Guest::new(SHORT).await;
     let (client, mut stream, rest) = guest.back().await;
     assert!(rest.read.is_empty() && rest.unsent.is_empty() && rest.body.is_none());
@@ -115,7 +115,7 @@ async fn whoever_is_quiet_goes_back() {
 }
 
 #[tokio::test]
-async fn all_go_back_when_the_listener_stops_and_whoever_has_asked_is_answered() {
+async fn event_loop_answers_pending_requests_at_shutdown() {
     let mut guest = Guest::new(LONG).await;
     guest.asks(SMALL, SMALL_ANSWER).await;
     guest.client.write_all(format!("{SMALL}GET /sm").as_bytes()).await.unwrap();
@@ -128,7 +128,7 @@ async fn all_go_back_when_the_listener_stops_and_whoever_has_asked_is_answered()
 }
 
 #[tokio::test]
-async fn whoever_asks_again_and_again_is_served_there() {
+async fn busy_connection_moves_to_event_loop() {
     let (mut client, stream) = pair().await;
     let (keep_alive, desk, counters) = place(LONG);
     let (_stop, stopping) = watch::channel(false);
@@ -161,7 +161,7 @@ async fn whoever_asks_again_and_again_is_served_there() {
 }
 
 #[tokio::test]
-async fn regulars_get_what_others_get_whatever_they_ask_next() {
+async fn busy_connection_gets_all_responses_in_order() {
     let running = shelved(patient());
     let mut stream = connect(&running).await;
     for _ in 0..40 {

@@ -18,7 +18,7 @@ pub(super) async fn connect_from(running: &Running, address: [u8; 4]) -> TcpStre
 }
 
 #[tokio::test]
-async fn one_address_leaves_room_for_others() {
+async fn connections_are_limited_per_address() {
     let limits = Limits { connections_max: 200, ..patient() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut lines = Vec::new();
@@ -37,7 +37,7 @@ async fn one_address_leaves_room_for_others() {
 }
 
 #[tokio::test]
-async fn a_proxy_is_as_many_as_it_lets_in() {
+async fn proxy_is_exempt_from_per_address_limit() {
     let proxies = Proxies::parse(["127.0.0.2"], false).unwrap();
     let limits = Limits { connections_max: 200, ..patient() };
     let running = start_with(limits, Arc::new(Plain), Gate::default(), |server| server.with_proxies(proxies));
@@ -70,7 +70,7 @@ async fn taken_for(proxies: Proxies, before: &str, headers: &str) -> IpAddr {
 }
 
 #[tokio::test]
-async fn a_request_is_from_whom_a_proxy_says() {
+async fn client_address_comes_from_trusted_proxy() {
     let here = |headers| Proxies::parse(["127.0.0.1"], headers).unwrap();
     let told = "X-Forwarded-For: 203.0.113.9, 198.51.100.7\r\n";
     let header = "PROXY TCP4 192.0.2.5 127.0.0.1 4711 80\r\n";

@@ -9,7 +9,7 @@ use super::super::{Limits, Plain};
 use super::{Gate, SHORT, connect, end, get, patient, read_all, read_head, shelved, start, wait_until};
 
 #[tokio::test]
-async fn stopping_finishes_what_is_at_work_and_closes_the_rest() {
+async fn shutdown_finishes_requests_and_closes_idle_connections() {
     let gate = Gate::default();
     let running = start(patient(), Arc::new(Plain), gate.clone());
     let (mut busy, mut idle, mut silent) =
@@ -32,7 +32,7 @@ async fn stopping_finishes_what_is_at_work_and_closes_the_rest() {
 }
 
 #[tokio::test]
-async fn stopping_cuts_what_does_not_end() {
+async fn shutdown_aborts_requests_after_grace_period() {
     let gate = Gate::default();
     let limits = Limits { shutdown_timeout: SHORT, ..patient() };
     let running = start(limits, Arc::new(Plain), gate.clone());
@@ -44,7 +44,7 @@ async fn stopping_cuts_what_does_not_end() {
 }
 
 #[tokio::test]
-async fn whoever_has_just_connected_is_answered_and_a_half_request_too() {
+async fn shutdown_answers_new_connection_and_partial_request() {
     for running in [start(patient(), Arc::new(Plain), Gate::default()), shelved(patient())] {
         let (mut new, mut half) = (connect(&running).await, connect(&running).await);
         half.write_all(b"GET /small HTTP/1.1\r\nHo").await.unwrap();

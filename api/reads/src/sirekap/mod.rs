@@ -186,7 +186,7 @@ mod tests {
     use crate::ports::Queries as _;
 
     #[test]
-    fn photos_are_named_by_whole_addresses_and_every_file_has_a_time() {
+    fn files_have_absolute_image_urls_and_timestamps() {
         let country = Country::new();
         let code = station("3101011001001");
         country.report(code, counted([90, 41, 7]));
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_name_files_as_sirekap_lays_them_out() {
+    fn parse_accepts_only_sirekap_paths() {
         let id = |text| ContestId::parse(text).unwrap();
         let contest = id("ppwp");
         let region = |code| RegionCode::parse(code).unwrap();

@@ -69,7 +69,7 @@ fn read<T: AsRef<str>>(texts: &[T], options: &[&str]) -> Option<PackedWrite> {
 }
 
 #[test]
-fn the_golden_messages_do_not_change() {
+fn app_messages_match_golden_texts() {
     let mut write = write();
     assert_eq!(write.messages(&secret(), &OPTIONS).unwrap(), [ONE]);
     assert_eq!(read(&[ONE], &OPTIONS), Some(write.clone()));
@@ -84,7 +84,7 @@ fn the_golden_messages_do_not_change() {
 }
 
 #[test]
-fn the_longest_presidential_form_is_one_message() {
+fn longest_presidential_form_fits_one_message() {
     let mut write = PackedWrite { account: AccountId(7_000_000), revision: 1_000, ..write() };
     write.submission.form = form([99_999; 25], &[99_999; 3]);
     write.submission.confirm = RuleSet(0xffff_fffe);
@@ -95,7 +95,7 @@ fn the_longest_presidential_form_is_one_message() {
 }
 
 #[test]
-fn a_ballot_of_200_options_takes_two_messages_and_a_long_reason_none() {
+fn large_ballot_fits_two_messages_unless_reason_is_long() {
     let names: Vec<String> = (100..300).map(|number| number.to_string()).collect();
     let options: Vec<&str> = names.iter().map(String::as_str).collect();
     let mut write = write();
@@ -106,7 +106,7 @@ fn a_ballot_of_200_options_takes_two_messages_and_a_long_reason_none() {
 }
 
 #[test]
-fn votes_follow_their_option_and_another_ballot_fails() {
+fn votes_follow_option_ids_and_mac_covers_ballot() {
     let reordered = read(&[ONE], &["100027", "100025", "100026"]).unwrap();
     assert_eq!(reordered.submission.form.votes, [7, 202, 38]);
     assert_eq!(read(&[ONE], &["100025", "100026", "100028"]), None);
@@ -114,7 +114,7 @@ fn votes_follow_their_option_and_another_ballot_fails() {
 }
 
 #[test]
-fn white_space_and_a_signature_do_no_harm_and_any_changed_character_is_damage() {
+fn part_tolerates_white_space_but_detects_changed_characters() {
     for text in [format!(" {ONE}\r\n"), format!("{}\n{}", &ONE[..70], &ONE[70..]), format!("{ONE}\n- Budi")] {
         assert_eq!(read(&[text], &OPTIONS), Some(write()));
     }
@@ -129,7 +129,7 @@ fn white_space_and_a_signature_do_no_harm_and_any_changed_character_is_damage() 
 
 proptest! {
     #[test]
-    fn a_write_comes_back_from_its_messages(
+    fn write_round_trips_through_messages(
         boxes in prop::array::uniform25(0_u32..100_000),
         votes in vec(0_u32..1_000, 0..120),
         known in any::<[bool; 4]>(),
@@ -151,7 +151,7 @@ proptest! {
     }
 
     #[test]
-    fn no_text_makes_a_reader_panic(text in "(RK1[0-9]{2})?[-*A-Za-z0-9]{0,200}|[0-9 XORALTPS]{0,60}|.{0,80}") {
+    fn parsers_never_panic_on_arbitrary_text(text in "(RK1[0-9]{2})?[-*A-Za-z0-9]{0,200}|[0-9 XORALTPS]{0,60}|.{0,80}") {
         crate::fuzzing::texts(text.as_bytes());
     }
 }

@@ -42,7 +42,7 @@ fn form_of(text: &str) -> Result<Form, Rejection> {
 }
 
 #[test]
-fn credentials_do_not_change_and_end_with_the_account() {
+fn credentials_match_golden_values_only_for_active_officers() {
     let (officer, digits) = (officer(), CODE.replace(' ', ""));
     assert_eq!(printed_code(officer.id, &officer.code.as_ref().unwrap().digest).unwrap(), CODE);
     assert_eq!(printed_code(AccountId(10_000_000), &[0; 32]), None);
@@ -70,7 +70,7 @@ fn credentials_do_not_change_and_end_with_the_account() {
 }
 
 #[test]
-fn from_level_9_the_secret_comes_from_the_random_key_alone() {
+fn app_secret_comes_from_sms_key_from_level_9() {
     let mut account = Account { password_hash: Some("$argon2id$kpps".into()), ..officer() };
     assert_eq!(of_app(&account, Day(19_800), 9), None);
     account.sms_key = Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: account.sessions_after });
@@ -81,7 +81,7 @@ fn from_level_9_the_secret_comes_from_the_random_key_alone() {
 }
 
 #[test]
-fn every_spelling_gives_the_same_form() {
+fn spelling_variants_parse_to_same_form() {
     let expected = Form {
         votes: vec![201, 41, 0],
         valid: Some(242),
@@ -116,7 +116,7 @@ fn votes_are_typed_by_ballot_number() {
 }
 
 #[test]
-fn no_single_slip_gives_another_form() {
+fn single_typo_never_gives_another_form() {
     let text = format!("{CODE} 201 41 10 6 258");
     let right = form_of(&text).unwrap();
     for position in 0..text.len() {
@@ -133,7 +133,7 @@ fn no_single_slip_gives_another_form() {
 }
 
 #[test]
-fn every_answer_is_one_message() {
+fn every_rejection_fits_one_message() {
     let long = "9".repeat(200);
     for rejection in [
         Rejection::Unknown,
@@ -169,7 +169,7 @@ fn every_answer_is_one_message() {
 }
 
 #[test]
-fn a_receipt_keeps_its_code_when_the_rest_does_not_fit() {
+fn shortened_acceptance_keeps_receipt_code() {
     let receipt = Receipt {
         contest: ppwp(),
         station: station("3175091001087"),
@@ -203,7 +203,7 @@ fn a_receipt_keeps_its_code_when_the_rest_does_not_fit() {
 }
 
 #[test]
-fn a_shown_text_hides_the_secret() {
+fn masked_text_hides_secret() {
     assert_eq!(
         crate::masked(&format!("{CODE} ralat 201,41,0,6,248")),
         "0000042********* RALAT1 201 41 0 6 248"
