@@ -115,12 +115,12 @@ impl Body for RequestBody {
 
 /// A response body that records each frame polled from it. This detects HTTP/2 clients that stall a response through
 /// flow control.
-pub(super) struct AnswerBody<B> {
+pub(super) struct ResponseBody<B> {
     pub(super) body: B,
     pub(super) activity: Arc<Activity>,
 }
 
-impl<B: Body + Unpin> Body for AnswerBody<B> {
+impl<B: Body + Unpin> Body for ResponseBody<B> {
     type Data = B::Data;
     type Error = B::Error;
 

@@ -8,7 +8,7 @@ pub(super) fn is_host(value: &[u8]) -> bool {
 }
 
 /// RFC 9112, 3.2: HTTP/1.1 needs exactly one valid `Host`, and no version allows two.
-pub(super) fn names_one_host<B>(request: &Request<B>) -> bool {
+pub(super) fn has_one_valid_host<B>(request: &Request<B>) -> bool {
     let mut hosts = request.headers().get_all(header::HOST).iter();
     match (hosts.next(), hosts.next()) {
         (None, _) => request.version() != Version::HTTP_11,

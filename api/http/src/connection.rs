@@ -20,8 +20,8 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tower::Service;
 
-use super::body::AnswerBody;
-use super::conditions::{IfMatch, names_one_host};
+use super::body::ResponseBody;
+use super::conditions::{IfMatch, has_one_valid_host};
 use super::handshakes::Handshakes;
 use super::keep_alive::KeepAliveHandle;
 use super::ready::{self, FastPath, FastPathExit};
@@ -77,8 +77,8 @@ pub(super) async fn serve<S, B>(
     let HttpStream { mut stream, protocol, mut peer } = accepted;
     if let Some(ready) = shared.ready.as_deref().filter(|_| protocol == Protocol::Http1) {
         let keep_alive = shared.keep_alive.as_ref();
-        let ours = FastPath { ready, keep_alive, limits: &shared.limits, counters: &shared.counters };
-        match ready::serve(stream, ours, &mut stopping).await {
+        let fast_path = FastPath { ready, keep_alive, limits: &shared.limits, counters: &shared.counters };
+        match ready::serve(stream, fast_path, &mut stopping).await {
             FastPathExit::Ended => return,
             FastPathExit::Other(rewound) => stream = Box::new(rewound),
         }
@@ -104,7 +104,8 @@ async fn establish<S>(
     shared: &ListenerState<S>,
 ) -> Option<(IpAddr, HttpStream)> {
     let limit = shared.limits.handshake_timeout;
-    let client = timeout(limit, shared.proxies.arrival(&mut connection, remote)).await.ok()?.ok()?;
+    let client =
+        timeout(limit, shared.proxies.read_client_address(&mut connection, remote)).await.ok()?.ok()?;
     let _place = match &shared.handshakes {
         None => None,
         Some(handshakes) => {
@@ -139,20 +140,20 @@ where
         .max_buf_size(limits.buffer_bytes_max);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), requests));
     tokio::select! {
-        result = connection.as_mut() => return ended(&result),
+        result = connection.as_mut() => return log_end(&result),
         () = stopped(&mut stopping) => {}
     }
     // On graceful shutdown hyper closes a connection whose first request head is incomplete. A client that has just
     // connected is about to send one, so wait briefly for it. The response then closes the connection.
     if activity.begun() == 0 {
         match timeout(FIRST_REQUEST_MAX, connection.as_mut()).await {
-            Ok(result) => return ended(&result),
+            Ok(result) => return log_end(&result),
             Err(_elapsed) if activity.begun() == 0 => return,
             Err(_elapsed) => {}
         }
     }
     connection.as_mut().graceful_shutdown();
-    ended(&connection.await);
+    log_end(&connection.await);
 }
 
 async fn http2<S, B>(stream: TimeoutStream, requests: Requests<S>, mut stopping: watch::Receiver<bool>)
@@ -185,7 +186,7 @@ where
     let mut old = pin!(tokio::time::sleep(HTTP2_AGE_MAX));
     loop {
         tokio::select! {
-            result = connection.as_mut() => return ended(&result),
+            result = connection.as_mut() => return log_end(&result),
             () = stopped(&mut stopping) => break,
             () = old.as_mut() => break,
             () = activity.closing.notified() => break,
@@ -201,7 +202,7 @@ where
     let mut taken = activity.taken();
     loop {
         match timeout(limits.idle_timeout, connection.as_mut()).await {
-            Ok(result) => return ended(&result),
+            Ok(result) => return log_end(&result),
             // Responses are pending, but the client has read nothing since the last check.
             Err(_elapsed) if !activity.busy() && taken == activity.taken() => return,
             Err(_elapsed) => taken = activity.taken(),
@@ -214,7 +215,7 @@ async fn stopped(stopping: &mut watch::Receiver<bool>) {
     drop(stopping.wait_for(|stop| *stop).await);
 }
 
-fn ended<E: std::fmt::Display>(result: &Result<(), E>) {
+fn log_end<E: std::fmt::Display>(result: &Result<(), E>) {
     if let Err(error) = result {
         // Client disconnects are normal, so this is only a debug line.
         tracing::debug!(%error, "connection ended");
@@ -249,7 +250,7 @@ where
     B: Body<Data = Bytes> + Send + Unpin + 'static,
     B::Error: Into<BoxError>,
 {
-    type Response = Response<AnswerBody<Either<B, Full<Bytes>>>>;
+    type Response = Response<ResponseBody<Either<B, Full<Bytes>>>>;
     type Error = Infallible;
     type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Infallible>> + Send>>;
 
@@ -259,29 +260,29 @@ where
         let ending = RequestGuard(Arc::clone(&self.activity));
         let limits = self.shared.limits.of(request.method(), request.uri().path());
         let mut request = request.map(|body| RequestBody::new(body, limits.body_timeout));
-        let sends_on = request.version() == Version::HTTP_2
+        let has_pending_body = request.version() == Version::HTTP_2
             && !request.body().is_end_stream()
             && !request.headers().contains_key(header::EXPECT);
-        let unread = sends_on.then(|| request.body_mut().unread());
+        let unread = has_pending_body.then(|| request.body_mut().unread());
         request.extensions_mut().extend(self.peer.clone());
         let client = self.shared.proxies.client(self.client, request.headers());
         request.extensions_mut().insert(ClientAddress(client));
         let if_match = IfMatch::of(request.method(), request.headers());
         // `poll_ready` is skipped: an axum `Router` is always ready.
-        let answer = names_one_host(&request).then(|| self.shared.service.clone().call(request));
+        let answer = has_one_valid_host(&request).then(|| self.shared.service.clone().call(request));
         let counters = Arc::clone(&self.shared.counters);
         let closing = self.closing.clone();
         let activity = Arc::clone(&self.activity);
         Box::pin(async move {
             let mut response = match answer.map(|answer| timeout(limits.request_timeout, answer)) {
-                None => without_host().map(Either::Right),
+                None => invalid_host().map(Either::Right),
                 Some(timed) => match timed.await {
-                    Ok(Ok(response)) if if_match.fails(&response) => changed().map(Either::Right),
+                    Ok(Ok(response)) if if_match.fails(&response) => precondition_failed().map(Either::Right),
                     Ok(Ok(response)) => response.map(Either::Left),
                     Ok(Err(never)) => match never {},
                     Err(_elapsed) => {
                         counters.request_late();
-                        late().map(Either::Right)
+                        timed_out().map(Either::Right)
                     }
                 },
             };
@@ -299,23 +300,23 @@ where
                 }
                 Some(_) | None => {}
             }
-            Ok(response.map(|body| AnswerBody { body, activity }))
+            Ok(response.map(|body| ResponseBody { body, activity }))
         })
     }
 }
 
-fn changed() -> Response<Full<Bytes>> {
+fn precondition_failed() -> Response<Full<Bytes>> {
     let fields = r#""type":"urn:rakit:problem:stale-revision","title":"Formulir sudah berubah","status":412,"detail":"Isinya tidak cocok dengan If-Match.","code":"stale-revision","cause":{"code":"content_changed"},"retryable":false"#;
     problem(StatusCode::PRECONDITION_FAILED, fields)
 }
 
-fn without_host() -> Response<Full<Bytes>> {
+fn invalid_host() -> Response<Full<Bytes>> {
     let fields = r#""type":"urn:rakit:problem:bad-request","title":"Permintaan tidak sah","status":400,"detail":"Kepala Host harus sah dan ada tepat satu kali.","code":"bad-request","cause":{"code":"host_wrong"},"retryable":false"#;
     problem(StatusCode::BAD_REQUEST, fields)
 }
 
 /// The 503 for a request that exceeded its deadline.
-fn late() -> Response<Full<Bytes>> {
+fn timed_out() -> Response<Full<Bytes>> {
     let fields = r#""type":"urn:rakit:problem:overloaded","title":"Simpul sedang penuh","status":503,"detail":"Permintaan tidak selesai pada waktunya. Ulangi dengan kunci yang sama.","code":"overloaded","cause":{"code":"request_late"},"retryable":true"#;
     let mut response = problem(StatusCode::SERVICE_UNAVAILABLE, fields);
     response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));

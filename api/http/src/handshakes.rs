@@ -13,7 +13,7 @@ use super::per_address::cell_of;
 /// Number of per-address semaphores (40 KiB).
 const CELLS: usize = 1 << 10;
 /// Minimum share of one address.
-const FEW: usize = 8;
+const SHARE_MIN: usize = 8;
 
 /// The global and per-address handshake slots of a listener.
 pub(super) struct Handshakes {
@@ -28,7 +28,7 @@ pub(super) type Handshake<'a> = (SemaphorePermit<'a>, Option<SemaphorePermit<'a>
 impl Handshakes {
     /// Allows `capacity` concurrent handshakes, an eighth of them per address.
     pub(super) fn new(capacity: usize) -> Self {
-        let share = capacity.div_euclid(8).max(FEW);
+        let share = capacity.div_euclid(8).max(SHARE_MIN);
         let by_address = std::iter::repeat_with(|| Semaphore::new(share)).take(CELLS).collect();
         Self { all: Semaphore::new(capacity), secret: RandomState::new(), by_address }
     }

@@ -25,15 +25,15 @@ use tokio::io::unix::AsyncFd;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::MissedTickBehavior;
 
-use super::ready::{GATHERED_BYTES_MAX, ParseStep, parse};
+use super::ready::{BATCH_BYTES_MAX, ParseStep, parse};
 use super::socket::Socket;
-use super::writing::send_at_once;
+use super::writing::send_nonblocking;
 use super::{BoxedStream, Counters, Ready, ReadyBody};
 
 /// Capacity of the queue into the loop. When it is full, connections stay on their own tasks.
 const ARRIVALS_MAX: usize = 256;
 /// Interval of the idle check. A connection with no request for a whole interval returns to its task.
-pub(super) const QUIET_MAX: Duration = Duration::from_secs(1);
+pub(super) const IDLE_MAX: Duration = Duration::from_secs(1);
 /// Maximum bytes read from one connection per turn.
 const READ_BYTES: usize = 4 * 1024;
 /// Maximum events per `epoll_wait` call.
@@ -61,7 +61,7 @@ struct KeepAliveSocket {
 }
 
 impl KeepAliveSocket {
-    fn go_back(self, rest: PendingIo) {
+    fn return_to_task(self, rest: PendingIo) {
         // Fails only if the task was aborted. Dropping the socket then closes the connection.
         drop(self.back.send((self.socket, rest)));
     }
@@ -76,28 +76,28 @@ impl KeepAliveHandle {
     pub(super) fn new(
         ready: Arc<dyn Ready>,
         counters: Arc<Counters>,
-        quiet_max: Duration,
+        idle_max: Duration,
     ) -> io::Result<(Self, KeepAliveLoop)> {
         let epoll = epoll::create(epoll::CreateFlags::CLOEXEC)?;
         #[expect(deprecated, reason = "unsound only for types that can close their descriptor before drop")]
         let epoll = AsyncFd::with_interest(epoll, Interest::READABLE)?;
         let (sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
         let turns = Turns { ready, counters, read: vec![0; READ_BYTES], out: Vec::new(), work: 0 };
-        let table = Table { seated: Slab::new(), turns };
-        Ok((Self(sender), KeepAliveLoop { epoll, arrivals, table, quiet_max }))
+        let table = ConnectionTable { connections: Slab::new(), turns };
+        Ok((Self(sender), KeepAliveLoop { epoll, arrivals, table, idle_max }))
     }
 
     /// Lends a connection to the loop and waits until it returns. A TLS stream returns immediately. An error means that
     /// the connection is closed.
     pub(super) async fn serve(&self, stream: BoxedStream) -> io::Result<(BoxedStream, PendingIo)> {
         // The queue is full or closed: keep the connection on its task.
-        let Ok(seat) = self.0.try_reserve() else { return Ok((stream, PendingIo::default())) };
+        let Ok(permit) = self.0.try_reserve() else { return Ok((stream, PendingIo::default())) };
         let socket = match socket_of(stream) {
             Ok(socket) => socket?,
             Err(stream) => return Ok((stream, PendingIo::default())),
         };
         let (back, returned) = oneshot::channel();
-        seat.send(KeepAliveSocket { socket, back, active: true });
+        permit.send(KeepAliveSocket { socket, back, active: true });
         let (socket, rest) = returned.await.map_err(|_ended| io::ErrorKind::ConnectionAborted)?;
         Ok((Box::new(Socket::new(tokio::net::TcpStream::from_std(socket)?)), rest))
     }
@@ -118,32 +118,32 @@ fn socket_of(stream: BoxedStream) -> Result<io::Result<TcpStream>, BoxedStream> 
 pub(super) struct KeepAliveLoop {
     epoll: AsyncFd<OwnedFd>,
     arrivals: mpsc::Receiver<KeepAliveSocket>,
-    table: Table,
-    quiet_max: Duration,
+    table: ConnectionTable,
+    idle_max: Duration,
 }
 
 impl KeepAliveLoop {
     /// Number of connections queued for the loop.
     #[cfg(test)]
-    pub(super) fn arrived(&self) -> usize {
+    pub(super) fn queued(&self) -> usize {
         self.arrivals.len()
     }
 
     /// Runs until `stopping` turns true, then returns all connections to their tasks.
     pub(super) async fn run(self, mut stopping: watch::Receiver<bool>) {
-        let Self { epoll, mut arrivals, mut table, quiet_max } = self;
-        let mut quiet = tokio::time::interval(quiet_max);
+        let Self { epoll, mut arrivals, mut table, idle_max } = self;
+        let mut quiet = tokio::time::interval(idle_max);
         quiet.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let outcome = tokio::select! {
                 biased;
                 _ = stopping.wait_for(|stop| *stop) => break,
-                _ = quiet.tick(), if !table.seated.is_empty() => {
-                    table.send_quiet_back(epoll.get_ref());
+                _ = quiet.tick(), if !table.connections.is_empty() => {
+                    table.return_idle(epoll.get_ref());
                     Ok(MoreEvents::None)
                 }
                 Some(connection) = arrivals.recv() => {
-                    table.seat(epoll.get_ref(), connection);
+                    table.add(epoll.get_ref(), connection);
                     Ok(MoreEvents::None)
                 }
                 more = epoll.readable() => more.and_then(|mut readable| {
@@ -165,14 +165,15 @@ impl KeepAliveLoop {
             }
         }
         arrivals.close();
-        let seated = std::mem::take(&mut table.seated).into_iter().map(|(_, connection)| connection);
+        let connections =
+            std::mem::take(&mut table.connections).into_iter().map(|(_, connection)| connection);
         let arriving = std::iter::from_fn(|| arrivals.try_recv().ok());
         // Answer requests that have already arrived. A task that sees the shutdown first would close without reading
         // them.
-        for connection in seated.chain(arriving) {
+        for connection in connections.chain(arriving) {
             match table.turns.take(&connection.socket) {
-                Turn::Back(rest) => connection.go_back(rest),
-                Turn::Done | Turn::More => connection.go_back(PendingIo::default()),
+                Turn::Back(rest) => connection.return_to_task(rest),
+                Turn::Done | Turn::More => connection.return_to_task(PendingIo::default()),
                 Turn::Ended => {}
             }
         }
@@ -187,24 +188,24 @@ enum MoreEvents {
 }
 
 /// The connections in the loop. The slab key is the epoll token.
-struct Table {
-    seated: Slab<KeepAliveSocket>,
+struct ConnectionTable {
+    connections: Slab<KeepAliveSocket>,
     turns: Turns,
 }
 
 /// Input and peer shutdown, edge-triggered: one event covers all input that has arrived so far (`epoll(7)`).
-const WANTED: epoll::EventFlags =
+const INTEREST: epoll::EventFlags =
     epoll::EventFlags::IN.union(epoll::EventFlags::RDHUP).union(epoll::EventFlags::ET);
 
-impl Table {
-    fn seat(&mut self, epoll: &OwnedFd, connection: KeepAliveSocket) {
-        let place = self.seated.vacant_entry();
-        match epoll::add(epoll, &connection.socket, data(place.key()), WANTED) {
+impl ConnectionTable {
+    fn add(&mut self, epoll: &OwnedFd, connection: KeepAliveSocket) {
+        let place = self.connections.vacant_entry();
+        match epoll::add(epoll, &connection.socket, data(place.key()), INTEREST) {
             Ok(()) => {
                 place.insert(connection);
             }
             // epoll is out of watches or memory.
-            Err(_) => connection.go_back(PendingIo::default()),
+            Err(_) => connection.return_to_task(PendingIo::default()),
         }
     }
 
@@ -229,34 +230,34 @@ impl Table {
     fn serve(&mut self, epoll: &OwnedFd, event: epoll::Event) -> io::Result<()> {
         const ENDS: epoll::EventFlags = epoll::EventFlags::RDHUP.union(epoll::EventFlags::HUP);
         let (flags, place) = (event.flags, usize::try_from(event.data.u64()).unwrap_or(usize::MAX));
-        let Some(connection) = self.seated.get_mut(place) else { return Ok(()) };
+        let Some(connection) = self.connections.get_mut(place) else { return Ok(()) };
         connection.active = true;
         match self.turns.take(&connection.socket) {
             Turn::Done if !flags.intersects(ENDS) => {}
             // Re-arm the event, which queues this connection behind the other readable ones.
-            Turn::More => epoll::modify(epoll, &connection.socket, data(place), WANTED)?,
-            Turn::Back(rest) => self.send_back(epoll, place, rest),
-            Turn::Done | Turn::Ended => drop(self.seated.try_remove(place)),
+            Turn::More => epoll::modify(epoll, &connection.socket, data(place), INTEREST)?,
+            Turn::Back(rest) => self.remove_and_return(epoll, place, rest),
+            Turn::Done | Turn::Ended => drop(self.connections.try_remove(place)),
         }
         Ok(())
     }
 
-    fn send_back(&mut self, epoll: &OwnedFd, place: usize, rest: PendingIo) {
-        let Some(connection) = self.seated.try_remove(place) else { return };
+    fn remove_and_return(&mut self, epoll: &OwnedFd, place: usize, rest: PendingIo) {
+        let Some(connection) = self.connections.try_remove(place) else { return };
         if let Err(error) = epoll::delete(epoll, &connection.socket) {
             // Harmless: a stale event only causes a spurious read on the connection that reuses the token.
             tracing::debug!(%error, "cannot remove a connection from epoll");
         }
-        connection.go_back(rest);
+        connection.return_to_task(rest);
     }
 
-    fn send_quiet_back(&mut self, epoll: &OwnedFd) {
+    fn return_idle(&mut self, epoll: &OwnedFd) {
         let quiet = |(place, connection): (usize, &mut KeepAliveSocket)| {
             (!std::mem::take(&mut connection.active)).then_some(place)
         };
-        let quiet: Vec<usize> = self.seated.iter_mut().filter_map(quiet).collect();
+        let quiet: Vec<usize> = self.connections.iter_mut().filter_map(quiet).collect();
         for place in quiet {
-            self.send_back(epoll, place, PendingIo::default());
+            self.remove_and_return(epoll, place, PendingIo::default());
         }
     }
 }
@@ -301,7 +302,7 @@ impl Turns {
         let mut input = self.read.get(..read).unwrap_or_default();
         let mut answers = 0_u64;
         let ended = loop {
-            let (body, goes_on) = match parse(input, &*self.ready, &mut self.out) {
+            let (body, has_more) = match parse(input, &*self.ready, &mut self.out) {
                 ParseStep::Answered(length, body) => {
                     input = input.get(length..).unwrap_or_default();
                     answers = answers.saturating_add(1);
@@ -309,10 +310,10 @@ impl Turns {
                 }
                 ParseStep::Partial | ParseStep::Other => (None, false),
             };
-            if goes_on && body.is_none() && self.out.len() < GATHERED_BYTES_MAX {
+            if has_more && body.is_none() && self.out.len() < BATCH_BYTES_MAX {
                 continue;
             }
-            let sent = send_at_once(socket, &self.out, body.as_ref());
+            let sent = send_nonblocking(socket, &self.out, body.as_ref());
             let unsent = match sent {
                 Ok(sent) => unsent(&self.out, body, sent),
                 Err(_) => break Turn::Ended,
@@ -320,7 +321,7 @@ impl Turns {
             self.out.clear();
             match unsent {
                 Some((unsent, body)) => break Turn::Back(PendingIo { read: input.to_vec(), unsent, body }),
-                None if goes_on => {}
+                None if has_more => {}
                 None if !input.is_empty() => {
                     break Turn::Back(PendingIo { read: input.to_vec(), ..PendingIo::default() });
                 }

@@ -37,7 +37,7 @@ struct BodyFile {
 impl BodyFile {
     fn new() -> io::Result<Self> {
         let large = rustix::param::page_size() > PAGE_BYTES;
-        if large || in_large_pages(Path::new("/sys/kernel/mm/transparent_hugepage")) {
+        if large || uses_huge_pages(Path::new("/sys/kernel/mm/transparent_hugepage")) {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "memfds use large pages"));
         }
         let file = rustix::fs::memfd_create("rakit-pages", MemfdFlags::CLOEXEC)?;
@@ -55,7 +55,7 @@ impl BodyFile {
 
 /// Whether the kernel backs memfds with huge pages. Punching a hole in part of a huge page zeroes that part in place,
 /// which would corrupt responses still in flight.
-fn in_large_pages(settings: &Path) -> bool {
+fn uses_huge_pages(settings: &Path) -> bool {
     let sizes = std::fs::read_dir(settings).into_iter().flatten().flatten().map(|entry| entry.path());
     sizes.chain([settings.to_owned()]).any(|folder| {
         let setting = std::fs::read_to_string(folder.join("shmem_enabled")).unwrap_or_default();
@@ -143,11 +143,11 @@ mod tests {
         let chosen = |whole: &str, of_size: &str| {
             std::fs::write(folder.path().join("shmem_enabled"), whole).unwrap();
             std::fs::write(size.join("shmem_enabled"), of_size).unwrap();
-            in_large_pages(folder.path())
+            uses_huge_pages(folder.path())
         };
         assert!(!chosen("always within_size advise [never] deny force\n", "always [inherit] never\n"));
         assert!(chosen("always [within_size] advise never deny force\n", "always [inherit] never\n"));
         assert!(chosen("always within_size advise [never] deny force\n", "[always] inherit never\n"));
-        assert!(!in_large_pages(&folder.path().join("none")), "a kernel without them");
+        assert!(!uses_huge_pages(&folder.path().join("none")), "a kernel without them");
     }
 }

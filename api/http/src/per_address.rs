@@ -65,11 +65,11 @@ impl Drop for Share {
 
 /// The per-address limit when `open` of `capacity` slots are in use: a quarter of all slots, or 1/32 once half are in
 /// use. Never below 64, so small listeners have no effective per-address limit.
-pub(super) fn most_of(capacity: usize, open: usize) -> u32 {
-    const FEW: usize = 64;
-    let crowded = open.saturating_mul(2) >= capacity;
-    let part = if crowded { capacity.div_euclid(32) } else { capacity.div_euclid(4) };
-    u32::try_from(part.max(FEW)).unwrap_or(u32::MAX)
+pub(super) fn per_address_limit(capacity: usize, open: usize) -> u32 {
+    const SHARE_MIN: usize = 64;
+    let half_full = open.saturating_mul(2) >= capacity;
+    let part = if half_full { capacity.div_euclid(32) } else { capacity.div_euclid(4) };
+    u32::try_from(part.max(SHARE_MIN)).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]
@@ -82,19 +82,19 @@ mod tests {
 
     #[test]
     fn address_limit_frees_units_on_drop() {
-        let crowd = AddressCounters::default();
-        let first = crowd.enter(address("192.0.2.1"), 2);
-        let second = crowd.enter(address("::ffff:192.0.2.1"), 2);
+        let counters = AddressCounters::default();
+        let first = counters.enter(address("192.0.2.1"), 2);
+        let second = counters.enter(address("::ffff:192.0.2.1"), 2);
         assert!(first.is_some() && second.is_some());
-        assert!(crowd.enter(address("192.0.2.1"), 2).is_none());
+        assert!(counters.enter(address("192.0.2.1"), 2).is_none());
         drop(second);
-        assert!(crowd.enter(address("192.0.2.1"), 2).is_some());
+        assert!(counters.enter(address("192.0.2.1"), 2).is_some());
     }
 
     #[test]
     fn address_limit_shrinks_when_slots_are_scarce() {
-        assert_eq!(most_of(4_096, 0), 1_024);
-        assert_eq!(most_of(4_096, 2_048), 128);
-        assert_eq!(most_of(4, 4), 64);
+        assert_eq!(per_address_limit(4_096, 0), 1_024);
+        assert_eq!(per_address_limit(4_096, 2_048), 128);
+        assert_eq!(per_address_limit(4, 4), 64);
     }
 }

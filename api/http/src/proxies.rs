@@ -51,7 +51,7 @@ impl Proxies {
 
     /// Returns the client address of a new connection: the socket's peer, or the source in a proxy's PROXY header.
     /// Consumes the header and nothing after it.
-    pub(super) async fn arrival(
+    pub(super) async fn read_client_address(
         &self,
         connection: &mut TcpStream,
         remote: SocketAddr,
@@ -62,9 +62,9 @@ impl Proxies {
         let mut begin = [0; BEGIN_BYTES];
         connection.read_exact(&mut begin).await?;
         let named = if begin.starts_with(v1::PROTOCOL_PREFIX.as_bytes()) {
-            line(connection, &begin).await?
+            read_v1_header(connection, &begin).await?
         } else {
-            binary(connection, &begin).await?
+            read_v2_header(connection, &begin).await?
         };
         // A proxy's health check carries no client address.
         Ok(named.unwrap_or(remote))
@@ -82,7 +82,7 @@ impl Proxies {
                 break;
             }
             let text = std::str::from_utf8(part).unwrap_or_default();
-            let Some(before) = forwarded(text.trim()) else { break };
+            let Some(before) = parse_forwarded(text.trim()) else { break };
             client = before.to_canonical();
         }
         client
@@ -90,17 +90,17 @@ impl Proxies {
 }
 
 /// Parses one `X-Forwarded-For` entry. Some proxies include the port.
-fn forwarded(text: &str) -> Option<IpAddr> {
+fn parse_forwarded(text: &str) -> Option<IpAddr> {
     let address = IpAddr::from_str(text).ok();
     address.or_else(|| SocketAddr::from_str(text).ok().map(|socket| socket.ip()))
 }
 
-fn broken(error: impl std::fmt::Display) -> io::Error {
+fn invalid_data(error: impl std::fmt::Display) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error.to_string())
 }
 
 /// Reads the rest of a version 1 header, which is one line of text.
-async fn line(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
+async fn read_v1_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
     let mut header = begin.to_vec();
     let mut peeked = [0; LINE_BYTES_MAX];
     while !header.ends_with(b"\n") {
@@ -110,14 +110,14 @@ async fn line(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<Soc
         let end = part.iter().position(|byte| *byte == b'\n');
         let part = end.map_or(part, |end| part.get(..=end).unwrap_or_default());
         if part.is_empty() {
-            return Err(broken("unterminated PROXY header"));
+            return Err(invalid_data("unterminated PROXY header"));
         }
         let before = header.len();
         header.extend_from_slice(part);
         // Consume the peeked bytes; this cannot block.
         connection.read_exact(header.get_mut(before..).unwrap_or_default()).await?;
     }
-    let header = v1::Header::try_from(header.as_slice()).map_err(broken)?;
+    let header = v1::Header::try_from(header.as_slice()).map_err(invalid_data)?;
     Ok(match header.addresses {
         v1::Addresses::Tcp4(named) => Some((named.source_address, named.source_port).into()),
         v1::Addresses::Tcp6(named) => Some((named.source_address, named.source_port).into()),
@@ -126,21 +126,21 @@ async fn line(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<Soc
 }
 
 /// Reads the rest of a version 2 header: the fixed part, then the variable part whose length it gives.
-async fn binary(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
+async fn read_v2_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
     let mut header = begin.to_vec();
     header.resize(FIXED_BYTES, 0);
     connection.read_exact(header.get_mut(BEGIN_BYTES..).unwrap_or_default()).await?;
     if !header.starts_with(v2::PROTOCOL_PREFIX) {
-        return Err(broken("missing PROXY header from a trusted proxy"));
+        return Err(invalid_data("missing PROXY header from a trusted proxy"));
     }
     let rest = header.get(FIXED_BYTES.saturating_sub(2)..).unwrap_or_default();
     let rest = rest.iter().fold(0_usize, |length, byte| (length << 8) | usize::from(*byte));
     if rest > REST_BYTES_MAX {
-        return Err(broken("PROXY header is too long"));
+        return Err(invalid_data("PROXY header is too long"));
     }
     header.resize(FIXED_BYTES.saturating_add(rest), 0);
     connection.read_exact(header.get_mut(FIXED_BYTES..).unwrap_or_default()).await?;
-    let header = v2::Header::try_from(header.as_slice()).map_err(broken)?;
+    let header = v2::Header::try_from(header.as_slice()).map_err(invalid_data)?;
     Ok(match (header.command, header.addresses) {
         (v2::Command::Local, _) | (_, v2::Addresses::Unspecified | v2::Addresses::Unix(_)) => None,
         (v2::Command::Proxy, v2::Addresses::IPv4(named)) => {

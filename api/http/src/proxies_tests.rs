@@ -14,7 +14,7 @@ fn proxies(headers: bool) -> Proxies {
     Proxies::parse(["127.0.0.1", "10.0.0.0/8", "2001:db8::/32"], headers).unwrap()
 }
 
-fn told(values: &[&str]) -> HeaderMap {
+fn forwarded_for(values: &[&str]) -> HeaderMap {
     let value = |text: &str| HeaderValue::from_bytes(text.as_bytes()).unwrap();
     values.iter().map(|text| ("x-forwarded-for".parse().unwrap(), value(text))).collect()
 }
@@ -22,7 +22,8 @@ fn told(values: &[&str]) -> HeaderMap {
 #[test]
 fn forwarded_for_is_trusted_only_from_proxies() {
     let proxies = proxies(false);
-    let client = |from: &str, values: &[&str]| proxies.client(address(from), &told(values)).to_string();
+    let client =
+        |from: &str, values: &[&str]| proxies.client(address(from), &forwarded_for(values)).to_string();
     assert_eq!(client("192.0.2.1", &["198.51.100.7"]), "192.0.2.1", "a stranger's word");
     assert_eq!(client("127.0.0.1", &["198.51.100.7"]), "198.51.100.7");
     assert_eq!(client("::ffff:127.0.0.1", &["198.51.100.7"]), "198.51.100.7");
@@ -32,12 +33,12 @@ fn forwarded_for_is_trusted_only_from_proxies() {
 #[test]
 fn forwarded_for_is_read_right_to_left() {
     let proxies = proxies(false);
-    let client = |values: &[&str]| proxies.client(address("127.0.0.1"), &told(values)).to_string();
+    let client = |values: &[&str]| proxies.client(address("127.0.0.1"), &forwarded_for(values)).to_string();
     assert_eq!(client(&["203.0.113.9, 198.51.100.7, 10.1.2.3"]), "198.51.100.7");
     assert_eq!(client(&["203.0.113.9", "198.51.100.7", "10.1.2.3"]), "198.51.100.7");
     assert_eq!(client(&["198.51.100.7:4711"]), "198.51.100.7");
     assert_eq!(client(&["2001:db9::1, [2001:db8::5]:443"]), "2001:db9::1");
-    assert_eq!(client(&["198.51.100.7, nobody, 10.1.2.3"]), "10.1.2.3", "nothing is guessed");
+    assert_eq!(client(&["198.51.100.7, unknown, 10.1.2.3"]), "10.1.2.3", "nothing is guessed");
     assert_eq!(client(&["10.9.9.9"]), "10.9.9.9", "a proxy asks for itself");
     assert_eq!(client(&["\u{e9}, 198.51.100.7, 10.1.2.3"]), "198.51.100.7", "it hides nothing");
 }
@@ -64,7 +65,7 @@ async fn arrive(proxies: &Proxies, parts: &[&[u8]]) -> io::Result<(SocketAddr, V
         Ok::<_, io::Error>(client)
     };
     let arriving = async {
-        let arrived = proxies.arrival(&mut server, remote).await?;
+        let arrived = proxies.read_client_address(&mut server, remote).await?;
         let mut rest = Vec::new();
         server.read_to_end(&mut rest).await?;
         Ok::<_, io::Error>((arrived, rest))

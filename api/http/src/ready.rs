@@ -28,11 +28,11 @@ const HEADERS_MAX: usize = 48;
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
 /// Responses to pipelined requests are batched up to this size.
-pub(super) const GATHERED_BYTES_MAX: usize = 32 * 1024;
+pub(super) const BATCH_BYTES_MAX: usize = 32 * 1024;
 /// Larger bodies are sent from their own buffer instead of being copied into the batch.
 const COPIED_BYTES_MAX: usize = 4 * 1024;
 /// After this many responses a connection moves to the shared event loop, [`KeepAliveHandle`].
-const REGULAR_ANSWERS: u64 = 16;
+const BUSY_RESPONSES_MIN: u64 = 16;
 /// Idle time is checked in quarters, so that responding never reads the clock. Four quiet ones close the connection.
 const IDLE_PARTS: u32 = 4;
 
@@ -85,10 +85,10 @@ pub(super) struct FastPath<'s> {
 /// Serves prepared responses until the connection ends or a request needs hyper.
 pub(super) async fn serve(
     mut stream: BoxedStream,
-    ours: FastPath<'_>,
+    fast_path: FastPath<'_>,
     stopping: &mut watch::Receiver<bool>,
 ) -> FastPathExit {
-    let FastPath { ready, keep_alive, limits, counters } = ours;
+    let FastPath { ready, keep_alive, limits, counters } = fast_path;
     let mut io = IoBuffers::default();
     let stop_flag = stopping.clone();
     let stop = pin!(async { drop(stopping.wait_for(|stop| *stop).await) });
@@ -118,7 +118,7 @@ pub(super) async fn serve(
             }
             BatchEnd::Partial => {}
         }
-        if let Some(handle) = keep_alive.filter(|_| answered >= REGULAR_ANSWERS && io.read.is_empty()) {
+        if let Some(handle) = keep_alive.filter(|_| answered >= BUSY_RESPONSES_MIN && io.read.is_empty()) {
             let Ok((returned, rest)) = handle.serve(stream).await else {
                 return FastPathExit::Ended;
             };
@@ -175,7 +175,7 @@ impl<S: Future<Output = ()>> ReadTimeouts<'_, S> {
         }
         read.reserve(READ_BYTES);
         loop {
-            match self.interrupts.or_bytes(stream, read).await {
+            match self.interrupts.wait_for_input(stream, read).await {
                 WakeReason::Read(Ok(0) | Err(_)) => return InputEvent::End,
                 WakeReason::Read(Ok(_)) => return InputEvent::Bytes,
                 WakeReason::Stop => return InputEvent::Stop,
@@ -239,7 +239,7 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
     }
 
     /// Waits for input, the timer or shutdown. Input has priority.
-    async fn or_bytes(&mut self, stream: &mut BoxedStream, read: &mut BytesMut) -> WakeReason {
+    async fn wait_for_input(&mut self, stream: &mut BoxedStream, read: &mut BytesMut) -> WakeReason {
         let mut reading = pin!(stream.read_buf(read));
         let next = std::future::poll_fn(|context| match reading.as_mut().poll(context) {
             Poll::Ready(result) => Poll::Ready(WakeReason::Read(result)),
@@ -270,7 +270,7 @@ impl IoBuffers {
     /// Answers buffered requests into `out`. Also returns a large body to send after `out`, and the response count.
     fn answer(&mut self, ready: &dyn Ready) -> (BatchEnd, Option<ReadyBody>, u64) {
         let mut answers = 0_u64;
-        while self.out.len() < GATHERED_BYTES_MAX {
+        while self.out.len() < BATCH_BYTES_MAX {
             match parse(&self.read, ready, &mut self.out) {
                 ParseStep::Answered(length, body) => {
                     self.read.advance(length);

@@ -17,8 +17,8 @@ use tower::Service;
 
 use super::connection::{self, ListenerState};
 use super::handshakes::Handshakes;
-use super::keep_alive::{KeepAliveHandle, KeepAliveLoop, QUIET_MAX};
-use super::per_address::{AddressCounters, most_of};
+use super::keep_alive::{IDLE_MAX, KeepAliveHandle, KeepAliveLoop};
+use super::per_address::{AddressCounters, per_address_limit};
 use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody};
 
 /// Pause after `accept` fails for lack of descriptors or memory. An immediate retry would only burn CPU.
@@ -117,7 +117,7 @@ impl Server {
                 None
             } else {
                 let open = limits.connections_max.saturating_sub(permits.available_permits());
-                let share = by_address.enter(remote.ip(), most_of(limits.connections_max, open));
+                let share = by_address.enter(remote.ip(), per_address_limit(limits.connections_max, open));
                 if share.is_none() {
                     counters.shed();
                     continue;
@@ -146,7 +146,7 @@ impl Server {
 
 /// Creates the event loop for busy connections. If that fails, they stay on their own tasks.
 fn event_loop(ready: &Arc<dyn Ready>, counters: &Arc<Counters>) -> Option<(KeepAliveHandle, KeepAliveLoop)> {
-    let created = KeepAliveHandle::new(Arc::clone(ready), Arc::clone(counters), QUIET_MAX);
+    let created = KeepAliveHandle::new(Arc::clone(ready), Arc::clone(counters), IDLE_MAX);
     created.inspect_err(|error| tracing::warn!(%error, "cannot start the keep-alive event loop")).ok()
 }
 

@@ -95,13 +95,13 @@ impl AsyncRead for Socket {
         loop {
             ready!(self.0.poll_read_ready(context))?;
             let free = buffer.initialize_unfilled();
-            let room = free.len();
+            let capacity = free.len();
             let receive = || {
                 retry_on_intr(|| rustix::net::recv(&self.0, &mut *free, RecvFlags::empty()))
                     .map(|(_, bytes)| bytes)
             };
             // Zero bytes is end of stream, which must stay readable.
-            let read = self.once(Interest::READABLE, receive, |bytes| (1..room).contains(&bytes));
+            let read = self.once(Interest::READABLE, receive, |bytes| (1..capacity).contains(&bytes));
             if let Some(read) = read {
                 buffer.advance(read?);
                 return Poll::Ready(Ok(()));
@@ -164,8 +164,8 @@ mod tests {
     /// Reads to the end with buffers of varying size.
     async fn receive(socket: &mut Socket) -> Vec<u8> {
         let mut received = Vec::new();
-        for room in (1..90_001).cycle().step_by(1_009) {
-            let mut part = vec![0; room];
+        for capacity in (1..90_001).cycle().step_by(1_009) {
+            let mut part = vec![0; capacity];
             let read = socket.read(&mut part).await.unwrap();
             if read == 0 {
                 break;

@@ -32,7 +32,7 @@ const SHORT: Duration = Duration::from_millis(40);
 const MEGABYTE: usize = 1 << 20;
 
 /// Limits that no test reaches by accident.
-fn patient() -> Limits {
+fn generous_limits() -> Limits {
     Limits {
         handshake_timeout: LONG,
         header_timeout: LONG,
@@ -143,7 +143,7 @@ async fn end(running: Running) {
 
 #[tokio::test]
 async fn request_carries_remote_address() {
-    let running = start(patient(), Arc::new(Plain), Gate::default());
+    let running = start(generous_limits(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     let own = client.local_addr().unwrap();
     get(&mut client, "/", "Connection: close\r\n").await;
@@ -155,7 +155,7 @@ async fn request_carries_remote_address() {
 
 #[tokio::test]
 async fn incomplete_request_head_times_out() {
-    let limits = Limits { header_timeout: SHORT, ..patient() };
+    let limits = Limits { header_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     client.write_all(b"GET / HTTP/1.1\r\nHos").await.unwrap();
@@ -167,7 +167,7 @@ async fn incomplete_request_head_times_out() {
 
 #[tokio::test]
 async fn incomplete_second_request_head_times_out() {
-    let limits = Limits { header_timeout: SHORT, ..patient() };
+    let limits = Limits { header_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     get(&mut client, "/", "").await;
@@ -180,7 +180,7 @@ async fn incomplete_second_request_head_times_out() {
 
 #[tokio::test]
 async fn idle_connection_is_closed() {
-    let limits = Limits { idle_timeout: SHORT, ..patient() };
+    let limits = Limits { idle_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let (mut silent, mut idle) = (connect(&running).await, connect(&running).await);
     get(&mut idle, "/", "").await;
@@ -191,7 +191,7 @@ async fn idle_connection_is_closed() {
 
 #[tokio::test]
 async fn connection_above_limit_is_shed_until_slot_frees() {
-    let limits = Limits { connections_max: 1, ..patient() };
+    let limits = Limits { connections_max: 1, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut first = connect(&running).await;
     get(&mut first, "/", "").await;
@@ -209,7 +209,7 @@ async fn connection_above_limit_is_shed_until_slot_frees() {
 
 #[tokio::test]
 async fn slow_handler_times_out_with_503() {
-    let limits = Limits { request_timeout: SHORT, ..patient() };
+    let limits = Limits { request_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     get(&mut client, "/wait", "Connection: close\r\n").await;
@@ -222,7 +222,7 @@ async fn slow_handler_times_out_with_503() {
 
 #[tokio::test]
 async fn incomplete_request_body_times_out() {
-    let limits = Limits { body_timeout: SHORT, header_timeout: SHORT, ..patient() };
+    let limits = Limits { body_timeout: SHORT, header_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     let request = b"POST /body HTTP/1.1\r\nHost: rakit\r\nContent-Length: 9\r\n\r\nabc";
@@ -234,7 +234,7 @@ async fn incomplete_request_body_times_out() {
 
 #[tokio::test]
 async fn cleartext_http2_preface_is_refused() {
-    let running = start(patient(), Arc::new(Plain), Gate::default());
+    let running = start(generous_limits(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
     client.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
     let text = read_all(&mut client).await;
@@ -268,7 +268,7 @@ impl Accept for FakeAlpn {
 
 #[tokio::test]
 async fn negotiated_http2_is_served_until_idle() {
-    let limits = Limits { idle_timeout: SHORT, ..patient() };
+    let limits = Limits { idle_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(FakeAlpn { ends: true }), Gate::default());
     let stream = TokioIo::new(connect(&running).await);
     let (mut sender, connection) =
@@ -286,7 +286,7 @@ async fn negotiated_http2_is_served_until_idle() {
 
 #[tokio::test]
 async fn stalled_handshake_times_out() {
-    let limits = Limits { handshake_timeout: SHORT, ..patient() };
+    let limits = Limits { handshake_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(FakeAlpn { ends: false }), Gate::default());
     let mut client = connect(&running).await;
     assert_eq!(read_all(&mut client).await, "");
@@ -318,7 +318,7 @@ impl Ready for SampleResponses {
     }
 }
 
-fn shelved(limits: Limits) -> Running {
+fn start_fast_path(limits: Limits) -> Running {
     start_with(limits, Arc::new(Plain), Gate::default(), |server| {
         server.with_ready(Arc::new(SampleResponses))
     })
@@ -326,7 +326,7 @@ fn shelved(limits: Limits) -> Running {
 
 #[tokio::test]
 async fn fast_path_answers_fragmented_pipeline_in_order() {
-    let running = shelved(patient());
+    let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     let many = "GET /small HTTP/1.1\r\nHost: a\r\n\r\nHEAD /large?q HTTP/1.1\r\nHost: a\r\n\r\nGET /large HTTP/1.1\r\nHost: a\r\n\r\nGET /other HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
     for part in many.as_bytes().chunks(7) {
@@ -336,16 +336,16 @@ async fn fast_path_answers_fragmented_pipeline_in_order() {
     let text = read_all(&mut stream).await;
     let heads: Vec<&str> = text.split("HTTP/1.1 200 OK\r\n").skip(1).collect();
     assert_eq!(heads.len(), 4, "{} bytes", text.len());
-    assert!(heads[0].ends_with("\r\n\r\nxxxxx") && heads[1].ends_with("shelf: 1\r\n\r\n"));
+    assert!(heads[0].ends_with("\r\n\r\nxxxxx") && heads[1].ends_with("ready: 1\r\n\r\n"));
     assert_eq!(heads[2].matches('x').count(), 100_000);
-    assert!(!heads[3].contains("shelf") && heads[3].contains("RemoteAddress"), "{}", heads[3]);
+    assert!(!heads[3].contains("ready") && heads[3].contains("RemoteAddress"), "{}", heads[3]);
     assert_eq!(running.counters.counts().requests, 4);
 }
 
 #[tokio::test]
 async fn sendfile_delivers_whole_body_after_drop() {
     assert!(ReadyBody::for_many(huge().into()).in_memfd().is_some(), "this machine has no such memory");
-    let running = shelved(patient());
+    let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     get(&mut stream, "/huge", "").await;
     stream.write_all(b"GET /other HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n").await.unwrap();
@@ -367,13 +367,13 @@ async fn unusual_requests_fall_back_to_hyper() {
         "GET http://a/small HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n",
         "GET /small HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n",
     ] {
-        let running = shelved(patient());
+        let running = start_fast_path(generous_limits());
         let mut stream = connect(&running).await;
         stream.write_all(request.as_bytes()).await.unwrap();
         let text = read_all(&mut stream).await;
-        assert!(text.starts_with("HTTP/1.") && !text.contains("shelf"), "{request}: {text}");
+        assert!(text.starts_with("HTTP/1.") && !text.contains("ready"), "{request}: {text}");
     }
-    let running = shelved(patient());
+    let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     stream.write_all(b"GET /small HTTP/1.1\r\nHost\x00: a\r\n\r\n").await.unwrap();
     let text = read_all(&mut stream).await;
@@ -383,8 +383,8 @@ async fn unusual_requests_fall_back_to_hyper() {
 #[tokio::test]
 async fn fast_path_closes_idle_and_stalled_connections() {
     for begun in [&b"GET /sm"[..], b"", b"GET /small HTTP/1.1\r\nHost: a\r\n\r\nGET"] {
-        let limits = Limits { header_timeout: SHORT, idle_timeout: SHORT, ..patient() };
-        let running = shelved(limits);
+        let limits = Limits { header_timeout: SHORT, idle_timeout: SHORT, ..generous_limits() };
+        let running = start_fast_path(limits);
         let mut stream = connect(&running).await;
         stream.write_all(begun).await.unwrap();
         assert!(!read_all(&mut stream).await.contains(" 4"), "{begun:?}");

@@ -18,8 +18,8 @@ use tower::Service;
 use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody, Server};
 
 /// Blocking threads per server thread, for disk reads and compression. Exceeds the sum of all concurrency limits
-/// ([`api_reads::blocking::Aside`], `publisher::demand`, `routes::feed`), so that no kind of work waits for another.
-const ASIDE_MAX: usize = 12;
+/// (`api_reads::blocking::BlockingPool`, `publisher::demand`, `routes::feed`), so that no kind of work waits for another.
+const BLOCKING_THREADS_MAX: usize = 12;
 
 /// How to set up each server thread.
 #[derive(Clone, Copy, Debug)]
@@ -60,7 +60,7 @@ where
         let started = thread.spawn(move || {
             (start.begin)();
             let runtime = Builder::new_current_thread()
-                .max_blocking_threads(ASIDE_MAX)
+                .max_blocking_threads(BLOCKING_THREADS_MAX)
                 .thread_name("public-aside")
                 .on_thread_start(start.begin)
                 .enable_all()

@@ -24,7 +24,7 @@ pub(super) async fn write(
     body: Option<&ReadyBody>,
     limit: Duration,
 ) -> io::Result<()> {
-    let Some(body) = body else { return timed_whole(limit, stream, head).await };
+    let Some(body) = body else { return write_all_timed(limit, stream, head).await };
     let any: &dyn Any = &**stream;
     if let (Some(socket), Some(_)) = (any.downcast_ref::<Socket>(), body.in_memfd()) {
         return write_from_memfd(socket, head, body, limit).await;
@@ -41,7 +41,7 @@ pub(super) async fn write(
         written = written.saturating_add(wrote);
     }
     let rest = body.get(written.saturating_sub(head.len())..).unwrap_or_default();
-    timed_whole(limit, stream, rest).await
+    write_all_timed(limit, stream, rest).await
 }
 
 /// Writes a response whose body is in the memfd, without copying the body.
@@ -69,7 +69,7 @@ async fn write_from_memfd(
 }
 
 /// Writes and flushes all bytes, with a timeout per write.
-async fn timed_whole(limit: Duration, stream: &mut BoxedStream, mut bytes: &[u8]) -> io::Result<()> {
+async fn write_all_timed(limit: Duration, stream: &mut BoxedStream, mut bytes: &[u8]) -> io::Result<()> {
     while !bytes.is_empty() {
         let wrote = timed(limit, stream.write(bytes)).await?;
         if wrote == 0 {
@@ -93,7 +93,11 @@ async fn timed<T>(limit: Duration, work: impl Future<Output = io::Result<T>>) ->
 }
 
 /// Sends as much of a response as possible without blocking. Returns the number of bytes sent.
-pub(super) fn send_at_once(socket: &TcpStream, head: &[u8], body: Option<&ReadyBody>) -> io::Result<usize> {
+pub(super) fn send_nonblocking(
+    socket: &TcpStream,
+    head: &[u8],
+    body: Option<&ReadyBody>,
+) -> io::Result<usize> {
     let taken = |taken: rustix::io::Result<usize>| match taken {
         Err(Errno::AGAIN) => Ok(0),
         other => other,

@@ -24,7 +24,7 @@ pub fn line(
         Actor::Account(id) => name(view, id)?,
         Actor::Public => "public".to_owned(),
     };
-    let (event, subject, details) = worded(view, &record.event)?;
+    let (event, subject, details) = describe(view, &record.event)?;
     let mut details: BTreeMap<String, String> =
         details.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
     if let AuditEvent::Amended { changes, .. } = &record.event {
@@ -80,7 +80,7 @@ fn with_key(event: &'static str, subject: &dyn ToString, key: Option<String>) ->
     (event, Some(subject.to_string()), key.map(|key| ("key", key)).into_iter().collect())
 }
 
-fn worded(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, ReadError> {
+fn describe(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, ReadError> {
     Ok(match event {
         AuditEvent::Founded => ("founded", None, Vec::new()),
         AuditEvent::LevelRaised(level) => ("level_raised", Some(level.to_string()), Vec::new()),

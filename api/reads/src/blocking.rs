@@ -52,15 +52,15 @@ mod tests {
     #[tokio::test]
     async fn queued_job_stays_pending_and_counts_towards_limit() {
         let address = IpAddr::from([192, 0, 2, 1]);
-        let aside = BlockingPool::new(SlotPool::new(3, 3), 1);
+        let pool = BlockingPool::new(SlotPool::new(3, 3), 1);
         let (release, released) = mpsc::channel::<()>();
-        let first = aside.run(address, move || released.recv().is_ok());
+        let first = pool.run(address, move || released.recv().is_ok());
         let others = async {
-            let mut second = Box::pin(aside.run(address, || ()));
+            let mut second = Box::pin(pool.run(address, || ()));
             assert!(futures_util::poll!(&mut second).is_pending(), "one is at work");
-            let mut third = Box::pin(aside.run(address, || ()));
+            let mut third = Box::pin(pool.run(address, || ()));
             assert!(futures_util::poll!(&mut third).is_pending());
-            let refused = aside.run(address, || ()).await.map_err(|problem| problem.code);
+            let refused = pool.run(address, || ()).await.map_err(|problem| problem.code);
             assert_eq!(refused, Err(Code::TooManyRequests));
             // A cancelled request frees its slot.
             drop(second);

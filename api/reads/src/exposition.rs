@@ -175,18 +175,18 @@ mod tests {
 
     #[test]
     fn families_match_prometheus_text_format() {
-        let mut told = Exposition::default();
-        told.gauge("a_bytes", "One\nline, one \\").is(3_usize);
-        told.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);
+        let mut page = Exposition::default();
+        page.gauge("a_bytes", "One\nline, one \\").is(3_usize);
+        page.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);
         let spread =
             DurationHistogram { bounds_us: &[500, 1_000_000], counts: &[2, 0, 1], total_us: 1_500_010 };
-        told.histogram("c_seconds", "Three").spread(&[("at", "x")], spread);
+        page.histogram("c_seconds", "Three").spread(&[("at", "x")], spread);
         let expected = "# HELP a_bytes One\\nline, one \\\\\n# TYPE a_bytes gauge\na_bytes 3\n\
             # HELP b_total Two\n# TYPE b_total counter\nb_total{who=\"a \\\"b\\\"\\n\\\\\",at=\"1\"} 7\nb_total 1\n\
             # HELP c_seconds Three\n# TYPE c_seconds histogram\nc_seconds_bucket{at=\"x\",le=\"0.0005\"} 2\n\
             c_seconds_bucket{at=\"x\",le=\"1\"} 2\nc_seconds_bucket{at=\"x\",le=\"+Inf\"} 3\n\
             c_seconds_sum{at=\"x\"} 1.50001\nc_seconds_count{at=\"x\"} 3\n";
-        assert_eq!(told.into_text(), expected);
+        assert_eq!(page.into_text(), expected);
     }
 
     #[test]

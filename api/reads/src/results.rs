@@ -116,7 +116,7 @@ fn station_lines(
         if let Some((totals, part)) = totals.as_mut().zip(part)
             && let Some(own) = view.tally(&part.contest.id, station.code)?
         {
-            elections::take_void(
+            elections::subtract_void_votes(
                 totals,
                 part,
                 &own.form.votes.into_iter().map(u64::from).collect::<Vec<_>>(),

@@ -20,7 +20,7 @@ use crate::ports::{ReadError, StateView};
 pub fn read(view: &dyn StateView, id: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
     let Some(sums) = elections::aggregate(view, id, region)? else { return Ok(Shares::default()) };
     let Some(election) = view.catalog().election(id).filter(|_| sums.partial > 0) else {
-        return below(view, id, region, &sums);
+        return of_region(view, id, region, &sums);
     };
     let mut shares = Shares::default();
     for part in election.constituencies_in(region) {
@@ -29,19 +29,24 @@ pub fn read(view: &dyn StateView, id: &ContestId, region: RegionCode) -> Result<
     Ok(shares)
 }
 
-fn known(view: &dyn StateView, contest: &ContestId, region: RegionCode, sums: &Aggregate) -> Option<Shares> {
+fn stored_or_cached(
+    view: &dyn StateView,
+    contest: &ContestId,
+    region: RegionCode,
+    sums: &Aggregate,
+) -> Option<Shares> {
     Shares::of_whole_forms(sums)
         .or_else(|| view.share_cache().get(contest, region, (sums.index, sums.version)))
 }
 
 /// Recursion is bounded by the depth of the region tree.
-fn below(
+fn of_region(
     view: &dyn StateView,
     contest: &ContestId,
     region: RegionCode,
     sums: &Aggregate,
 ) -> Result<Shares, ReadError> {
-    if let Some(shares) = known(view, contest, region, sums) {
+    if let Some(shares) = stored_or_cached(view, contest, region, sums) {
         return Ok(shares);
     }
     if region.level() == Level::Village {
@@ -49,10 +54,10 @@ fn below(
     }
     let (mut shares, mut villages) = (Shares::default(), Vec::new());
     for (child, sums) in view.aggregates_below(contest, region)? {
-        if child.level() == Level::Village && known(view, contest, child, &sums).is_none() {
+        if child.level() == Level::Village && stored_or_cached(view, contest, child, &sums).is_none() {
             villages.push((child, sums));
         } else {
-            shares.add(below(view, contest, child, &sums)?);
+            shares.add(of_region(view, contest, child, &sums)?);
         }
     }
     shares.add(of_villages(view, contest, &villages)?);

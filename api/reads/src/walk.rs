@@ -66,7 +66,7 @@ struct Walk<'a> {
     after: Option<StationCode>,
     visitor: &'a mut dyn StationVisitor,
     villages: usize,
-    /// The last station that the seeker accepted.
+    /// The last station that the visitor accepted.
     last: Option<StationCode>,
     /// The cursor for the next page, set once this page is full.
     next: Option<StationCode>,

@@ -94,7 +94,7 @@ fn quoted(text: &str) -> String {
     text.chars().map(plain).take(QUOTE_CHARACTERS_MAX).collect()
 }
 
-fn spaced<T: ToString>(items: &[T]) -> String {
+fn join_with_spaces<T: ToString>(items: &[T]) -> String {
     items.iter().map(T::to_string).collect::<Vec<_>>().join(" ")
 }
 
@@ -103,7 +103,7 @@ fn invalid_votes(invalid: Option<u32>) -> String {
 }
 
 /// How to replace a revision. A late message gets this too, so the officer may have nothing to do.
-fn replacing(revision: u32) -> String {
+fn replace_hint(revision: u32) -> String {
     let word = if revision == 1 { "RALAT".to_owned() } else { format!("RALAT{revision} (tanpa spasi)") };
     format!("Jika itu salah, kirim ulang dengan kata {word} setelah kode.")
 }
@@ -115,7 +115,7 @@ pub fn is_one_message(text: &str) -> bool {
 }
 
 /// The first text that fits.
-fn fitting(texts: impl IntoIterator<Item = String>) -> String {
+fn first_that_fits(texts: impl IntoIterator<Item = String>) -> String {
     texts.into_iter().find(|text| is_one_message(text)).unwrap_or_default()
 }
 
@@ -156,13 +156,13 @@ impl Rejection {
     pub fn text(&self) -> String {
         let opening = if *self == Self::Unknown { "" } else { "DITOLAK. " };
         let without_votes = if let Self::Replaceable { revision, .. } = self {
-            format!("TPS ini sudah punya angka lain. {}", replacing(*revision))
+            format!("TPS ini sudah punya angka lain. {}", replace_hint(*revision))
         } else if matches!(self, Self::Sum { .. }) {
             "Jumlah suara tidak sama dengan angka terakhir. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.".to_owned()
         } else {
             "Hubungi PPK.".to_owned()
         };
-        fitting([self.explanation(), without_votes].map(|text| format!("{opening}{text}")))
+        first_that_fits([self.explanation(), without_votes].map(|text| format!("{opening}{text}")))
     }
 
     fn explanation(&self) -> String {
@@ -190,10 +190,10 @@ impl Rejection {
             Self::TooLarge { digits, count_max } => return format!("Angka {} lebih dari {count_max}. Mungkin ada spasi yang terlewat. Perbaiki, lalu kirim ulang.", quoted(digits)),
             Self::Sum { votes, invalid, total } => {
                 let sum = votes.iter().fold(*invalid, |sum, votes| sum.saturating_add(*votes));
-                return format!("Suara {} dan tidak sah {invalid} berjumlah {sum}, bukan {total}. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.", spaced(votes));
+                return format!("Suara {} dan tidak sah {invalid} berjumlah {sum}, bukan {total}. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.", join_with_spaces(votes));
             }
-            Self::Replaceable { revision, votes, invalid } => return format!("Yang tercatat: suara {}{}. {}", spaced(votes), invalid_votes(*invalid), replacing(*revision)),
-            Self::Rules(rules) => return format!("Formulir perlu dikonfirmasi dengan alasan dan foto. Buka aplikasi saat ada internet, atau hubungi PPK. {}", spaced(rules)).trim_end().to_owned(),
+            Self::Replaceable { revision, votes, invalid } => return format!("Yang tercatat: suara {}{}. {}", join_with_spaces(votes), invalid_votes(*invalid), replace_hint(*revision)),
+            Self::Rules(rules) => return format!("Formulir perlu dikonfirmasi dengan alasan dan foto. Buka aplikasi saat ada internet, atau hubungi PPK. {}", join_with_spaces(rules)).trim_end().to_owned(),
         };
         fixed.to_owned()
     }
@@ -245,10 +245,10 @@ impl Acceptance<'_> {
         let valid = votes.iter().fold(0, |sum: u32, votes| sum.saturating_add(*votes));
         let (station, code) = (receipt.station.station_number(), receipt_code(receipt));
         let proofs = [format!("{site_url}/b/{code}"), code];
-        let texts = [spaced(votes), format!("sah {valid}")].into_iter().flat_map(|votes| {
+        let texts = [join_with_spaces(votes), format!("sah {valid}")].into_iter().flat_map(|votes| {
             let start = format!("{opening} TPS {station} {ballot}: suara {votes}{invalid}.");
             proofs.iter().map(move |proof| format!("{start} Bukti: {proof}"))
         });
-        fitting(texts)
+        first_that_fits(texts)
     }
 }

@@ -46,7 +46,7 @@ fn checksum(text: &str) -> String {
     bits::prefix(&Sha256::digest(text), CHECKSUM_CHARACTERS)
 }
 
-fn checked(text: &str) -> Option<Part> {
+fn parse_checked(text: &str) -> Option<Part> {
     let (body, stated) = text.split_at_checked(text.len().checked_sub(CHECKSUM_CHARACTERS)?)?;
     let (number, rest) = body.strip_prefix(VERSION)?.split_at_checked(1)?;
     let (count, rest) = rest.split_at_checked(1)?;
@@ -69,7 +69,7 @@ impl Part {
         let is_of_app = joined.get(..VERSION.len()).is_some_and(|start| start.eq_ignore_ascii_case(VERSION))
             || text.split(|character: char| !character.is_ascii_alphanumeric()).any(is_long);
         let error = if is_of_app { PartError::Damaged } else { PartError::OtherText };
-        checked(&joined).or_else(|| text.split_whitespace().find_map(checked)).ok_or(error)
+        parse_checked(&joined).or_else(|| text.split_whitespace().find_map(parse_checked)).ok_or(error)
     }
 }
 

@@ -54,7 +54,7 @@ pub fn name(text: &str) -> Option<String> {
 }
 
 /// Without the marks that keep digits as text: `'12`, `'12'` and `="12"`. Full-width digits become plain ones.
-fn bare(text: &str) -> String {
+fn strip_text_marks(text: &str) -> String {
     let text = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(text);
     let text = text.trim_matches('\'');
     let plain = |letter: char| match letter {
@@ -104,7 +104,7 @@ pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
     if is_unknown(text) {
         return Ok(None);
     }
-    let bare = bare(text);
+    let bare = strip_text_marks(text);
     if let Some(digits) = scientific(&bare) {
         return digits.map(|digits| Some(digits.parse().unwrap_or(u64::MAX)));
     }
@@ -145,7 +145,7 @@ pub fn code(text: &str) -> Result<String, Cause> {
     if is_digits(text) {
         return Ok(text.to_owned());
     }
-    let bare = bare(text);
+    let bare = strip_text_marks(text);
     if let Some(digits) = scientific(&bare) {
         return digits;
     }

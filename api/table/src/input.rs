@@ -136,7 +136,7 @@ impl Input {
             )));
         }
         let is_workbook = start.starts_with(ZIP);
-        if !is_workbook && !json::begins(self.text()) {
+        if !is_workbook && !json::looks_like_json(self.text()) {
             return Ok(self);
         }
         let limit = json::EntryLimit::default();

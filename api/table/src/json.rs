@@ -63,7 +63,7 @@ impl EntryLimit {
 }
 
 /// Whether a text starts like an object or a list of objects. A title such as `[Rekap]` does not.
-pub(crate) fn begins(text: impl BufRead) -> bool {
+pub(crate) fn looks_like_json(text: impl BufRead) -> bool {
     let bytes = text.bytes().map_while(Result::ok).take(4_096);
     let start: Vec<u8> = bytes.filter(|byte| !byte.is_ascii_whitespace()).take(2).collect();
     [b"{\"", b"[{"].iter().any(|known| start == *known)

@@ -70,9 +70,9 @@ impl Records {
 
     /// The cells of a text, and whether it ends inside a quote.
     fn split(&mut self, text: &[u8]) -> (StringRecord, bool) {
-        let room = text.len().saturating_add(1);
-        self.output.resize(room.max(self.output.len()), 0);
-        self.ends.resize(room.max(self.ends.len()), 0);
+        let capacity = text.len().saturating_add(1);
+        self.output.resize(capacity.max(self.output.len()), 0);
+        self.ends.resize(capacity.max(self.ends.len()), 0);
         self.parser.reset();
         let (result, _, length, count) = self.parser.read_record(text, &mut self.output, &mut self.ends);
         let open_quote = result != ReadRecordResult::Record && length > 0;

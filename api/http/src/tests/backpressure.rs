@@ -10,14 +10,14 @@ const HELD_MAX: u64 = 30;
 
 #[tokio::test]
 async fn slow_reader_limits_pipelined_responses() {
-    const ASKED: u64 = 100;
-    let running = start(patient(), Arc::new(Plain), Gate::default());
+    const REQUESTS: u64 = 100;
+    let running = start(generous_limits(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;
-    for _ in 0..ASKED {
+    for _ in 0..REQUESTS {
         get(&mut client, "/megabyte", "").await;
     }
     let mut body = vec![0; MEGABYTE];
-    for taken in 1..=ASKED {
+    for taken in 1..=REQUESTS {
         read_head(&mut client).await;
         client.read_exact(&mut body).await.unwrap();
         let answered = running.counters.counts().requests;
@@ -44,7 +44,7 @@ async fn reading_resumes_when_stalled_write_completes() {
 
 #[tokio::test]
 async fn http2_client_with_zero_window_is_disconnected() {
-    let limits = Limits { idle_timeout: SHORT, ..patient() };
+    let limits = Limits { idle_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(FakeAlpn { ends: true }), Gate::default());
     let stream = TokioIo::new(connect(&running).await);
     let mut builder = hyper::client::conn::http2::Builder::new(TokioExecutor::new());

@@ -9,11 +9,11 @@ const SHARE: usize = 8;
 
 /// A fake handshake of two bytes.
 #[derive(Default)]
-struct Greeting {
+struct FakeHandshake {
     begun: AtomicUsize,
 }
 
-impl Accept for Greeting {
+impl Accept for FakeHandshake {
     fn accept(
         &self,
         mut connection: TcpStream,
@@ -30,43 +30,45 @@ impl Accept for Greeting {
 
 /// Opens `count` connections from `address` and sends `sent` on each.
 async fn begin(running: &Running, address: [u8; 4], count: usize, sent: &[u8]) -> Vec<TcpStream> {
-    let mut lines = Vec::new();
+    let mut connections = Vec::new();
     for _ in 0..count {
-        let mut line = shares::connect_from(running, address).await;
-        line.write_all(sent).await.unwrap();
-        lines.push(line);
+        let mut connection = shares::connect_from(running, address).await;
+        connection.write_all(sent).await.unwrap();
+        connections.push(connection);
     }
-    lines
+    connections
 }
 
 async fn is_served(running: &Running, address: [u8; 4]) {
-    let mut line = begin(running, address, 1, b"hi").await.remove(0);
-    get(&mut line, "/", "").await;
-    assert!(read_head(&mut line).await.starts_with("HTTP/1.1 200"));
+    let mut connection = begin(running, address, 1, b"hi").await.remove(0);
+    get(&mut connection, "/", "").await;
+    assert!(read_head(&mut connection).await.starts_with("HTTP/1.1 200"));
 }
 
 #[tokio::test]
 async fn silent_clients_hold_no_handshake_slots() {
-    let (limits, greeting) = (Limits { handshakes_max: 2 * SHARE, ..patient() }, Arc::<Greeting>::default());
-    let running = start(limits, Arc::<Greeting>::clone(&greeting), Gate::default());
+    let (limits, handshake) =
+        (Limits { handshakes_max: 2 * SHARE, ..generous_limits() }, Arc::<FakeHandshake>::default());
+    let running = start(limits, Arc::<FakeHandshake>::clone(&handshake), Gate::default());
     let silent = begin(&running, [127, 0, 0, 2], 3 * SHARE, b"").await;
     wait_until(|| running.counters.counts().open == 24).await;
     is_served(&running, [127, 0, 0, 2]).await;
     is_served(&running, [127, 0, 0, 3]).await;
-    assert_eq!((greeting.begun.load(Ordering::Relaxed), silent.len()), (2, 3 * SHARE));
+    assert_eq!((handshake.begun.load(Ordering::Relaxed), silent.len()), (2, 3 * SHARE));
 }
 
 #[tokio::test]
 async fn stalled_handshakes_are_limited_per_address() {
-    let (limits, greeting) = (Limits { handshakes_max: 2 * SHARE, ..patient() }, Arc::<Greeting>::default());
-    let running = start(limits, Arc::<Greeting>::clone(&greeting), Gate::default());
+    let (limits, handshake) =
+        (Limits { handshakes_max: 2 * SHARE, ..generous_limits() }, Arc::<FakeHandshake>::default());
+    let running = start(limits, Arc::<FakeHandshake>::clone(&handshake), Gate::default());
     let mut stuck = begin(&running, [127, 0, 0, 2], 3 * SHARE, b"h").await;
-    wait_until(|| greeting.begun.load(Ordering::Relaxed) == SHARE).await;
+    wait_until(|| handshake.begun.load(Ordering::Relaxed) == SHARE).await;
     is_served(&running, [127, 0, 0, 3]).await;
-    assert_eq!(greeting.begun.load(Ordering::Relaxed), SHARE + 1, "the others wait for the address' own");
+    assert_eq!(handshake.begun.load(Ordering::Relaxed), SHARE + 1, "the others wait for the address' own");
     // Each finished handshake frees a slot for the next.
-    for line in &mut stuck {
-        line.write_all(b"i").await.unwrap();
+    for connection in &mut stuck {
+        connection.write_all(b"i").await.unwrap();
     }
-    wait_until(|| greeting.begun.load(Ordering::Relaxed) == 3 * SHARE + 1).await;
+    wait_until(|| handshake.begun.load(Ordering::Relaxed) == 3 * SHARE + 1).await;
 }

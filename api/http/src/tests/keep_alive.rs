@@ -13,7 +13,8 @@ use super::super::ready::{self, FastPath};
 use super::super::socket::Socket;
 use super::super::{BoxedStream, Counters};
 use super::{
-    LONG, SHORT, SampleResponses, connect, get, huge, patient, read_all, read_head, shelved, wait_until,
+    LONG, SHORT, SampleResponses, connect, generous_limits, get, huge, read_all, read_head, start_fast_path,
+    wait_until,
 };
 
 const SMALL: &str = "GET /small HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -27,15 +28,15 @@ async fn pair() -> (TcpStream, BoxedStream) {
     (client.unwrap(), Box::new(Socket::new(accepted.unwrap().0)))
 }
 
-fn place(quiet_max: Duration) -> (KeepAliveHandle, KeepAliveLoop, Arc<Counters>) {
+fn new_loop(idle_max: Duration) -> (KeepAliveHandle, KeepAliveLoop, Arc<Counters>) {
     let counters = Arc::<Counters>::default();
-    let (keep_alive, desk) =
-        KeepAliveHandle::new(Arc::new(SampleResponses), Arc::clone(&counters), quiet_max).unwrap();
-    (keep_alive, desk, counters)
+    let (keep_alive, event_loop) =
+        KeepAliveHandle::new(Arc::new(SampleResponses), Arc::clone(&counters), idle_max).unwrap();
+    (keep_alive, event_loop, counters)
 }
 
 /// A client connected directly to the event loop, and the server side of its connection.
-struct Guest {
+struct LoopClient {
     client: TcpStream,
     back: JoinHandle<std::io::Result<(BoxedStream, PendingIo)>>,
     counters: Arc<Counters>,
@@ -43,17 +44,17 @@ struct Guest {
     ended: JoinHandle<()>,
 }
 
-impl Guest {
-    async fn new(quiet_max: Duration) -> Self {
+impl LoopClient {
+    async fn new(idle_max: Duration) -> Self {
         let (client, stream) = pair().await;
-        let (keep_alive, desk, counters) = place(quiet_max);
+        let (keep_alive, event_loop, counters) = new_loop(idle_max);
         let (stop, stopping) = watch::channel(false);
-        let ended = tokio::spawn(desk.run(stopping));
+        let ended = tokio::spawn(event_loop.run(stopping));
         let back = tokio::spawn(async move { keep_alive.serve(stream).await });
         Self { client, back, counters, stop, ended }
     }
 
-    async fn asks(&mut self, request: &str, answer: &str) {
+    async fn exchange(&mut self, request: &str, answer: &str) {
         self.client.write_all(request.as_bytes()).await.unwrap();
         let mut read = vec![0; answer.len()];
         tokio::time::timeout(LONG, self.client.read_exact(&mut read)).await.unwrap().unwrap();
@@ -69,13 +70,13 @@ impl Guest {
 #[tokio::test]
 async fn event_loop_returns_partial_or_unprepared_requests() {
     for other in ["GET /sm", "GET /other HTTP/1.1\r\nHost: a\r\n\r\nGET /small", "no HTTP\r\n"] {
-        let mut guest = Guest::new(LONG).await;
+        let mut lent = LoopClient::new(LONG).await;
         for _ in 0..3 {
-            guest.asks(SMALL, SMALL_ANSWER).await;
+            lent.exchange(SMALL, SMALL_ANSWER).await;
         }
-        guest.asks(&format!("{SMALL}{SMALL}{other}"), &SMALL_ANSWER.repeat(2)).await;
-        assert_eq!(guest.counters.counts().requests, 5);
-        let (mut client, mut stream, rest) = guest.back().await;
+        lent.exchange(&format!("{SMALL}{SMALL}{other}"), &SMALL_ANSWER.repeat(2)).await;
+        assert_eq!(lent.counters.counts().requests, 5);
+        let (mut client, mut stream, rest) = lent.back().await;
         assert_eq!(String::from_utf8(rest.read).unwrap(), other);
         assert!(rest.unsent.is_empty() && rest.body.is_none());
         client.write_all(b"more").await.unwrap();
@@ -87,10 +88,10 @@ async fn event_loop_returns_partial_or_unprepared_requests() {
 
 #[tokio::test]
 async fn event_loop_returns_unsent_output_when_write_blocks() {
-    let mut guest = Guest::new(LONG).await;
+    let mut lent = LoopClient::new(LONG).await;
     let asked = format!("GET /huge HTTP/1.1\r\nHost: a\r\n\r\n{SMALL}");
-    guest.client.write_all(asked.as_bytes()).await.unwrap();
-    let (mut client, mut stream, rest) = guest.back().await;
+    lent.client.write_all(asked.as_bytes()).await.unwrap();
+    let (mut client, mut stream, rest) = lent.back().await;
     assert_eq!(String::from_utf8(rest.read).unwrap(), SMALL, "what came behind it");
     let body = rest.body.expect("longer than any socket holds");
     let sending = async {
@@ -107,8 +108,8 @@ async fn event_loop_returns_unsent_output_when_write_blocks() {
 
 #[tokio::test]
 async fn event_loop_returns_idle_connection() {
-    let guest = Guest::new(SHORT).await;
-    let (client, mut stream, rest) = guest.back().await;
+    let lent = LoopClient::new(SHORT).await;
+    let (client, mut stream, rest) = lent.back().await;
     assert!(rest.read.is_empty() && rest.unsent.is_empty() && rest.body.is_none());
     drop(client);
     assert_eq!(stream.read(&mut [0; 9]).await.unwrap(), 0, "the end is seen there");
@@ -116,57 +117,57 @@ async fn event_loop_returns_idle_connection() {
 
 #[tokio::test]
 async fn event_loop_answers_pending_requests_at_shutdown() {
-    let mut guest = Guest::new(LONG).await;
-    guest.asks(SMALL, SMALL_ANSWER).await;
-    guest.client.write_all(format!("{SMALL}GET /sm").as_bytes()).await.unwrap();
-    guest.stop.send(true).unwrap();
-    let ended = tokio::time::timeout(LONG, &mut guest.ended).await;
+    let mut lent = LoopClient::new(LONG).await;
+    lent.exchange(SMALL, SMALL_ANSWER).await;
+    lent.client.write_all(format!("{SMALL}GET /sm").as_bytes()).await.unwrap();
+    lent.stop.send(true).unwrap();
+    let ended = tokio::time::timeout(LONG, &mut lent.ended).await;
     ended.unwrap().unwrap();
-    guest.asks("", SMALL_ANSWER).await;
-    let (.., rest) = guest.back().await;
+    lent.exchange("", SMALL_ANSWER).await;
+    let (.., rest) = lent.back().await;
     assert_eq!(rest.read, b"GET /sm");
 }
 
 #[tokio::test]
 async fn busy_connection_moves_to_event_loop() {
     let (mut client, stream) = pair().await;
-    let (keep_alive, desk, counters) = place(LONG);
+    let (keep_alive, event_loop, counters) = new_loop(LONG);
     let (_stop, stopping) = watch::channel(false);
-    let mut told = stopping.clone();
-    let at_desk = Arc::clone(&counters);
+    let mut task_stopping = stopping.clone();
+    let loop_counters = Arc::clone(&counters);
     let serving = tokio::spawn(async move {
-        let limits = patient();
-        let ours = FastPath {
+        let limits = generous_limits();
+        let fast_path = FastPath {
             ready: &SampleResponses,
             keep_alive: Some(&keep_alive),
             limits: &limits,
             counters: &counters,
         };
-        ready::serve(stream, ours, &mut told).await;
+        ready::serve(stream, fast_path, &mut task_stopping).await;
     });
     let mut answer = vec![0; SMALL_ANSWER.len()];
-    while desk.arrived() == 0 {
+    while event_loop.queued() == 0 {
         client.write_all(SMALL.as_bytes()).await.unwrap();
         client.read_exact(&mut answer).await.unwrap();
         tokio::task::yield_now().await;
     }
-    let before = at_desk.counts().requests;
+    let before = loop_counters.counts().requests;
     client.write_all(SMALL.as_bytes()).await.unwrap();
-    assert_eq!(at_desk.counts().requests, before, "nobody serves there yet");
-    let _desk = tokio::spawn(desk.run(stopping));
+    assert_eq!(loop_counters.counts().requests, before, "the event loop does not run yet");
+    let _event_loop = tokio::spawn(event_loop.run(stopping));
     client.read_exact(&mut answer).await.unwrap();
-    assert_eq!(at_desk.counts().requests, before.saturating_add(1));
+    assert_eq!(loop_counters.counts().requests, before.saturating_add(1));
     drop(client);
     tokio::time::timeout(LONG, serving).await.unwrap().unwrap();
 }
 
 #[tokio::test]
 async fn busy_connection_gets_all_responses_in_order() {
-    let running = shelved(patient());
+    let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     for _ in 0..40 {
         get(&mut stream, "/small", "").await;
-        assert!(read_head(&mut stream).await.contains("shelf: 1"));
+        assert!(read_head(&mut stream).await.contains("ready: 1"));
         stream.read_exact(&mut [0; 5]).await.unwrap();
     }
     let large =

@@ -19,14 +19,14 @@ pub(super) async fn connect_from(running: &Running, address: [u8; 4]) -> TcpStre
 
 #[tokio::test]
 async fn connections_are_limited_per_address() {
-    let limits = Limits { connections_max: 200, ..patient() };
+    let limits = Limits { connections_max: 200, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
-    let mut lines = Vec::new();
+    let mut connections = Vec::new();
     for _ in 0..SHARE {
-        let mut line = connect_from(&running, [127, 0, 0, 2]).await;
-        get(&mut line, "/", "").await;
-        drop(read_head(&mut line).await);
-        lines.push(line);
+        let mut connection = connect_from(&running, [127, 0, 0, 2]).await;
+        get(&mut connection, "/", "").await;
+        drop(read_head(&mut connection).await);
+        connections.push(connection);
     }
     let mut refused = connect_from(&running, [127, 0, 0, 2]).await;
     assert_eq!(read_all(&mut refused).await, "");
@@ -39,23 +39,23 @@ async fn connections_are_limited_per_address() {
 #[tokio::test]
 async fn proxy_is_exempt_from_per_address_limit() {
     let proxies = Proxies::parse(["127.0.0.2"], false).unwrap();
-    let limits = Limits { connections_max: 200, ..patient() };
+    let limits = Limits { connections_max: 200, ..generous_limits() };
     let running = start_with(limits, Arc::new(Plain), Gate::default(), |server| server.with_proxies(proxies));
-    let mut lines = Vec::new();
+    let mut connections = Vec::new();
     for _ in 0..=SHARE {
-        let mut line = connect_from(&running, [127, 0, 0, 2]).await;
-        get(&mut line, "/", "").await;
-        assert!(read_head(&mut line).await.starts_with("HTTP/1.1 200"));
-        lines.push(line);
+        let mut connection = connect_from(&running, [127, 0, 0, 2]).await;
+        get(&mut connection, "/", "").await;
+        assert!(read_head(&mut connection).await.starts_with("HTTP/1.1 200"));
+        connections.push(connection);
     }
     assert_eq!(running.counters.counts().shed, 0);
 }
 
 /// The client address that the service sees for a request.
-async fn taken_for(proxies: Proxies, before: &str, headers: &str) -> IpAddr {
+async fn client_seen(proxies: Proxies, before: &str, headers: &str) -> IpAddr {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let server = Server::new(listener, Arc::new(Plain), patient()).with_proxies(proxies);
+    let server = Server::new(listener, Arc::new(Plain), generous_limits()).with_proxies(proxies);
     let service = tower::service_fn(|request: Request<RequestBody>| async move {
         let client = request.extensions().get::<ClientAddress>().unwrap().0;
         Ok::<_, Infallible>(Response::new(Full::new(Bytes::from(client.to_string()))))
@@ -72,10 +72,14 @@ async fn taken_for(proxies: Proxies, before: &str, headers: &str) -> IpAddr {
 #[tokio::test]
 async fn client_address_comes_from_trusted_proxy() {
     let here = |headers| Proxies::parse(["127.0.0.1"], headers).unwrap();
-    let told = "X-Forwarded-For: 203.0.113.9, 198.51.100.7\r\n";
+    let forwarded_for = "X-Forwarded-For: 203.0.113.9, 198.51.100.7\r\n";
     let header = "PROXY TCP4 192.0.2.5 127.0.0.1 4711 80\r\n";
-    assert_eq!(taken_for(Proxies::default(), "", told).await.to_string(), "127.0.0.1");
-    assert_eq!(taken_for(here(false), "", told).await.to_string(), "198.51.100.7");
-    assert_eq!(taken_for(here(true), header, "").await.to_string(), "192.0.2.5");
-    assert_eq!(taken_for(here(true), header, told).await.to_string(), "192.0.2.5", "no proxy is between");
+    assert_eq!(client_seen(Proxies::default(), "", forwarded_for).await.to_string(), "127.0.0.1");
+    assert_eq!(client_seen(here(false), "", forwarded_for).await.to_string(), "198.51.100.7");
+    assert_eq!(client_seen(here(true), header, "").await.to_string(), "192.0.2.5");
+    assert_eq!(
+        client_seen(here(true), header, forwarded_for).await.to_string(),
+        "192.0.2.5",
+        "no proxy is between"
+    );
 }

@@ -6,12 +6,14 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 
 use super::super::{Limits, Plain};
-use super::{Gate, SHORT, connect, end, get, patient, read_all, read_head, shelved, start, wait_until};
+use super::{
+    Gate, SHORT, connect, end, generous_limits, get, read_all, read_head, start, start_fast_path, wait_until,
+};
 
 #[tokio::test]
 async fn shutdown_finishes_requests_and_closes_idle_connections() {
     let gate = Gate::default();
-    let running = start(patient(), Arc::new(Plain), gate.clone());
+    let running = start(generous_limits(), Arc::new(Plain), gate.clone());
     let (mut busy, mut idle, mut silent) =
         (connect(&running).await, connect(&running).await, connect(&running).await);
     get(&mut idle, "/", "").await;
@@ -34,7 +36,7 @@ async fn shutdown_finishes_requests_and_closes_idle_connections() {
 #[tokio::test]
 async fn shutdown_aborts_requests_after_grace_period() {
     let gate = Gate::default();
-    let limits = Limits { shutdown_timeout: SHORT, ..patient() };
+    let limits = Limits { shutdown_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), gate.clone());
     let mut client = connect(&running).await;
     get(&mut client, "/wait", "").await;
@@ -45,7 +47,9 @@ async fn shutdown_aborts_requests_after_grace_period() {
 
 #[tokio::test]
 async fn shutdown_answers_new_connection_and_partial_request() {
-    for running in [start(patient(), Arc::new(Plain), Gate::default()), shelved(patient())] {
+    for running in
+        [start(generous_limits(), Arc::new(Plain), Gate::default()), start_fast_path(generous_limits())]
+    {
         let (mut new, mut half) = (connect(&running).await, connect(&running).await);
         half.write_all(b"GET /small HTTP/1.1\r\nHo").await.unwrap();
         wait_until(|| running.counters.counts().open == 2).await;

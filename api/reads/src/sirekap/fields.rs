@@ -10,7 +10,7 @@ use tally::ids::LogTime;
 
 /// Formats a time as Sirekap does: Jakarta time, to the second. Before the first form it is the start of the poll day,
 /// so all nodes agree. For a contest without a poll day it is the start of the Unix epoch.
-pub(super) fn written(at: Option<LogTime>, contest: &Contest) -> Value {
+pub(super) fn timestamp(at: Option<LogTime>, contest: &Contest) -> Value {
     let poll = || format!("{} 00:00:00", day(contest.poll_day.unwrap_or(Day(0))));
     Value::String(at.and_then(|at| local_seconds(at, Zone::West)).unwrap_or_else(poll))
 }
@@ -50,7 +50,7 @@ pub(super) fn sums_file(
 ) -> Map<String, Value> {
     let progress = serde_json::json!({ "total": page.progress.stations, "progres": page.progress.reported });
     let fields = [
-        ("ts", written(page.as_of.at.as_deref().and_then(parse_time), contest)),
+        ("ts", timestamp(page.as_of.at.as_deref().and_then(parse_time), contest)),
         ("mode", Value::from("hhcw")),
         ("chart", Value::Object(chart)),
         ("table", Value::Object(table)),

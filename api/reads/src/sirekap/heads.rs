@@ -11,7 +11,7 @@ use tally::election::Election;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 
-use super::fields::{percent, votes, written};
+use super::fields::{percent, timestamp, votes};
 use super::{lists, station};
 use crate::ports::{ReadError, StateView};
 use crate::results;
@@ -22,7 +22,7 @@ pub(super) fn options(election: &Election) -> Value {
     Value::Object(contests.map(|contest| (contest.region().to_string(), lists::options(contest))).collect())
 }
 
-fn contest_around(election: &Election, region: RegionCode) -> Option<&Contest> {
+fn contest_containing(election: &Election, region: RegionCode) -> Option<&Contest> {
     election.only_contest_in(region).map(AsRef::as_ref).filter(|contest| contest.region().contains(region))
 }
 
@@ -38,14 +38,14 @@ pub(super) fn sums(
     region: RegionCode,
 ) -> Result<Option<Value>, ReadError> {
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
-    let contest = contest_around(election, region).unwrap_or(election.summary());
+    let contest = contest_containing(election, region).unwrap_or(election.summary());
     let Some(page) = results::read(view, contest, region)? else { return Ok(None) };
     let mut table = Map::new();
     for child in &page.children {
         let (code, counts, reported, stations) = match child {
             ResultChild::Region(line) => {
                 let code = RegionCode::parse(&line.code);
-                let own = code.and_then(|code| Some((contest_around(election, code)?, code)));
+                let own = code.and_then(|code| Some((contest_containing(election, code)?, code)));
                 let counts = match own {
                     _ if line.progress.reported == 0 => None,
                     Some((own, code)) if own.id != contest.id => {
@@ -72,7 +72,7 @@ pub(super) fn sums(
         "tungsura": { "chart": with_progress(votes(&page.totals), reported, stations), "table": table },
         "psu": count_kind_words(None),
         "progres": { "total": stations, "progres": reported },
-        "ts": written(page.as_of.at.as_deref().and_then(parse_time), contest),
+        "ts": timestamp(page.as_of.at.as_deref().and_then(parse_time), contest),
     })))
 }
 
@@ -81,7 +81,8 @@ pub(super) fn form(
     id: ContestId,
     code: StationCode,
 ) -> Result<Option<Value>, ReadError> {
-    let contest = view.catalog().election(&id).and_then(|election| contest_around(election, code.village()));
+    let contest =
+        view.catalog().election(&id).and_then(|election| contest_containing(election, code.village()));
     let Some(contest) = contest else { return Ok(None) };
     let Some(Value::Object(mut file)) = station::form(view, contest.id, code)? else { return Ok(None) };
     let mut chart = file.remove("chart");

@@ -8,12 +8,12 @@ use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 
 use super::constituencies::{candidate_key, code_of, party_lists};
-use super::fields::written;
+use super::fields::timestamp;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
 pub(super) fn options(contest: &Contest) -> Value {
-    let ts = written(None, contest);
+    let ts = timestamp(None, contest);
     let option = |option: &ContestOption| {
         let line =
             json!({ "ts": ts, "nama": option.name, "warna": option.color, "nomor_urut": option.order });
@@ -38,7 +38,7 @@ pub(super) fn parties(view: &dyn StateView) -> Value {
             };
             let local = election.kind().council != Some(Level::Nation) && regions.all(in_aceh);
             parties.entry(&party.id).or_insert(json!({
-                "ts": written(None, election.summary()),
+                "ts": timestamp(None, election.summary()),
                 "id_partai": party.order.saturating_add(100_000),
                 "id_pilihan": party.order,
                 "is_aceh": local,

@@ -60,7 +60,7 @@ impl SirekapFile {
             if rest == "pdpr/dapil_dpr" {
                 return ContestId::parse(contest).map(Self::NationalConstituencies);
             }
-            return Some(Self::Regions(ContestId::parse(contest)?, named_or_nation(codes)?));
+            return Some(Self::Regions(ContestId::parse(contest)?, region_or_nation_of_path(codes)?));
         }
         let Some(rest) = path.strip_prefix("/pemilu/") else { return Self::of_heads(path) };
         match rest.split_once('/') {
@@ -81,7 +81,7 @@ impl SirekapFile {
         let (election, codes) = rest.split_once('/').unwrap_or((rest, ""));
         let id = ContestId::parse(election).filter(|_| ["pkwkp", "pkwkk"].contains(&election))?;
         match (first, second) {
-            ("wilayah", "pilkada") => Some(Self::Regions(id, named_or_nation(codes)?)),
+            ("wilayah", "pilkada") => Some(Self::Regions(id, region_or_nation_of_path(codes)?)),
             ("pilkada", "paslon") if rest == election => Some(Self::HeadOptions(id)),
             ("pilkada", "hhcw") => match Self::by_region(rest) {
                 Some(Self::Results(id, region)) => Some(Self::HeadResults(id, region)),
@@ -97,23 +97,23 @@ impl SirekapFile {
             return Some(Self::Results(ContestId::parse(path)?, RegionCode::NATION));
         };
         let contest = ContestId::parse(contest)?;
-        if let Some(region) = named(codes) {
+        if let Some(region) = region_of_path(codes) {
             return Some(Self::Results(contest, region));
         }
         let (village, station) = codes.rsplit_once('/')?;
-        let station =
-            StationCode::parse(station).filter(|station| named(village) == Some(station.village()))?;
+        let station = StationCode::parse(station)
+            .filter(|station| region_of_path(village) == Some(station.village()))?;
         Some(Self::Station(contest, station))
     }
 
     fn by_constituency(path: &str) -> Option<Self> {
         let (election, codes) = path.split_once('/')?;
         let level = Kind::of(election)?.council?;
-        if let Some(council) = named_or_nation(codes).filter(|region| region.level() == level) {
+        if let Some(council) = region_or_nation_of_path(codes).filter(|region| region.level() == level) {
             return Some(Self::Council(ContestId::parse(election)?, council));
         }
         let (council, code) = match codes.rsplit_once('/') {
-            Some((above, code)) => (named(above)?, code),
+            Some((above, code)) => (region_of_path(above)?, code),
             None => (RegionCode::NATION, codes),
         };
         let contest = constituency(election, code)?;
@@ -163,14 +163,14 @@ fn constituency(election: &str, code: &str) -> Option<ContestId> {
 }
 
 /// The region for a path like `31/3101/310101`. Each segment must be a child of the previous one.
-fn named(codes: &str) -> Option<RegionCode> {
+fn region_of_path(codes: &str) -> Option<RegionCode> {
     codes.split('/').try_fold(RegionCode::NATION, |above, step| {
         RegionCode::parse(step).filter(|region| region.parent() == Some(above))
     })
 }
 
-fn named_or_nation(codes: &str) -> Option<RegionCode> {
-    if codes == "0" { Some(RegionCode::NATION) } else { named(codes) }
+fn region_or_nation_of_path(codes: &str) -> Option<RegionCode> {
+    if codes == "0" { Some(RegionCode::NATION) } else { region_of_path(codes) }
 }
 
 #[cfg(test)]
@@ -207,7 +207,7 @@ mod tests {
         }
         let contest = Contest::clone(&view.contest(&ppwp()).unwrap().unwrap());
         let polled = Contest { poll_day: Some(Day(19_767)), ..contest };
-        assert_eq!(fields::written(None, &polled), "2024-02-14 00:00:00");
+        assert_eq!(fields::timestamp(None, &polled), "2024-02-14 00:00:00");
         assert_eq!(lists::options(&polled)["100025"]["ts"], "2024-02-14 00:00:00");
     }
 

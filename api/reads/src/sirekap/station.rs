@@ -9,7 +9,7 @@ use tally::region::StationCode;
 use tally::station::CountKind;
 
 use super::constituencies::{by_party, code_of, with_candidates};
-use super::fields::{votes, written};
+use super::fields::{timestamp, votes};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 use crate::stations::{count_kind, photos};
@@ -45,7 +45,7 @@ pub(super) fn form(
         "images": images,
         "administrasi": administration,
         "psu": kind.map(api_contract::words::count_kind),
-        "ts": written(tally.as_ref().map(|tally| tally.at), contest),
+        "ts": timestamp(tally.as_ref().map(|tally| tally.at), contest),
     });
     let election = view.catalog().election(&id).filter(|election| election.kind().council.is_some());
     let mut file = if let Some((election, constituency)) =
