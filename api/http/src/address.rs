@@ -1,12 +1,14 @@
 //! The address of a client, and which addresses count as one for limits.
 
 use std::convert::Infallible;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use axum_core::extract::FromRequestParts;
 use http::request::Parts;
 
-use crate::RemoteAddress;
+/// Request extension with the socket's peer address.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct RemoteAddress(pub SocketAddr);
 
 /// Request extension with the client's address, resolved through trusted proxies.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

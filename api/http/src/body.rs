@@ -15,8 +15,10 @@ use hyper::body::Incoming;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, Sleep, timeout};
 
-use super::BoxError;
 use super::stream::Activity;
+
+/// The error type of request and response bodies.
+pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Limit for draining the body of a refused request: four times the largest attachment.
 const DISCARD_BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -27,11 +27,7 @@ use super::keep_alive::KeepAliveHandle;
 use super::ready::{self, FastPath, FastPathExit};
 use super::stream::{Activity, TimeoutStream};
 use super::{Accept, BoxError, Counters, HttpStream, Limits, Protocol, Proxies, Ready, RequestBody};
-use crate::address::ClientAddress;
-
-/// Request extension with the socket's peer address.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct RemoteAddress(pub SocketAddr);
+use crate::address::{ClientAddress, RemoteAddress};
 
 /// During shutdown, how long a new connection may take to send its first request.
 const FIRST_REQUEST_MAX: Duration = Duration::from_millis(300);

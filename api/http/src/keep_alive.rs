@@ -25,7 +25,7 @@ use tokio::io::unix::AsyncFd;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::MissedTickBehavior;
 
-use super::ready::{BATCH_BYTES_MAX, ParseStep, parse};
+use super::prepared::{BATCH_BYTES_MAX, ParseStep, parse};
 use super::socket::Socket;
 use super::writing::send_nonblocking;
 use super::{BoxedStream, Counters, Ready, ReadyBody};

@@ -29,6 +29,7 @@ mod memfd;
 mod pacer;
 pub mod packing;
 mod per_address;
+mod prepared;
 mod proxies;
 mod ready;
 mod server;
@@ -41,17 +42,14 @@ mod writing;
 mod tests;
 
 pub use accept::{Accept, BoxedStream, HttpStream, Plain, Protocol, Stream, TlsMarker};
-pub use body::{RequestBody, without_body};
-pub use connection::RemoteAddress;
+pub use address::RemoteAddress;
+pub use body::{BoxError, RequestBody, without_body};
 pub use counters::{Counters, Counts, ListenerCounters};
 pub use limits::{Limits, UploadLimits};
 pub use memfd::ReadyBody;
 pub use pacer::Pacer;
 pub use per_address::{AddressCounters, Share};
+pub use prepared::{Ready, ReadyRequest};
 pub use proxies::Proxies;
-pub use ready::{Ready, ReadyRequest};
 pub use server::Server;
 pub use threads::{ThreadStart, on_threads};
-
-/// The error type of request and response bodies.
-pub type BoxError = Box<dyn std::error::Error + Send + Sync>;

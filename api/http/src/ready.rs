@@ -8,7 +8,6 @@
 //! `docs/start/performance.md`). It is only an optimisation: if that target is dropped, delete it first.
 
 use std::io;
-use std::mem::MaybeUninit;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -18,53 +17,17 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, Sleep};
 
-use super::conditions::is_plain;
 use super::keep_alive::KeepAliveHandle;
+use super::prepared::{BATCH_BYTES_MAX, ParseStep, Ready, parse};
 use super::writing::write;
 use super::{BoxedStream, Counters, Limits, ReadyBody};
 
-/// Requests with more headers go to hyper.
-const HEADERS_MAX: usize = 48;
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
-/// Responses to pipelined requests are batched up to this size.
-pub(super) const BATCH_BYTES_MAX: usize = 32 * 1024;
-/// Larger bodies are sent from their own buffer instead of being copied into the batch.
-const COPIED_BYTES_MAX: usize = 4 * 1024;
 /// After this many responses a connection moves to the shared event loop, [`KeepAliveHandle`].
 const BUSY_RESPONSES_MIN: u64 = 16;
 /// Idle time is checked in quarters, so that responding never reads the clock. Four quiet ones close the connection.
 const IDLE_PARTS: u32 = 4;
-
-/// The parts of a request that select a prepared response.
-#[derive(Clone, Copy, Debug)]
-pub struct ReadyRequest<'a> {
-    /// Whether the method is HEAD.
-    pub head: bool,
-    /// The path, without the query.
-    pub path: &'a str,
-    /// The query string, without the `?`.
-    pub query: Option<&'a str>,
-    /// All request headers. Responses depend only on `Accept-Encoding` and `If-None-Match`.
-    pub headers: &'a [httparse::Header<'a>],
-}
-
-impl ReadyRequest<'_> {
-    /// All values of a header.
-    pub fn values(&self, name: &str) -> impl Iterator<Item = &[u8]> {
-        self.headers
-            .iter()
-            .filter(move |header| header.name.eq_ignore_ascii_case(name))
-            .map(|header| header.value)
-    }
-}
-
-/// A source of prepared responses.
-pub trait Ready: Send + Sync + 'static {
-    /// Appends the response head, including its final empty line, to `head` and returns the body. Returns `None` and
-    /// appends nothing if no response is prepared.
-    fn answer(&self, request: &ReadyRequest<'_>, head: &mut Vec<u8>) -> Option<ReadyBody>;
-}
 
 /// How a connection left the fast path.
 pub(super) enum FastPathExit {
@@ -289,51 +252,6 @@ impl IoBuffers {
 
 fn after(since: Instant, limit: Duration) -> Instant {
     since.checked_add(limit).unwrap_or(since)
-}
-
-/// The result of handling the first buffered request.
-pub(super) enum ParseStep {
-    /// The response is in the output. Holds the request's length, and the body if it is too large to copy.
-    Answered(usize, Option<ReadyBody>),
-    /// The request is incomplete.
-    Partial,
-    /// The request needs hyper.
-    Other,
-}
-
-/// Parses the first request in `read` and appends its prepared response, if any, to `out`.
-pub(super) fn parse(read: &[u8], ready: &dyn Ready, out: &mut Vec<u8>) -> ParseStep {
-    if read.is_empty() {
-        return ParseStep::Partial;
-    }
-    let mut headers = [const { MaybeUninit::uninit() }; HEADERS_MAX];
-    let mut request = httparse::Request::new(&mut []);
-    let length = match request.parse_with_uninit_headers(read, &mut headers) {
-        Ok(httparse::Status::Complete(length)) => length,
-        Ok(httparse::Status::Partial) => return ParseStep::Partial,
-        Err(_) => return ParseStep::Other,
-    };
-    let head = match request.method {
-        Some("GET") => false,
-        Some("HEAD") => true,
-        Some(_) | None => return ParseStep::Other,
-    };
-    let hosts = request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case("host")).count();
-    if request.version != Some(1) || hosts != 1 || !request.headers.iter().all(is_plain) {
-        return ParseStep::Other;
-    }
-    let Some(target) = request.path.filter(|target| target.starts_with('/')) else { return ParseStep::Other };
-    let (path, query) = target.split_once('?').map_or((target, None), |(path, query)| (path, Some(query)));
-    let ready_request = ReadyRequest { head, path, query, headers: request.headers };
-    let Some(body) = ready.answer(&ready_request, out) else { return ParseStep::Other };
-    if head || body.bytes().is_empty() {
-        return ParseStep::Answered(length, None);
-    }
-    if body.bytes().len() > COPIED_BYTES_MAX {
-        return ParseStep::Answered(length, Some(body));
-    }
-    out.extend_from_slice(body.bytes());
-    ParseStep::Answered(length, None)
 }
 
 /// A stream that replays already-read bytes before it reads new ones.

@@ -11,7 +11,7 @@ use futures_util::future::BoxFuture;
 use tally::ids::{AttachmentId, LogTime};
 use tally::storage::Storage;
 
-use super::OperationError;
+use super::errors::OperationError;
 
 /// The result of one virus scan.
 #[derive(Clone, Debug, Eq, PartialEq)]

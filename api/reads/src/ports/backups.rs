@@ -4,7 +4,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tally::epoch::EpochRecord;
 
-use super::OperationError;
+use super::errors::OperationError;
 
 /// A backup that a node offers for a while.
 #[derive(Clone, Debug, Eq, PartialEq)]

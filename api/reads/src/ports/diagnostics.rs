@@ -5,7 +5,7 @@ use std::time::Duration;
 use api_contract::dto::log::LogSettings;
 use futures_util::future::BoxFuture;
 
-use super::OperationError;
+use super::errors::OperationError;
 
 /// The log and the profiler of this process.
 pub trait Diagnostics: Send + Sync + 'static {

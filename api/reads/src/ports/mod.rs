@@ -6,12 +6,13 @@
 mod attachments;
 mod backups;
 mod diagnostics;
+mod errors;
+mod freshness;
 mod share_cache;
 mod summary;
 mod view;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use api_contract::dto::cluster::{Cluster, HashPoints, MemberBody, StateHash};
 use api_contract::dto::rollout::Rollout;
@@ -20,7 +21,6 @@ use tally::command::{Item, Principal};
 use tally::ids::{ContestId, LogTime, NodeId};
 use tally::outcome::Answer;
 use tally::region::RegionCode;
-use tokio::time::Instant;
 
 pub use attachments::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
@@ -28,6 +28,8 @@ pub use attachments::{
 };
 pub use backups::{Backups, OfferedBackup};
 pub use diagnostics::Diagnostics;
+pub use errors::{OperationError, ReadError, SubmitError};
+pub use freshness::{ConfirmationTime, Freshness};
 pub use share_cache::ShareCache;
 pub use summary::{HealthCheck, Leadership, NodeSummary};
 pub use tally::query::{AuditPosition, ChangeEntry, ChangePage, ComplaintPosition, OpenComplaints};
@@ -54,100 +56,6 @@ pub struct ReadOptions {
     pub consistency: Consistency,
     /// Wait until this node has applied that index.
     pub min_index: Option<u64>,
-}
-
-/// Why a read failed. A read never falls back to older data than requested.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum ReadError {
-    /// The data is older than requested, or the node did not catch up in time.
-    #[error("data on this node is older than requested")]
-    Stale,
-    /// No leader confirmed the read in time.
-    #[error("no leader confirmed the read in time")]
-    NoLeader,
-    /// Too many reads of this kind are waiting.
-    #[error("too many reads wait")]
-    Overloaded,
-    /// This node is quarantined because its state is wrong. Read from another node.
-    #[error("this node's state is quarantined")]
-    Quarantined,
-    /// The store could not be read.
-    #[error("the store could not be read: {0}")]
-    Store(String),
-}
-
-/// Why a write has no outcome.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum SubmitError {
-    /// Not stored: no leader was found in time.
-    #[error("no leader was found in time")]
-    NoLeader,
-    /// Not stored: too many writes are waiting.
-    #[error("too many writes are waiting")]
-    Overloaded {
-        /// Seconds to wait before a retry.
-        retry_after_s: u32,
-    },
-    /// Not stored: a majority lacks disk space.
-    #[error("too little disk space")]
-    DiskFull,
-    /// Not stored: an item exceeds the size limit of a log entry.
-    #[error("exceeds the size limit of a log entry")]
-    TooLarge,
-    /// Not stored: it refers to an attachment that no node has.
-    #[error("an attachment is unknown")]
-    AttachmentUnknown,
-    /// Not stored: an attachment is not currently on a majority.
-    #[error("an attachment is not on a majority")]
-    AttachmentNotHeld,
-    /// It may or may not be stored. Retry with the same key to find out.
-    #[error("outcome unknown")]
-    Unknown,
-}
-
-/// The log index and data age that every response reports.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Freshness {
-    /// This node.
-    pub node: NodeId,
-    /// Log index it has applied.
-    pub index: u64,
-    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed a quorum, with all its earlier
-    /// writes applied here. `-1` if that never happened.
-    pub leader_age_ms: i64,
-    /// This node's uptime when the values were read.
-    pub at: Duration,
-    /// Whether this node is draining. Clients should then prefer another node.
-    pub draining: bool,
-    /// Whether the cluster is a demo.
-    pub demo: bool,
-}
-
-impl Freshness {
-    /// The age of a view's data: the current age if the view is at the current index, otherwise the age from the
-    /// confirmation that it was pinned with.
-    pub fn age_of(&self, index: u64, confirmed: ConfirmationTime) -> i64 {
-        if index == self.index { self.leader_age_ms } else { confirmed.age_ms() }
-    }
-}
-
-/// The latest instant at which a state was known to contain all acknowledged writes.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub struct ConfirmationTime(Option<Instant>);
-
-impl ConfirmationTime {
-    /// Builds it from an age in milliseconds; `-1` means never.
-    pub fn by(leader_age_ms: impl FnOnce() -> i64) -> Self {
-        // Read the clock before the age, so that a pause between the two overestimates the age.
-        let now = Instant::now();
-        let age = u64::try_from(leader_age_ms()).map(Duration::from_millis);
-        Self(age.ok().and_then(|age| now.checked_sub(age)))
-    }
-
-    /// Milliseconds since then; `-1` for never.
-    pub fn age_ms(self) -> i64 {
-        self.0.map_or(-1, |at| i64::try_from(at.elapsed().as_micros().div_ceil(1_000)).unwrap_or(i64::MAX))
-    }
 }
 
 /// Regions whose pages are out of date.
@@ -196,20 +104,6 @@ pub trait Commands: Send + Sync + 'static {
         principal: Principal,
         items: Vec<Item>,
     ) -> BoxFuture<'_, Vec<Result<Answer, SubmitError>>>;
-}
-
-/// Why an operator's request failed.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum OperationError {
-    /// A precondition does not hold. The text says what to do.
-    #[error("{}", .0.english())]
-    Precondition(texts::Message),
-    /// No leader, or no answer in time.
-    #[error("{}", .0.english())]
-    Unavailable(texts::Message),
-    /// It failed.
-    #[error("{0}")]
-    Failed(String),
 }
 
 /// Operator requests to a node, served on the ops listener.

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use tally::query::StateQueries;
 use transparency::totals::SignedTotals;
 
-use super::{ConfirmationTime, ReadError, ShareCache};
+use super::errors::ReadError;
+use super::freshness::ConfirmationTime;
+use super::share_cache::ShareCache;
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {

@@ -1,0 +1,64 @@
+//! Why a read, a write or an operator's request fails.
+
+/// Why a read failed. A read never falls back to older data than requested.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum ReadError {
+    /// The data is older than requested, or the node did not catch up in time.
+    #[error("data on this node is older than requested")]
+    Stale,
+    /// No leader confirmed the read in time.
+    #[error("no leader confirmed the read in time")]
+    NoLeader,
+    /// Too many reads of this kind are waiting.
+    #[error("too many reads wait")]
+    Overloaded,
+    /// This node is quarantined because its state is wrong. Read from another node.
+    #[error("this node's state is quarantined")]
+    Quarantined,
+    /// The store could not be read.
+    #[error("the store could not be read: {0}")]
+    Store(String),
+}
+
+/// Why a write has no outcome.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum SubmitError {
+    /// Not stored: no leader was found in time.
+    #[error("no leader was found in time")]
+    NoLeader,
+    /// Not stored: too many writes are waiting.
+    #[error("too many writes are waiting")]
+    Overloaded {
+        /// Seconds to wait before a retry.
+        retry_after_s: u32,
+    },
+    /// Not stored: a majority lacks disk space.
+    #[error("too little disk space")]
+    DiskFull,
+    /// Not stored: an item exceeds the size limit of a log entry.
+    #[error("exceeds the size limit of a log entry")]
+    TooLarge,
+    /// Not stored: it refers to an attachment that no node has.
+    #[error("an attachment is unknown")]
+    AttachmentUnknown,
+    /// Not stored: an attachment is not currently on a majority.
+    #[error("an attachment is not on a majority")]
+    AttachmentNotHeld,
+    /// It may or may not be stored. Retry with the same key to find out.
+    #[error("outcome unknown")]
+    Unknown,
+}
+
+/// Why an operator's request failed.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum OperationError {
+    /// A precondition does not hold. The text says what to do.
+    #[error("{}", .0.english())]
+    Precondition(texts::Message),
+    /// No leader, or no answer in time.
+    #[error("{}", .0.english())]
+    Unavailable(texts::Message),
+    /// It failed.
+    #[error("{0}")]
+    Failed(String),
+}

@@ -1,0 +1,51 @@
+//! The age of a node's data.
+
+use std::time::Duration;
+
+use tally::ids::NodeId;
+use tokio::time::Instant;
+
+/// The log index and data age that every response reports.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Freshness {
+    /// This node.
+    pub node: NodeId,
+    /// Log index it has applied.
+    pub index: u64,
+    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed a quorum, with all its earlier
+    /// writes applied here. `-1` if that never happened.
+    pub leader_age_ms: i64,
+    /// This node's uptime when the values were read.
+    pub at: Duration,
+    /// Whether this node is draining. Clients should then prefer another node.
+    pub draining: bool,
+    /// Whether the cluster is a demo.
+    pub demo: bool,
+}
+
+impl Freshness {
+    /// The age of a view's data: the current age if the view is at the current index, otherwise the age from the
+    /// confirmation that it was pinned with.
+    pub fn age_of(&self, index: u64, confirmed: ConfirmationTime) -> i64 {
+        if index == self.index { self.leader_age_ms } else { confirmed.age_ms() }
+    }
+}
+
+/// The latest instant at which a state was known to contain all acknowledged writes.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct ConfirmationTime(Option<Instant>);
+
+impl ConfirmationTime {
+    /// Builds it from an age in milliseconds; `-1` means never.
+    pub fn by(leader_age_ms: impl FnOnce() -> i64) -> Self {
+        // Read the clock before the age, so that a pause between the two overestimates the age.
+        let now = Instant::now();
+        let age = u64::try_from(leader_age_ms()).map(Duration::from_millis);
+        Self(age.ok().and_then(|age| now.checked_sub(age)))
+    }
+
+    /// Milliseconds since then; `-1` for never.
+    pub fn age_ms(self) -> i64 {
+        self.0.map_or(-1, |at| i64::try_from(at.elapsed().as_micros().div_ceil(1_000)).unwrap_or(i64::MAX))
+    }
+}
