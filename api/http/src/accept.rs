@@ -48,7 +48,7 @@ pub struct TlsMarker;
 pub trait Accept: Send + Sync + 'static {
     /// Whether setup is an expensive handshake that the client starts. If so, the server waits for the client's first
     /// byte and for one of [`super::Limits::handshakes_max`] slots before it calls [`Self::accept`].
-    fn shakes_hands(&self) -> bool {
+    fn has_handshake(&self) -> bool {
         true
     }
 
@@ -62,7 +62,7 @@ pub trait Accept: Send + Sync + 'static {
 pub struct Plain;
 
 impl Accept for Plain {
-    fn shakes_hands(&self) -> bool {
+    fn has_handshake(&self) -> bool {
         false
     }
 

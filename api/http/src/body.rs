@@ -79,7 +79,7 @@ impl UnreadBody {
             while bytes <= DISCARD_BYTES_MAX
                 && let Ok(Some(Ok(frame))) = timeout(DISCARD_PAUSE_MAX, incoming.frame()).await
             {
-                bytes = bytes.saturating_add(frame.data_ref().map_or(0, Bytes::len));
+                bytes += frame.data_ref().map_or(0, Bytes::len);
             }
         };
         timeout(DISCARD_TIME_MAX, reading).await.ok();

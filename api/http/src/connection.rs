@@ -176,7 +176,7 @@ where
         .max_local_error_reset_streams(RESET_STREAMS_MAX)
         .max_send_buf_size(SEND_BYTES_MAX)
         .initial_stream_window_size(WINDOW_BYTES)
-        .initial_connection_window_size(WINDOW_BYTES.saturating_mul(4));
+        .initial_connection_window_size(WINDOW_BYTES * 4);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), requests));
     let mut begun = None;
     let mut old = pin!(tokio::time::sleep(HTTP2_AGE_MAX));

@@ -28,7 +28,7 @@ pub(super) type Handshake<'a> = (SemaphorePermit<'a>, Option<SemaphorePermit<'a>
 impl Handshakes {
     /// Allows `capacity` concurrent handshakes, an eighth of them per address.
     pub(super) fn new(capacity: usize) -> Self {
-        let share = capacity.div_euclid(8).max(SHARE_MIN);
+        let share = (capacity / 8).max(SHARE_MIN);
         let by_address = std::iter::repeat_with(|| Semaphore::new(share)).take(CELLS).collect();
         Self { all: Semaphore::new(capacity), secret: RandomState::new(), by_address }
     }

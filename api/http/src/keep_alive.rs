@@ -263,7 +263,7 @@ impl ConnectionTable {
 }
 
 fn data(place: usize) -> epoll::EventData {
-    epoll::EventData::new_u64(u64::try_from(place).unwrap_or(u64::MAX))
+    epoll::EventData::new_u64(place as u64)
 }
 
 /// How a connection's turn ended.
@@ -291,7 +291,7 @@ struct Turns {
 impl Turns {
     /// Runs one turn: reads once and answers as many requests as possible without blocking.
     fn take(&mut self, socket: &TcpStream) -> Turn {
-        self.work = self.work.saturating_add(1);
+        self.work += 1;
         let read = match retry_on_intr(|| recv(socket, &mut *self.read, RecvFlags::empty())) {
             Ok((_, 0)) => return Turn::Ended,
             Ok((_, read)) => read,
@@ -305,7 +305,7 @@ impl Turns {
             let (body, has_more) = match parse(input, &*self.ready, &mut self.out) {
                 ParseStep::Answered(length, body) => {
                     input = input.get(length..).unwrap_or_default();
-                    answers = answers.saturating_add(1);
+                    answers += 1;
                     (body, !input.is_empty())
                 }
                 ParseStep::Partial | ParseStep::Other => (None, false),
@@ -331,7 +331,7 @@ impl Turns {
         };
         self.out.clear();
         self.counters.requests(answers);
-        self.work = self.work.saturating_add(answers);
+        self.work += answers;
         ended
     }
 }
@@ -342,6 +342,6 @@ fn unsent(head: &[u8], body: Option<ReadyBody>, sent: usize) -> Option<(Vec<u8>,
         return Some((rest.to_vec(), body));
     }
     let bytes = body.as_ref()?.bytes();
-    let sent = sent.saturating_sub(head.len());
+    let sent = sent - head.len();
     (sent < bytes.len()).then(|| (Vec::new(), Some(bytes.slice(sent..).into())))
 }

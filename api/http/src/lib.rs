@@ -14,7 +14,6 @@
 //! 4. At the first request without a prepared response, hyper takes over for the rest of the connection and calls the
 //!    router. `stream` and `body` add the timeouts that hyper lacks.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 mod accept;
 pub mod address;

@@ -55,10 +55,8 @@ impl UploadLimits {
         Self {
             path: "/api/v1/attachments",
             // One second longer than the handler's timeout, so that the client gets the handler's error message.
-            body_timeout: Duration::from_millis(UPLOAD_MS_MAX.saturating_add(1_000)),
-            request_timeout: Duration::from_millis(
-                UPLOAD_MS_MAX.saturating_add(UPLOAD_TURN_MS_MAX.saturating_mul(3)),
-            ),
+            body_timeout: Duration::from_millis(UPLOAD_MS_MAX + 1_000),
+            request_timeout: Duration::from_millis(UPLOAD_MS_MAX + 3 * UPLOAD_TURN_MS_MAX),
         }
     }
 }

@@ -45,7 +45,7 @@ impl BodyFile {
     }
 
     fn put(&'static self, bytes: &[u8]) -> io::Result<BodyExtent> {
-        let allocated = u64::try_from(bytes.len().next_multiple_of(PAGE_BYTES)).unwrap_or(u64::MAX);
+        let allocated = bytes.len().next_multiple_of(PAGE_BYTES) as u64;
         let place =
             BodyExtent { arena: self, begin: self.end.fetch_add(allocated, Ordering::Relaxed), allocated };
         self.file.write_all_at(bytes, place.begin)?;
@@ -119,9 +119,8 @@ impl ReadyBody {
 
     /// Memory used, in bytes, including the copy in the memfd.
     pub fn size(&self) -> usize {
-        let allocated =
-            self.place.as_ref().map_or(0, |place| usize::try_from(place.allocated).unwrap_or(usize::MAX));
-        self.bytes.len().saturating_add(allocated)
+        let length = self.bytes.len();
+        length + if self.place.is_some() { length.next_multiple_of(PAGE_BYTES) } else { 0 }
     }
 
     /// The memfd and the body's offset in it, if it is stored there.

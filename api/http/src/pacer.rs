@@ -45,7 +45,7 @@ impl Pacer {
         if let Some(delay) = debt.checked_sub(BURST) {
             tokio::time::sleep(delay).await;
         }
-        let cost = RESPONSE_COST.saturating_add(Duration::from_nanos(bytes.saturating_mul(BYTE_COST_NS)));
+        let cost = RESPONSE_COST + Duration::from_nanos(bytes.saturating_mul(BYTE_COST_NS));
         let now = Instant::now();
         *paid_until = now.max(*paid_until).checked_add(cost).unwrap_or(now);
     }

@@ -31,7 +31,7 @@ impl AddressCounters {
     /// Takes one unit for `address`. Returns `None` if it already holds `most`.
     pub fn enter(&self, address: IpAddr, most: u32) -> Option<Share> {
         let cell = self.cell(address);
-        let more = |taken: u32| (taken < most).then(|| taken.saturating_add(1));
+        let more = |taken: u32| (taken < most).then(|| taken + 1);
         let counter = self.cells.get(cell)?;
         counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, more).ok()?;
         Some(Share { cells: Arc::clone(&self.cells), cell })
@@ -45,8 +45,7 @@ impl AddressCounters {
 /// The index of `address` in a table of `cells` entries.
 pub(super) fn cell_of(secret: &RandomState, cells: usize, address: IpAddr) -> usize {
     let hash = secret.hash_one(subscriber(address));
-    let cells = u64::try_from(cells).unwrap_or(u64::MAX);
-    usize::try_from(hash.checked_rem(cells).unwrap_or_default()).unwrap_or_default()
+    usize::try_from(hash % cells as u64).unwrap_or_default()
 }
 
 /// One unit held by an address, released on drop.
@@ -67,8 +66,8 @@ impl Drop for Share {
 /// use. Never below 64, so small listeners have no effective per-address limit.
 pub(super) fn per_address_limit(capacity: usize, open: usize) -> u32 {
     const SHARE_MIN: usize = 64;
-    let half_full = open.saturating_mul(2) >= capacity;
-    let part = if half_full { capacity.div_euclid(32) } else { capacity.div_euclid(4) };
+    let half_full = open * 2 >= capacity;
+    let part = if half_full { capacity / 32 } else { capacity / 4 };
     u32::try_from(part.max(SHARE_MIN)).unwrap_or(u32::MAX)
 }
 

@@ -104,7 +104,7 @@ async fn read_v1_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<
     let mut header = begin.to_vec();
     let mut peeked = [0; LINE_BYTES_MAX];
     while !header.ends_with(b"\n") {
-        let space_left = LINE_BYTES_MAX.saturating_sub(header.len());
+        let space_left = LINE_BYTES_MAX - header.len();
         let length = connection.peek(peeked.get_mut(..space_left).unwrap_or_default()).await?;
         let part = peeked.get(..length).unwrap_or_default();
         let end = part.iter().position(|byte| *byte == b'\n');
@@ -133,12 +133,12 @@ async fn read_v2_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<
     if !header.starts_with(v2::PROTOCOL_PREFIX) {
         return Err(invalid_data("missing PROXY header from a trusted proxy"));
     }
-    let rest = header.get(FIXED_BYTES.saturating_sub(2)..).unwrap_or_default();
+    let rest = header.get(FIXED_BYTES - 2..).unwrap_or_default();
     let rest = rest.iter().fold(0_usize, |length, byte| (length << 8) | usize::from(*byte));
     if rest > REST_BYTES_MAX {
         return Err(invalid_data("PROXY header is too long"));
     }
-    header.resize(FIXED_BYTES.saturating_add(rest), 0);
+    header.resize(FIXED_BYTES + rest, 0);
     connection.read_exact(header.get_mut(FIXED_BYTES..).unwrap_or_default()).await?;
     let header = v2::Header::try_from(header.as_slice()).map_err(invalid_data)?;
     Ok(match (header.command, header.addresses) {

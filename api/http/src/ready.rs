@@ -55,7 +55,7 @@ pub(super) async fn serve(
     let mut io = IoBuffers::default();
     let stop_flag = stopping.clone();
     let stop = pin!(async { drop(stopping.wait_for(|stop| *stop).await) });
-    let idle_part = limits.idle_timeout.checked_div(IDLE_PARTS).unwrap_or_default();
+    let idle_part = limits.idle_timeout / IDLE_PARTS;
     let timer = pin!(tokio::time::sleep(idle_part));
     let interrupts = Interrupts { timer, stop, stop_flag, armed: false };
     let header_timeout = limits.header_timeout;
@@ -71,7 +71,7 @@ pub(super) async fn serve(
             }
             io.out.clear();
             timeouts.renew();
-            (answered, fresh) = (answered.saturating_add(answers), false);
+            (answered, fresh) = (answered + answers, false);
         }
         match ending {
             BatchEnd::Full => continue,
@@ -148,7 +148,7 @@ impl<S: Future<Output = ()>> ReadTimeouts<'_, S> {
             let due = if let Some(begun) = self.begun {
                 after(begun, self.header_timeout)
             } else if self.idle_checks < IDLE_PARTS {
-                self.idle_checks = self.idle_checks.saturating_add(1);
+                self.idle_checks += 1;
                 after(now, self.idle_part)
             } else {
                 now
@@ -237,7 +237,7 @@ impl IoBuffers {
             match parse(&self.read, ready, &mut self.out) {
                 ParseStep::Answered(length, body) => {
                     self.read.advance(length);
-                    answers = answers.saturating_add(1);
+                    answers += 1;
                     if body.is_some() {
                         return (BatchEnd::Full, body, answers);
                     }

@@ -76,7 +76,7 @@ impl Server {
         let Self { listener, accept, limits, ready, proxies, counters } = self;
         listener.set_nonblocking(true)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let handshakes = accept.shakes_hands().then(|| Handshakes::new(limits.handshakes_max));
+        let handshakes = accept.has_handshake().then(|| Handshakes::new(limits.handshakes_max));
         let by_address = AddressCounters::default();
         let (stopping, _) = watch::channel(false);
         let mut connections = JoinSet::new();
@@ -116,7 +116,7 @@ impl Server {
             let share = if shared.proxies.contains(remote.ip()) {
                 None
             } else {
-                let open = limits.connections_max.saturating_sub(permits.available_permits());
+                let open = limits.connections_max - permits.available_permits();
                 let share = by_address.enter(remote.ip(), per_address_limit(limits.connections_max, open));
                 if share.is_none() {
                     counters.shed();

@@ -120,7 +120,7 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         buffers: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let bytes = buffers.iter().map(|buffer| buffer.len()).fold(0, usize::saturating_add);
+        let bytes = buffers.iter().map(|buffer| buffer.len()).sum();
         self.poll_send(context, bytes, || rustix::io::writev(&self.0, buffers))
     }
 

@@ -38,9 +38,9 @@ pub(super) async fn write(
         if wrote == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }
-        written = written.saturating_add(wrote);
+        written += wrote;
     }
-    let rest = body.get(written.saturating_sub(head.len())..).unwrap_or_default();
+    let rest = body.get(written - head.len()..).unwrap_or_default();
     write_all_timed(limit, stream, rest).await
 }
 
@@ -58,12 +58,12 @@ async fn write_from_memfd(
     let Some((file, begin)) = body.in_memfd() else { return Ok(()) };
     let (length, mut sent) = (body.bytes().len(), 0_usize);
     while sent < length {
-        let from = begin.saturating_add(u64::try_from(sent).unwrap_or(u64::MAX));
-        let wrote = timed(limit, socket.send_file(file, from, length.saturating_sub(sent))).await?;
+        let from = begin + sent as u64;
+        let wrote = timed(limit, socket.send_file(file, from, length - sent)).await?;
         if wrote == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }
-        sent = sent.saturating_add(wrote);
+        sent += wrote;
     }
     Ok(())
 }
@@ -118,5 +118,5 @@ pub(super) fn send_nonblocking(
     let mut from = begin;
     let sent_of_body =
         taken(retry_on_intr(|| rustix::fs::sendfile(socket, file, Some(&mut from), bytes.len())))?;
-    Ok(sent.saturating_add(sent_of_body))
+    Ok(sent + sent_of_body)
 }

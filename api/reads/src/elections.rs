@@ -113,7 +113,7 @@ pub(crate) fn totals(
     let mut totals = Totals::of(sums.map_or(&aggregate::Totals::default(), |sums| &sums.totals), contest);
     for part in with_disqualified(view, contest, region) {
         let votes = view.aggregate(&part.contest.id, region)?.unwrap_or_default().totals.votes;
-        subtract_void_votes(&mut totals, part, &votes);
+        subtract_void_votes(&mut totals, part, &votes)?;
     }
     Ok(totals)
 }
@@ -130,11 +130,17 @@ pub fn with_disqualified<'v>(
 }
 
 /// Takes those of a constituency's votes that do not count out of the totals of its election.
-pub(crate) fn subtract_void_votes(totals: &mut Totals, part: &Constituency, votes: &[u64]) {
+pub(crate) fn subtract_void_votes(
+    totals: &mut Totals,
+    part: &Constituency,
+    votes: &[u64],
+) -> Result<(), ReadError> {
     let on_forms = part.by_party(votes.iter().copied());
     let counted = part.by_party(part.contest.counted_votes(votes.iter().copied()));
     let sums = totals.counted_votes.get_or_insert_with(|| totals.votes.clone());
     for ((_, sum), (on_forms, counted)) in sums.0.iter_mut().zip(on_forms.into_iter().zip(counted)) {
-        *sum = sum.saturating_sub(on_forms.saturating_sub(counted));
+        let rest = on_forms.checked_sub(counted).and_then(|void| sum.checked_sub(void));
+        *sum = rest.ok_or_else(|| ReadError::Store("void votes exceed the total of a party".to_owned()))?;
     }
+    Ok(())
 }

@@ -92,7 +92,7 @@ impl Family<'_> {
     pub fn spread(&mut self, labels: &Labels<'_>, spread: DurationHistogram<'_>) -> &mut Self {
         let mut cumulative = 0_u64;
         for (class, count) in spread.counts.iter().enumerate() {
-            cumulative = cumulative.saturating_add(*count);
+            cumulative += count;
             let bound = spread.bounds_us.get(class).map_or(Figure::Boundless, |us| Figure::Microseconds(*us));
             let bound = bound.to_string();
             let mut labels = labels.to_vec();
@@ -137,7 +137,7 @@ impl Display for Figure {
 }
 
 fn seconds(us: u64, formatter: &mut Formatter<'_>) -> fmt::Result {
-    let (whole, rest) = (us.div_euclid(1_000_000), us.rem_euclid(1_000_000));
+    let (whole, rest) = (us / 1_000_000, us % 1_000_000);
     if rest == 0 {
         return whole.fmt(formatter);
     }
@@ -159,7 +159,7 @@ impl From<u32> for Figure {
 
 impl From<usize> for Figure {
     fn from(count: usize) -> Self {
-        Self::Count(u64::try_from(count).unwrap_or(u64::MAX))
+        Self::Count(count as u64)
     }
 }
 

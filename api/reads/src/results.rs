@@ -120,7 +120,7 @@ fn station_lines(
                 totals,
                 part,
                 &own.form.votes.into_iter().map(u64::from).collect::<Vec<_>>(),
-            );
+            )?;
         }
         lines.push(ResultChild::Station(ResultStationLine {
             code: station.code.to_string(),

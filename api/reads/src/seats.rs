@@ -78,7 +78,7 @@ pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<O
     let Some(Council { plan, missing }) = council(view, election, region)? else { return Ok(None) };
     let Some(page) = crate::results::read_sums(view, election.summary(), region)? else { return Ok(None) };
     let votes: Vec<u64> = page.totals.counted().counts().collect();
-    let votes_needed = plan.votes_needed(votes.iter().copied().fold(0, u64::saturating_add));
+    let votes_needed = plan.votes_needed(votes.iter().sum());
     let qualified: Vec<bool> = votes.iter().map(|votes| *votes >= votes_needed).collect();
     let (parts, options) = (election.constituencies_in(region), &election.summary().options);
     let with_seats = parts.iter().filter(|part| plan.seats_of(part.contest.id).is_some());

@@ -108,7 +108,7 @@ impl Walk<'_> {
             }
             self.last = Some(station.code);
         }
-        self.villages = self.villages.saturating_sub(1);
+        self.villages -= 1;
         if self.villages == 0 {
             self.next = code.stations().map(|(_, last)| last);
         }

@@ -98,6 +98,10 @@ fn join_with_spaces<T: ToString>(items: &[T]) -> String {
     items.iter().map(T::to_string).collect::<Vec<_>>().join(" ")
 }
 
+fn sum_of(votes: &[u32]) -> u64 {
+    votes.iter().copied().map(u64::from).sum()
+}
+
 fn invalid_votes(invalid: Option<u32>) -> String {
     invalid.map(|invalid| format!(", tidak sah {invalid}")).unwrap_or_default()
 }
@@ -186,10 +190,10 @@ impl Rejection {
             Self::Locked => "Formulir ini tidak bisa diubah: sudah disahkan, atau TPS atau pemilihannya ditutup. Hubungi PPK.",
             Self::Word(word) => return format!("Kata {} tidak dikenal atau ditulis dua kali. Tulis angkanya saja, tanpa nama calon, lalu kirim ulang.", quoted(word)),
             Self::Ballot(words) => return format!("Sebutkan pemilihannya setelah kode: {}. Lalu kirim ulang.", words.join(" atau ")),
-            Self::Count { options, found } => return format!("Setelah kode ada {found} angka, seharusnya {}: suara {options} calon, suara tidak sah, jumlah seluruh suara. Tulis 0 jika kosong. Tanpa nomor urut calon.", options.saturating_add(2)),
+            Self::Count { options, found } => return format!("Setelah kode ada {found} angka, seharusnya {}: suara {options} calon, suara tidak sah, jumlah seluruh suara. Tulis 0 jika kosong. Tanpa nomor urut calon.", options + 2),
             Self::TooLarge { digits, count_max } => return format!("Angka {} lebih dari {count_max}. Mungkin ada spasi yang terlewat. Perbaiki, lalu kirim ulang.", quoted(digits)),
             Self::Sum { votes, invalid, total } => {
-                let sum = votes.iter().fold(*invalid, |sum, votes| sum.saturating_add(*votes));
+                let sum = sum_of(votes) + u64::from(*invalid);
                 return format!("Suara {} dan tidak sah {invalid} berjumlah {sum}, bukan {total}. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.", join_with_spaces(votes));
             }
             Self::Replaceable { revision, votes, invalid } => return format!("Yang tercatat: suara {}{}. {}", join_with_spaces(votes), invalid_votes(*invalid), replace_hint(*revision)),
@@ -242,7 +246,7 @@ impl Acceptance<'_> {
             None => "DITERIMA.".to_owned(),
         };
         let invalid = invalid_votes(*invalid);
-        let valid = votes.iter().fold(0, |sum: u32, votes| sum.saturating_add(*votes));
+        let valid = sum_of(votes);
         let (station, code) = (receipt.station.station_number(), receipt_code(receipt));
         let proofs = [format!("{site_url}/b/{code}"), code];
         let texts = [join_with_spaces(votes), format!("sah {valid}")].into_iter().flat_map(|votes| {

@@ -24,7 +24,7 @@ pub(crate) fn prefix(hash: &[u8], characters: usize) -> String {
 
 /// The bits that a number needs; 0 for 0.
 pub(crate) const fn width_of(number: u64) -> u32 {
-    u64::BITS.saturating_sub(number.leading_zeros())
+    u64::BITS - number.leading_zeros()
 }
 
 fn number_of(bits: &[bool]) -> u64 {
@@ -66,7 +66,7 @@ impl Writer {
     pub(crate) fn golomb(&mut self, number: u64, order: u32) {
         let shifted = number.saturating_add(1 << order);
         let width = width_of(shifted);
-        self.number(0, width.saturating_sub(order).saturating_sub(1));
+        self.number(0, width - order - 1);
         self.number(shifted, width);
     }
 
@@ -79,6 +79,7 @@ impl Writer {
 /// Each method returns `None` at the end of the bits.
 pub(crate) struct Reader(std::vec::IntoIter<bool>);
 
+#[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 impl Reader {
     /// `None` if a character is not of the alphabet.
     pub(crate) fn new(text: &str) -> Option<Self> {

@@ -2,7 +2,6 @@
 //!
 //! Invariant: a message of version 1 and a printed code keep their meaning permanently, because phones and sheets
 //! outlive a release. This crate knows no clock, no network and no state.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod answer;
 mod bits;

@@ -159,7 +159,7 @@ impl PackedWrite {
         let confirmed = rule_bits().filter(|(rule, _)| confirm.contains(*rule));
         writer.optional(confirmed.map(|(_, bit)| 1 << bit).reduce(|all, one| all | one), RULE_BITS);
         write_form(&mut writer, form);
-        writer.golomb(reason.as_ref().map_or(0, |reason| units::to_u64(reason.len()).saturating_add(1)), 0);
+        writer.golomb(reason.as_ref().map_or(0, |reason| units::to_u64(reason.len()) + 1), 0);
         writer.bytes(reason.as_deref().unwrap_or_default().as_bytes());
         Some(writer.into_text())
     }

@@ -2,6 +2,7 @@
 //!
 //! Invariant: the checksum only tells damage from forgery, and keeps a damaged copy from displacing a good one. The MAC
 //! decides whether a form is accepted.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use sha2::{Digest as _, Sha256};
 

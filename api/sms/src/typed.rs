@@ -81,7 +81,7 @@ impl TypedMessage {
         if let Some(station) = self.station.as_mut().filter(|station| station.is_empty()) {
             return station.push_str(digits);
         }
-        let missing = CODE_DIGITS.saturating_sub(self.code.len());
+        let missing = CODE_DIGITS - self.code.len();
         let (of_code, rest) = digits.split_at_checked(missing).unwrap_or((digits, ""));
         self.code.push_str(of_code);
         if !rest.is_empty() {
@@ -140,10 +140,10 @@ impl TypedMessage {
         let numbers = self.numbers.iter().map(parse).collect::<Result<Vec<u32>, _>>()?;
         let (typed, &[invalid, total]) =
             numbers.split_last_chunk().filter(|(typed, _)| typed.len() == options).ok_or(count)?;
-        let valid = typed.iter().fold(0, |sum: u32, votes| sum.saturating_add(*votes));
-        if valid.checked_add(invalid) != Some(total) {
+        let valid = typed.iter().try_fold(0_u32, |sum, votes| sum.checked_add(*votes));
+        let Some(valid) = valid.filter(|valid| valid.checked_add(invalid) == Some(total)) else {
             return Err(Rejection::Sum { votes: typed.to_vec(), invalid, total });
-        }
+        };
         let mut placed: Vec<(usize, u32)> =
             paper_order(contest).into_iter().zip(typed.iter().copied()).collect();
         placed.sort_unstable();

@@ -1,4 +1,5 @@
 //! The text of one cell: numbers and codes as spreadsheets write them, and text that stays text.
+#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::borrow::Cow;
 

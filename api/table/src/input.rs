@@ -52,7 +52,7 @@ impl Input {
                 return Self::of(Content::of_file(file), FILE_BYTES_MAX);
             }
             let mut copy = tempfile::tempfile()?;
-            io::copy(&mut (&mut file).take(FILE_BYTES_MAX.saturating_add(1)), &mut copy)?;
+            io::copy(&mut (&mut file).take(FILE_BYTES_MAX + 1), &mut copy)?;
             Self::of(Content::of_file(copy), FILE_BYTES_MAX)
         };
         open().map_err(|error| io_fault(&error))
@@ -97,7 +97,7 @@ impl Input {
             // A chunk must not end inside a character.
             let rest =
                 reader.fill_buf()?.iter().take(3).take_while(|byte| (0x80..0xc0).contains(*byte)).count();
-            reader.by_ref().take(u64::try_from(rest).unwrap_or(0)).read_to_end(&mut chunk)?;
+            reader.by_ref().take(rest as u64).read_to_end(&mut chunk)?;
             for part in chunk.utf8_chunks() {
                 invalid |= !part.invalid().is_empty();
                 multibyte |= !part.valid().is_ascii();

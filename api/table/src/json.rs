@@ -35,7 +35,7 @@ impl<R: io::Read> io::Read for LimitedReader<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let Self(text, limit) = self;
         let count = text.read(buffer)?;
-        limit.0.set(limit.0.get().saturating_add(count));
+        limit.0.set(limit.0.get() + count);
         if limit.fault().is_some() { Err(io::ErrorKind::InvalidData.into()) } else { Ok(count) }
     }
 }
@@ -81,7 +81,7 @@ pub(crate) fn convert<R: io::Read>(
         for (name, _) in cells {
             positions.entry(name).or_insert_with_key(|name| {
                 header.push(name.clone());
-                header.len().saturating_sub(1)
+                header.len() - 1
             });
         }
         if header.len() > COLUMNS_MAX { Err(io::Error::other("too many different keys")) } else { Ok(()) }
@@ -152,7 +152,7 @@ impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<'_, F
         let mut lists = 0_u32;
         while let Some(key) = map.next_key::<String>()? {
             if LISTS.contains(&key.as_str()) {
-                lists = lists.saturating_add(1);
+                lists += 1;
                 map.next_value_seed(&mut *self)?;
             } else if FACTS.contains(&key.as_str()) && self.facts.len() < FACTS_MAX {
                 flatten(key, map.next_value()?, &mut self.facts);

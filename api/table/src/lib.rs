@@ -3,7 +3,6 @@
 //! This crate has no election logic. Invariant: each line is read as one row, skipped because it holds no data, or
 //! refused with its number and a cause. A cell's value is never guessed.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod cell;
 mod fault;

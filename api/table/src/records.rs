@@ -55,7 +55,7 @@ impl Records {
             if line.len() > LINE_BYTES_MAX {
                 let cause =
                     cause!("lebih dari 1 MiB; ini bukan tabel", "is longer than 1 MiB; this is not a table");
-                return Err(Fault::of_line(self.line.saturating_add(1), cause));
+                return Err(Fault::of_line(self.line + 1, cause));
             }
             if end == Some(b'\r') && self.text.fill_buf().map_err(Fault::unreadable)?.starts_with(b"\n") {
                 self.text.consume(1);
@@ -70,13 +70,13 @@ impl Records {
 
     /// The cells of a text, and whether it ends inside a quote.
     fn split(&mut self, text: &[u8]) -> (StringRecord, bool) {
-        let capacity = text.len().saturating_add(1);
+        let capacity = text.len() + 1;
         self.output.resize(capacity.max(self.output.len()), 0);
         self.ends.resize(capacity.max(self.ends.len()), 0);
         self.parser.reset();
         let (result, _, length, count) = self.parser.read_record(text, &mut self.output, &mut self.ends);
         let open_quote = result != ReadRecordResult::Record && length > 0;
-        let ends = self.ends.iter().take(count).copied().chain(open_quote.then(|| length.saturating_sub(1)));
+        let ends = self.ends.iter().take(count).copied().chain(open_quote.then(|| length - 1));
         let (mut cells, mut start) = (StringRecord::with_capacity(length, count), 0);
         for end in ends {
             cells.push_field(&String::from_utf8_lossy(self.output.get(start..end).unwrap_or_default()));
@@ -102,7 +102,7 @@ impl Records {
             };
             text.extend_from_slice(line);
             if let (cells, false) = self.split(&text) {
-                self.line = self.line.saturating_add(self.ahead.drain(..=position).map(|_| 1_u64).sum());
+                self.line += self.ahead.drain(..=position).count() as u64;
                 return Ok(Some(cells));
             }
         }
@@ -114,7 +114,7 @@ impl Records {
             self.read_line()?;
         }
         let Some(text) = self.ahead.pop_front() else { return Ok(None) };
-        self.line = self.line.saturating_add(1);
+        self.line += 1;
         let line = self.line;
         let (cells, open_quote) = self.split(&text);
         let whole = if open_quote { self.continued(text)? } else { None };

@@ -38,7 +38,7 @@ impl Content {
 
     fn size(&self) -> io::Result<u64> {
         match &*self.storage {
-            Storage::Memory(bytes) => u64::try_from(bytes.len()).map_err(io::Error::other),
+            Storage::Memory(bytes) => Ok(bytes.len() as u64),
             Storage::File(file) => Ok(file.metadata()?.len()),
         }
     }
@@ -53,7 +53,7 @@ impl Read for Content {
             }
             Storage::File(file) => file.read_at(buffer, self.position)?,
         };
-        self.position = self.position.saturating_add(u64::try_from(count).unwrap_or(u64::MAX));
+        self.position += count as u64;
         Ok(count)
     }
 }
@@ -98,7 +98,7 @@ impl Spool {
 
 impl Write for Spool {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.bytes = self.bytes.saturating_add(u64::try_from(bytes.len()).unwrap_or(u64::MAX));
+        self.bytes += bytes.len() as u64;
         if self.bytes > self.bytes_max {
             return Err(too_large(self.bytes_max));
         }

@@ -79,6 +79,7 @@ fn ods(content: BufReader<Content>, grid: &mut Grid<'_>) -> io::Result<Vec<Strin
 }
 
 /// An `.ods` writes equal cells and rows once, with a count. A few bytes can stand for gigabytes.
+#[warn(clippy::arithmetic_side_effects)]
 fn check_ods(xml: impl io::BufRead, bytes_max: u64) -> io::Result<()> {
     let attribute = |tag: &BytesStart<'_>, name: &str| {
         tag.try_get_attribute(name).ok().flatten().map(|one| one.value.to_string())
@@ -149,7 +150,7 @@ impl Grid<'_> {
         }
         while self.row < row {
             write_row(self.rows, &std::mem::take(&mut self.cells))?;
-            self.row = self.row.saturating_add(1);
+            self.row += 1;
         }
         let column = usize::from(u16::try_from(column).map_err(io::Error::other)?);
         if row < self.row || column < self.cells.len() {

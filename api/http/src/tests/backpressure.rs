@@ -21,7 +21,7 @@ async fn slow_reader_limits_pipelined_responses() {
         read_head(&mut client).await;
         client.read_exact(&mut body).await.unwrap();
         let answered = running.counters.counts().requests;
-        assert!(answered <= taken.saturating_add(HELD_MAX), "{answered} answers when {taken} were taken");
+        assert!(answered <= taken + HELD_MAX, "{answered} answers when {taken} were taken");
     }
     end(running).await;
 }

@@ -156,7 +156,7 @@ async fn busy_connection_moves_to_event_loop() {
     assert_eq!(loop_counters.counts().requests, before, "the event loop does not run yet");
     let _event_loop = tokio::spawn(event_loop.run(stopping));
     client.read_exact(&mut answer).await.unwrap();
-    assert_eq!(loop_counters.counts().requests, before.saturating_add(1));
+    assert_eq!(loop_counters.counts().requests, before + 1);
     drop(client);
     tokio::time::timeout(LONG, serving).await.unwrap().unwrap();
 }

@@ -92,9 +92,9 @@ pub(super) fn by_party(
         let (mut total, mut own, mut candidates) = (0_u64, 0_u64, Map::new());
         for (position, option) in options {
             let votes = totals.votes.0.get(position).map_or(0, |(_, votes)| *votes);
-            total = total.saturating_add(votes);
+            total += votes;
             if option.is_party() {
-                own = own.saturating_add(votes);
+                own += votes;
             } else {
                 candidates.insert(candidate_key(&constituency.contest, position), Value::from(votes));
             }

@@ -25,7 +25,7 @@ pub(super) fn votes(totals: &Totals) -> Map<String, Value> {
     reason = "the files of 2024 hold fractions; nothing is computed from them"
 )]
 pub(super) fn percent(reported: u64, stations: u64) -> Value {
-    let hundredths = reported.saturating_mul(10_000).checked_div(stations).unwrap_or(0).min(10_000);
+    let hundredths = (reported * 10_000).checked_div(stations).unwrap_or(0).min(10_000);
     Value::from(f64::from(u16::try_from(hundredths).unwrap_or(10_000)) / 100.0)
 }
 

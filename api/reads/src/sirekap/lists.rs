@@ -116,7 +116,7 @@ pub(super) fn regions(
         return Ok(Some(constituencies(election, above)));
     }
     if above.level() == Level::Village {
-        let level = above.level().number().saturating_add(1);
+        let level = above.level().number() + 1;
         let stations = view.stations_of(above)?.into_iter().filter(|station| contest.held_at(station.code));
         let lines = stations.map(|station| {
             line(&station_name(&station), (station.code.to_string(), station.code.number()), level)
