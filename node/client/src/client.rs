@@ -174,7 +174,7 @@ impl Client {
     pub async fn find<V: DeserializeOwned>(&self, path: &str) -> Result<Option<CallResponse<V>>, CallError> {
         match self.get(path).await {
             Err(CallError::Problem(problem)) if problem.status == 404 => Ok(None),
-            answer => answer.map(Some),
+            response => response.map(Some),
         }
     }
 
@@ -192,17 +192,17 @@ impl Client {
 
     /// Makes a call, signing in before it where there are credentials.
     pub async fn call<V: DeserializeOwned>(&self, call: &Call) -> Result<CallResponse<V>, CallError> {
-        self.signed_in(|| Box::pin(self.inner.call(call))).await
+        self.with_session(|| Box::pin(self.inner.call(call))).await
     }
 
     /// Like [`Self::call`], for a response without a body.
     pub async fn call_for_nothing(&self, call: &Call) -> Result<CallResponse<()>, CallError> {
-        self.signed_in(|| Box::pin(self.inner.call_for_nothing(call))).await
+        self.with_session(|| Box::pin(self.inner.call_for_nothing(call))).await
     }
 
-    async fn signed_in<'c, V>(
+    async fn with_session<'c, V>(
         &self,
-        ask: impl Fn() -> BoxFuture<'c, Result<CallResponse<V>, ClientError>>,
+        send: impl Fn() -> BoxFuture<'c, Result<CallResponse<V>, ClientError>>,
     ) -> Result<CallResponse<V>, CallError> {
         let began = Instant::now();
         loop {
@@ -210,17 +210,17 @@ impl Client {
             if let (Some(credentials), None) = (&self.credentials, &token) {
                 self.sign_in(credentials, None).await?;
             }
-            let problem = match ask().await {
-                Ok(answered) => return Ok(answered),
+            let problem = match send().await {
+                Ok(response) => return Ok(response),
                 Err(ClientError::Refused(problem)) => problem,
                 Err(error) => return Err(error.into()),
             };
-            let patient = began.elapsed() < self.patience;
+            let has_time = began.elapsed() < self.patience;
             match (problem.code.as_str(), &self.credentials) {
-                ("unauthenticated", Some(credentials)) if patient => {
+                ("unauthenticated", Some(credentials)) if has_time => {
                     self.sign_in(credentials, token.as_deref()).await?;
                 }
-                ("too-many-requests", _) if patient => {
+                ("too-many-requests", _) if has_time => {
                     tokio::time::sleep(PAUSE).await;
                 }
                 _ => return Err(CallError::Problem(problem)),
@@ -228,21 +228,21 @@ impl Client {
         }
     }
 
-    /// Opens a session in place of `ended`, unless another call has done so meanwhile.
-    async fn sign_in(&self, credentials: &Credentials, ended: Option<&str>) -> Result<(), CallError> {
+    /// Opens a session in place of `expired`, unless another call has done so meanwhile.
+    async fn sign_in(&self, credentials: &Credentials, expired: Option<&str>) -> Result<(), CallError> {
         let _turn = self.signing_in.lock().await;
-        if self.inner.token().as_deref() != ended {
+        if self.inner.token().as_deref() != expired {
             return Ok(());
         }
         let Credentials { username, password, marked } = credentials;
-        let mut answer = self.inner.sign_in(username, password).await;
-        if *marked && matches!(&answer, Err(ClientError::Refused(problem)) if problem.status == 401) {
-            answer = self
+        let mut response = self.inner.sign_in(username, password).await;
+        if *marked && matches!(&response, Err(ClientError::Refused(problem)) if problem.status == 401) {
+            response = self
                 .inner
                 .sign_in(username, &format!("{}{password}", crate::password::BYTE_ORDER_MARK))
                 .await;
         }
-        match answer {
+        match response {
             Ok(_) => Ok(()),
             Err(ClientError::Refused(problem)) if problem.status == 401 => {
                 Err(CallError::Failure(Failure::failed(text!(

@@ -22,7 +22,7 @@ use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::translations;
-use crate::transport::{HttpTransport, broken};
+use crate::transport::{HttpTransport, transport_error};
 
 /// Longest wait for the next piece of a file.
 const PIECE_MAX: Duration = Duration::from_secs(30);
@@ -43,7 +43,7 @@ pub struct DownloadRequest<'w> {
     /// The folder in which the file is written.
     pub folder: &'w Path,
     /// Whether to keep the compressed bytes too.
-    pub packed_too: bool,
+    pub keep_gzip: bool,
     /// Overall timeout; a node needs long to generate some files. Each node is tried at least once.
     pub patience: Duration,
 }
@@ -61,9 +61,9 @@ pub struct Download {
 #[derive(Debug)]
 pub enum DownloadError {
     /// An error response that the other nodes gave too, or would give.
-    Answered { status: StatusCode, headers: HeaderMap, detail: String },
+    Status { status: StatusCode, headers: HeaderMap, detail: String },
     /// No node delivered the file in time. Holds the last error.
-    Late(String),
+    TimedOut(String),
     /// Writing to disk failed.
     Failed(Failure),
 }
@@ -71,31 +71,31 @@ pub enum DownloadError {
 /// Why an attempt failed.
 enum AttemptError {
     /// Another attempt may succeed.
-    Lost(String),
+    Unreachable(String),
     /// The node asks for a retry after this delay.
-    Later(String, Duration),
+    RetryAfter(String, Duration),
     /// This node failed; another may succeed.
-    Unable(DownloadError),
-    Missed(DownloadError),
+    NodeFailed(DownloadError),
+    Final(DownloadError),
 }
 
 impl AttemptError {
-    fn lost(why: impl std::fmt::Display) -> Self {
-        Self::Lost(why.to_string())
+    fn unreachable(why: impl std::fmt::Display) -> Self {
+        Self::Unreachable(why.to_string())
     }
 
-    fn silent() -> Self {
-        Self::Lost(text!("tidak ada jawaban", "no answer"))
+    fn timed_out() -> Self {
+        Self::Unreachable(text!("tidak ada jawaban", "no answer"))
     }
 
     /// The response began, but its body is incomplete.
-    fn broke_off(why: impl std::fmt::Display) -> Self {
-        Self::Later(why.to_string(), PAUSE)
+    fn truncated(why: impl std::fmt::Display) -> Self {
+        Self::RetryAfter(why.to_string(), PAUSE)
     }
 }
 
 /// The failure for a file that cannot be written.
-pub fn unwritten(path: &Path, error: &io::Error) -> Failure {
+pub fn write_failure(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))
 }
@@ -117,44 +117,44 @@ impl Downloads {
         Self { transport, endpoints, preferred: AtomicUsize::new(0), silence_max }
     }
 
-    /// Tries the nodes in turn until one delivers the file. Calls `came` with the size of each chunk.
+    /// Tries the nodes in turn until one delivers the file. Calls `on_chunk` with the size of each chunk.
     pub async fn fetch(
         &self,
-        wanted: DownloadRequest<'_>,
-        came: impl Fn(u64),
+        options: DownloadRequest<'_>,
+        on_chunk: impl Fn(u64),
     ) -> Result<Download, DownloadError> {
-        let (began, mut answered) = (Instant::now(), Instant::now());
+        let (began, mut responded_at) = (Instant::now(), Instant::now());
         let first = self.preferred.load(Ordering::Relaxed);
         // Per pass over the nodes: how many failed, and the longest delay that the others requested.
-        let (mut why, mut unable, mut longest) = (String::new(), 0_usize, Duration::ZERO);
+        let (mut why, mut failed_nodes, mut longest) = (String::new(), 0_usize, Duration::ZERO);
         let nodes = self.endpoints.iter().enumerate().cycle().skip(first);
         for (tried, (position, base)) in (1_usize..).zip(nodes) {
-            let pause = match self.attempt(base, wanted, &came).await {
+            let pause = match self.attempt(base, options, &on_chunk).await {
                 Ok(download) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     return Ok(download);
                 }
-                Err(AttemptError::Missed(missed)) => {
+                Err(AttemptError::Final(failure)) => {
                     self.preferred.store(position, Ordering::Relaxed);
-                    return Err(missed);
+                    return Err(failure);
                 }
-                Err(AttemptError::Unable(missed)) => {
-                    answered = Instant::now();
-                    unable += 1;
-                    if unable >= self.endpoints.len() {
-                        return Err(missed);
+                Err(AttemptError::NodeFailed(failure)) => {
+                    responded_at = Instant::now();
+                    failed_nodes += 1;
+                    if failed_nodes >= self.endpoints.len() {
+                        return Err(failure);
                     }
                     Duration::ZERO
                 }
-                Err(AttemptError::Lost(said)) => {
+                Err(AttemptError::Unreachable(cause)) => {
                     // The node may hang, so later downloads start at the next one.
                     self.preferred.store((position + 1) % self.endpoints.len(), Ordering::Relaxed);
-                    why = format!("{base}: {said}");
+                    why = format!("{base}: {cause}");
                     PAUSE
                 }
-                Err(AttemptError::Later(said, pause)) => {
-                    answered = Instant::now();
-                    why = format!("{base}: {said}");
+                Err(AttemptError::RetryAfter(cause, pause)) => {
+                    responded_at = Instant::now();
+                    why = format!("{base}: {cause}");
                     pause
                 }
             };
@@ -164,83 +164,85 @@ impl Downloads {
                 continue;
             }
             let over = |since: Instant, most| since.elapsed() + longest >= most;
-            if over(answered, self.silence_max) || over(began, wanted.patience) {
+            if over(responded_at, self.silence_max) || over(began, options.patience) {
                 break;
             }
             sleep(longest).await;
-            (unable, longest) = (0, Duration::ZERO);
+            (failed_nodes, longest) = (0, Duration::ZERO);
         }
-        Err(DownloadError::Late(why))
+        Err(DownloadError::TimedOut(why))
     }
 
     async fn attempt(
         &self,
         base: &str,
-        wanted: DownloadRequest<'_>,
-        came: &impl Fn(u64),
+        options: DownloadRequest<'_>,
+        on_chunk: &impl Fn(u64),
     ) -> Result<Download, AttemptError> {
-        let address = format!("{base}{}", wanted.address);
+        let address = format!("{base}{}", options.address);
         let mut request = Request::get(&address).header(ACCEPT_ENCODING, "gzip");
-        if let Some(tag) = wanted.tag {
+        if let Some(tag) = options.tag {
             request = request.header(IF_NONE_MATCH, tag);
         }
         let request = request.body(Bytes::new()).map_err(|error| {
-            AttemptError::Missed(DownloadError::Failed(Failure::usage(format!("{address}: {error}"))))
+            AttemptError::Final(DownloadError::Failed(Failure::usage(format!("{address}: {error}"))))
         })?;
         let begun =
-            timeout(PIECE_MAX, self.transport.begin(request)).await.map_err(|_| AttemptError::silent())?;
-        let answer = begun.map_err(AttemptError::lost)?;
-        if answer.status() != StatusCode::OK {
-            return Err(refused(answer).await);
+            timeout(PIECE_MAX, self.transport.begin(request)).await.map_err(|_| AttemptError::timed_out())?;
+        let response = begun.map_err(AttemptError::unreachable)?;
+        if response.status() != StatusCode::OK {
+            return Err(classify(response).await);
         }
-        receive_body(answer, wanted, came).await
+        receive_body(response, options, on_chunk).await
     }
 }
 
 /// Creates a file with the permissions that the umask allows.
-fn begin(folder: &Path) -> io::Result<NamedTempFile> {
+fn create_file(folder: &Path) -> io::Result<NamedTempFile> {
     tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder)
 }
 
 async fn receive_body(
-    mut answer: reqwest::Response,
-    wanted: DownloadRequest<'_>,
-    came: &impl Fn(u64),
+    mut response: reqwest::Response,
+    options: DownloadRequest<'_>,
+    on_chunk: &impl Fn(u64),
 ) -> Result<Download, AttemptError> {
-    let unkept =
-        |error: io::Error| AttemptError::Missed(DownloadError::Failed(unwritten(wanted.folder, &error)));
-    let headers = answer.headers().clone();
+    let write_error =
+        |error: io::Error| AttemptError::Final(DownloadError::Failed(write_failure(options.folder, &error)));
+    let headers = response.headers().clone();
     let is_packed = headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding == "gzip");
-    let mut file = begin(wanted.folder).map_err(unkept)?;
-    let mut packed =
-        (is_packed && wanted.packed_too).then(|| begin(wanted.folder)).transpose().map_err(unkept)?;
+    let mut file = create_file(options.folder).map_err(write_error)?;
+    let mut packed = (is_packed && options.keep_gzip)
+        .then(|| create_file(options.folder))
+        .transpose()
+        .map_err(write_error)?;
     let mut unpacked = GzDecoder::new(file.as_file_mut());
-    while let Some(piece) = timeout(PIECE_MAX, answer.chunk())
+    while let Some(piece) = timeout(PIECE_MAX, response.chunk())
         .await
-        .map_err(|_| AttemptError::broke_off(text!("tidak ada lanjutannya", "nothing more came")))?
-        .map_err(|error| AttemptError::broke_off(broken(&error)))?
+        .map_err(|_| AttemptError::truncated(text!("tidak ada lanjutannya", "nothing more came")))?
+        .map_err(|error| AttemptError::truncated(transport_error(&error)))?
     {
         let written =
             if is_packed { unpacked.write_all(&piece) } else { unpacked.get_mut().write_all(&piece) };
-        written.map_err(unkept)?;
+        written.map_err(write_error)?;
         if let Some(packed) = &mut packed {
-            packed.write_all(&piece).map_err(unkept)?;
+            packed.write_all(&piece).map_err(write_error)?;
         }
-        came(units::to_u64(piece.len()));
+        on_chunk(units::to_u64(piece.len()));
     }
     if is_packed {
-        unpacked.try_finish().map_err(AttemptError::broke_off)?;
+        unpacked.try_finish().map_err(AttemptError::truncated)?;
     }
     drop(unpacked);
     Ok(Download { headers, file, packed })
 }
 
 /// Classifies an error response.
-async fn refused(mut answer: reqwest::Response) -> AttemptError {
-    let (status, headers) = (answer.status(), answer.headers().clone());
+async fn classify(mut response: reqwest::Response) -> AttemptError {
+    let (status, headers) = (response.status(), response.headers().clone());
     let wait = headers.get(RETRY_AFTER).and_then(|wait| wait.to_str().ok()?.parse().ok());
     let mut body = Vec::new();
-    while let Ok(Ok(Some(piece))) = timeout(PIECE_MAX, answer.chunk()).await {
+    while let Ok(Ok(Some(piece))) = timeout(PIECE_MAX, response.chunk()).await {
         body.extend_from_slice(&piece);
         if body.len() > REFUSAL_BYTES_MAX {
             break;
@@ -252,10 +254,10 @@ async fn refused(mut answer: reqwest::Response) -> AttemptError {
         |problem| format!("{}: {}", problem.code, translations::detail(&problem)),
     );
     if matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS) {
-        return AttemptError::Later(detail, wait.map_or(PAUSE, Duration::from_secs).min(PAUSE_MAX));
+        return AttemptError::RetryAfter(detail, wait.map_or(PAUSE, Duration::from_secs).min(PAUSE_MAX));
     }
-    let missed = DownloadError::Answered { status, headers, detail };
-    if status.is_server_error() { AttemptError::Unable(missed) } else { AttemptError::Missed(missed) }
+    let failure = DownloadError::Status { status, headers, detail };
+    if status.is_server_error() { AttemptError::NodeFailed(failure) } else { AttemptError::Final(failure) }
 }
 
 #[cfg(test)]
@@ -269,22 +271,22 @@ mod tests {
     use super::*;
 
     /// A mock node that sends these responses and then repeats the last. Returns its URL and a request counter.
-    async fn node(answers: &'static [&'static str]) -> (String, Arc<AtomicU32>) {
+    async fn node(responses: &'static [&'static str]) -> (String, Arc<AtomicU32>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let (url, asked) = (format!("http://{}", listener.local_addr().expect("bound")), Arc::default());
-        let counted: Arc<AtomicU32> = Arc::clone(&asked);
+        let (url, requests) = (format!("http://{}", listener.local_addr().expect("bound")), Arc::default());
+        let counted: Arc<AtomicU32> = Arc::clone(&requests);
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
                 let before = counted.fetch_add(1, Ordering::Relaxed);
                 let mut request = [0; 4_096];
                 let length = stream.read(&mut request).await.expect("a request");
                 assert!(length > 0 && !request.starts_with(b"GET //"), "another address");
-                let place = usize::try_from(before).expect("small").min(answers.len() - 1);
-                let answer = format!("HTTP/1.1 {}", answers[place]);
-                stream.write_all(answer.as_bytes()).await.expect("it reads the answer");
+                let place = usize::try_from(before).expect("small").min(responses.len() - 1);
+                let response = format!("HTTP/1.1 {}", responses[place]);
+                stream.write_all(response.as_bytes()).await.expect("it reads the answer");
             }
         });
-        (url, asked)
+        (url, requests)
     }
 
     async fn fetch(
@@ -292,8 +294,8 @@ mod tests {
         folder: &Path,
         patience: Duration,
     ) -> Result<String, DownloadError> {
-        let wanted = DownloadRequest { address: "/x", tag: None, folder, packed_too: true, patience };
-        let download = downloads.fetch(wanted, |_| ()).await?;
+        let options = DownloadRequest { address: "/x", tag: None, folder, keep_gzip: true, patience };
+        let download = downloads.fetch(options, |_| ()).await?;
         Ok(std::fs::read_to_string(download.file.path()).expect("a file"))
     }
 
@@ -331,15 +333,15 @@ mod tests {
     async fn refused_download_fails_without_retries() {
         let folder = tempfile::tempdir().expect("a folder");
         let transport = HttpTransport::new(None).expect("a transport");
-        for (answer, status, asked) in [(&[FULL], 507, 2), (&[NONE], 404, 1)] {
-            let ((one, first), (other, second)) = (node(answer).await, node(answer).await);
+        for (response, status, requests) in [(&[FULL], 507, 2), (&[NONE], 404, 1)] {
+            let ((one, first), (other, second)) = (node(response).await, node(response).await);
             let downloads = Downloads::new(transport.clone(), vec![one, other], LONG);
-            let missed = fetch(&downloads, folder.path(), LONG).await.expect_err("no file");
+            let failure = fetch(&downloads, folder.path(), LONG).await.expect_err("no file");
             assert!(
-                matches!(missed, DownloadError::Answered { status: said, .. } if said == status),
-                "{missed:?}"
+                matches!(failure, DownloadError::Status { status: cause, .. } if cause == status),
+                "{failure:?}"
             );
-            assert_eq!(first.load(Ordering::Relaxed) + second.load(Ordering::Relaxed), asked);
+            assert_eq!(first.load(Ordering::Relaxed) + second.load(Ordering::Relaxed), requests);
         }
     }
 

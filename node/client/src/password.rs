@@ -19,10 +19,10 @@ pub const BYTE_ORDER_MARK: char = '\u{feff}';
 /// input. Line ends and a byte order mark are not part of it.
 pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failure> {
     if let Some(path) = file {
-        return checked(&crate::table_file::read_text(path, FILE_BYTES_MAX)?);
+        return validate(&crate::table_file::read_text(path, FILE_BYTES_MAX)?);
     }
     if let Some(password) = variable.and_then(|name| std::env::var(name).ok()) {
-        return checked(&password);
+        return validate(&password);
     }
     let input = std::io::stdin();
     if input.is_terminal() {
@@ -36,7 +36,7 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
     bounded
         .read_line(&mut line)
         .map_err(|error| Failure::usage(text!("masukan standar: {error}", "standard input: {error}")))?;
-    checked(&line)
+    validate(&line)
 }
 
 /// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored that as part of the password.
@@ -48,7 +48,7 @@ pub(crate) fn is_marked(path: &Path) -> bool {
     read && start == *b"\xef\xbb\xbf"
 }
 
-fn checked(text: &str) -> Result<String, Failure> {
+fn validate(text: &str) -> Result<String, Failure> {
     let password = text.trim_start_matches(BYTE_ORDER_MARK).trim_end_matches(['\r', '\n']);
     let bytes = units::to_u64(password.len());
     if password.is_empty() || bytes > BYTES_MAX || password.contains(['\r', '\n']) {
@@ -66,10 +66,10 @@ mod tests {
 
     #[test]
     fn password_must_be_one_nonempty_line() {
-        assert_eq!(checked("\u{feff}rahasia\r\n").as_deref(), Ok("rahasia"));
-        assert_eq!(checked(" spasi ").as_deref(), Ok(" spasi "));
-        assert!(checked("\n").is_err());
-        assert!(checked("satu\ndua").is_err());
-        assert!(checked(&"x".repeat(1_025)).is_err());
+        assert_eq!(validate("\u{feff}rahasia\r\n").as_deref(), Ok("rahasia"));
+        assert_eq!(validate(" spasi ").as_deref(), Ok(" spasi "));
+        assert!(validate("\n").is_err());
+        assert!(validate("satu\ndua").is_err());
+        assert!(validate(&"x".repeat(1_025)).is_err());
     }
 }

@@ -45,7 +45,7 @@ impl HttpTransport {
         ca: Option<&Path>,
         identity: Option<(&Path, &Path)>,
     ) -> Result<Self, Failure> {
-        Self::over(match ca {
+        Self::with_tls(match ca {
             Some(ca) => tls::client_config(ca, identity)?,
             None => tls::plain_client_config()?,
         })
@@ -53,10 +53,10 @@ impl HttpTransport {
 
     /// A transport that trusts the given authority (PEM).
     pub fn trusting(authority: &[u8]) -> Result<Self, Failure> {
-        Self::over(tls::client_config_of(authority)?)
+        Self::with_tls(tls::client_config_of(authority)?)
     }
 
-    fn over(tls: rustls::ClientConfig) -> Result<Self, Failure> {
+    fn with_tls(tls: rustls::ClientConfig) -> Result<Self, Failure> {
         let client = reqwest::Client::builder()
             .tls_backend_preconfigured(tls)
             .connect_timeout(CONNECT_MAX)
@@ -65,7 +65,7 @@ impl HttpTransport {
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .build()
-            .map_err(|error| Failure::failed(chain(&error)))?;
+            .map_err(|error| Failure::failed(error_chain(&error)))?;
         Ok(Self { client, began: Instant::now(), body_bytes_max: BODY_BYTES_MAX })
     }
 
@@ -77,8 +77,8 @@ impl HttpTransport {
 
     /// Sends a request and returns the response with its body unread. No size limit applies.
     pub(crate) async fn begin(&self, request: Request<Bytes>) -> Result<reqwest::Response, TransportError> {
-        let request = reqwest::Request::try_from(request).map_err(|error| broken(&error))?;
-        self.client.execute(request).await.map_err(|error| broken(&error))
+        let request = reqwest::Request::try_from(request).map_err(|error| transport_error(&error))?;
+        self.client.execute(request).await.map_err(|error| transport_error(&error))
     }
 
     async fn exchange(self, request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
@@ -87,7 +87,7 @@ impl HttpTransport {
         *answer.status_mut() = response.status();
         *answer.headers_mut() = response.headers().clone();
         let mut body = BytesMut::new();
-        while let Some(piece) = response.chunk().await.map_err(|error| broken(&error))? {
+        while let Some(piece) = response.chunk().await.map_err(|error| transport_error(&error))? {
             if body.len() + piece.len() > self.body_bytes_max {
                 return Err(TransportError::new(format!(
                     "an answer of more than {} bytes",
@@ -124,7 +124,7 @@ impl Transport for HttpTransport {
     }
 }
 
-pub(crate) fn broken(error: &reqwest::Error) -> TransportError {
+pub(crate) fn transport_error(error: &reqwest::Error) -> TransportError {
     let origin =
         error.url().map(|url| format!("{}: ", url.origin().ascii_serialization())).unwrap_or_default();
     if let Some(fault) = tls::faults::of_command(error) {
@@ -143,7 +143,7 @@ pub(crate) fn broken(error: &reqwest::Error) -> TransportError {
 }
 
 /// An error and its causes on one line. The outermost error alone rarely gives the reason.
-fn chain(error: &dyn std::error::Error) -> String {
+fn error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

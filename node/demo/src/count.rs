@@ -7,9 +7,9 @@
 
 use tally::form::{Ballots, Form, People, Turnout};
 
+use super::apportion::{draw_between, golden_step, share};
 use super::official::{OPTIONS, Votes};
 use super::register::{Province, RegisterStation};
-use super::spread::{draw_between, golden_step, share};
 
 /// The seed of the shipped count; another one makes other forms with the same provincial sums.
 pub(super) const SEED: u64 = 20_240_214;
@@ -78,7 +78,7 @@ impl<'register> ProvinceCount<'register> {
     pub(super) fn new(province: &'register Province, totals: Votes, seed: u64) -> Self {
         let valid = sum(&totals);
         let mean = valid.checked_div(province.stations).unwrap_or(0).max(1);
-        let room = share(1000, VALID_MAX.saturating_sub(mean), mean);
+        let headroom = share(1000, VALID_MAX.saturating_sub(mean), mean);
         let rest = (0..OPTIONS).max_by_key(|option| totals.get(*option).copied()).unwrap_or(0);
         let mut count = Self {
             province,
@@ -87,7 +87,7 @@ impl<'register> ProvinceCount<'register> {
             rest,
             step: golden_step(province.stations),
             start: draw_between(seed, province.code, Purpose::Start as u64, (0, province.stations - 1)),
-            spread: room.min(SIZE_SPREAD_MAX),
+            spread: headroom.min(SIZE_SPREAD_MAX),
             size_whole: 0,
             lean_whole: [0; OPTIONS],
             position: 0,
@@ -187,14 +187,14 @@ impl<'register> ProvinceCount<'register> {
         let total = valid + invalid;
         let moved = self.draw(place, Purpose::Moved, (0, (total / 50).min(4)));
         let special = self.draw(place, Purpose::Special, (0, (total / 40).min(5)));
-        let on_roll = total - moved - special;
+        let listed = total - moved - special;
         let rate = self.draw(place, Purpose::Turnout, (72, 94));
-        let registered = (share(on_roll, 100, rate).max(total) + 1).min(REGISTERED_MAX);
+        let registered = (share(listed, 100, rate).max(total) + 1).min(REGISTERED_MAX);
         let men = share(registered, self.draw(place, Purpose::Men, (470, 530)), 1000);
-        let on_roll_men = share(men, on_roll, registered);
+        let listed_men = share(men, listed, registered);
         let moved_men = self.draw(place, Purpose::MovedMale, (0, moved));
         let special_men = self.draw(place, Purpose::SpecialMale, (0, special));
-        let men_voted = on_roll_men + moved_men + special_men;
+        let men_voted = listed_men + moved_men + special_men;
         let women_voted = total - men_voted;
         let disabled = self.draw(place, Purpose::Disabled, (0, 3)).min(men_voted).min(women_voted);
         let disabled_men = self.draw(place, Purpose::DisabledMale, (0, disabled));
@@ -204,7 +204,7 @@ impl<'register> ProvinceCount<'register> {
         Form {
             registered: Some(people(registered, men)),
             turnout: Some(Turnout {
-                dpt: people(on_roll, on_roll_men),
+                dpt: people(listed, listed_men),
                 dptb: people(moved, moved_men),
                 dpk: people(special, special_men),
                 total: people(total, men_voted),

@@ -3,8 +3,8 @@
 //! Invariant: monotonic; from noon of 14 to noon of 15 February 2024, Jakarta time, in steps of ten minutes,
 //! as photos of forms really arrived. A play of any size follows its shape.
 
+use super::apportion::share;
 use super::register::BrokenAsset;
-use super::spread::share;
 use tally::units;
 
 const ARRIVAL: &str = include_str!("../../assets/arrival.csv");

@@ -38,7 +38,7 @@ const PASSWORD_BYTES: usize = 16;
 /// Contents of the marker file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Mark {
+pub(super) struct Marker {
     /// Format of this file.
     pub(super) format: u32,
     /// How many nodes.
@@ -70,7 +70,7 @@ pub(super) struct Directory {
     /// Where it is, absolute.
     pub(super) path: PathBuf,
     /// Contents of its marker file.
-    pub(super) mark: Mark,
+    pub(super) mark: Marker,
     /// The scanner that nodes are started with, where it is not the one in their settings.
     pub(super) scanner: Option<String>,
     /// Whether a release before 0.3.0 made it: its nodes are named from `node-0`.
@@ -207,17 +207,17 @@ fn empty(path: &Path) -> io::Result<bool> {
     }
 }
 
-fn read_mark(path: &Path, nodes: Option<u16>, base_port: Option<u16>) -> Result<Mark, Failure> {
+fn read_mark(path: &Path, nodes: Option<u16>, base_port: Option<u16>) -> Result<Marker, Failure> {
     let shown = path.display();
     let file = path.join("demo.json");
     let bytes = fs::read(&file).map_err(|error| unusable(&file, &error))?;
-    let mark: Mark = serde_json::from_slice(&bytes).map_err(|error| {
+    let mark: Marker = serde_json::from_slice(&bytes).map_err(|error| {
         Failure::precondition(text!(
             "{shown}/demo.json: bukan tanda demo yang dikenal ({error}); pilih --dir lain",
             "{shown}/demo.json: not a demo's mark this release knows ({error}); choose another --dir"
         ))
     })?;
-    let Mark { format, nodes: had_nodes, base_port: had_port, .. } = mark;
+    let Marker { format, nodes: had_nodes, base_port: had_port, .. } = mark;
     if format != 1 {
         return Err(Failure::precondition(text!(
             "{shown}: dibuat oleh rilis yang lebih baru; pakai rilis itu atau --dir lain",
@@ -233,11 +233,11 @@ fn read_mark(path: &Path, nodes: Option<u16>, base_port: Option<u16>) -> Result<
     Ok(mark)
 }
 
-fn write_mark(path: &Path, nodes: u16, base_port: u16) -> Result<Mark, Failure> {
+fn write_mark(path: &Path, nodes: u16, base_port: u16) -> Result<Marker, Failure> {
     ports(base_port, nodes - 1)?;
     let mut random = [0; PASSWORD_BYTES];
     getrandom::fill(&mut random).map_err(|error| Failure::failed(error.to_string()))?;
-    let mark = Mark { format: 1, nodes, base_port, password: tally::ids::hex(&random), made: false };
+    let mark = Marker { format: 1, nodes, base_port, password: tally::ids::hex(&random), made: false };
     write_json(&path.join("demo.json"), &mark)?;
     Ok(mark)
 }

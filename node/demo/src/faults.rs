@@ -23,7 +23,7 @@ const STEP_MAX: Duration = Duration::from_mins(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Takes all steps.
-pub(super) async fn cause(
+pub(super) async fn inject(
     directory: &Directory,
     screen: &Screen,
     remote: &Remote,
@@ -59,7 +59,7 @@ pub(super) async fn cause(
         "gangguan 2: menyalakan ulang semua simpul bergiliran, dengan rakit rollout",
         "fault 2: restarting all nodes in turn, with rakit rollout"
     ));
-    timeout(STEP_MAX, roll(directory, screen)).await.map_err(|_| late())?
+    timeout(STEP_MAX, run_rollout(directory, screen)).await.map_err(|_| late())?
 }
 
 fn start_missing(directory: &Directory) -> Result<(), Failure> {
@@ -68,7 +68,7 @@ fn start_missing(directory: &Directory) -> Result<(), Failure> {
 }
 
 /// The rollout's hook stops a node, and the demo starts it again, as a service manager does.
-async fn roll(directory: &Directory, screen: &Screen) -> Result<(), Failure> {
+async fn run_rollout(directory: &Directory, screen: &Screen) -> Result<(), Failure> {
     let stops = (1..)
         .zip(0..directory.mark.nodes)
         .filter_map(|(id, node): (u64, u16)| Some(format!("{id}) kill {};;", running(directory, node)?)));

@@ -38,42 +38,39 @@ pub(super) struct FinalComparison {
     /// The index that the hashes are of.
     pub(super) index: u64,
     /// The nodes.
-    pub(super) witnesses: Vec<NodeResult>,
+    pub(super) nodes: Vec<NodeResult>,
 }
 
 impl FinalComparison {
     /// Whether a majority responded, all responses agree, and the votes equal `expected` if that is given.
     pub(super) fn agrees(&self, expected: Option<&Votes>) -> bool {
-        let answered: Vec<&NodeResult> = self
-            .witnesses
-            .iter()
-            .filter(|witness| witness.votes.is_some() && witness.hash.is_some())
-            .collect();
+        let answered: Vec<&NodeResult> =
+            self.nodes.iter().filter(|result| result.votes.is_some() && result.hash.is_some()).collect();
         let Some(first) = answered.first() else {
             return false;
         };
-        let same = answered.iter().all(|witness| witness.votes == first.votes && witness.hash == first.hash);
+        let same = answered.iter().all(|result| result.votes == first.votes && result.hash == first.hash);
         let right = expected.is_none_or(|expected| first.votes.as_ref() == Some(expected));
-        same && right && answered.len() * 2 > self.witnesses.len()
+        same && right && answered.len() * 2 > self.nodes.len()
     }
 }
 
 /// Polls until all nodes agree at one index. After a while an agreeing majority is enough. At the deadline it returns
 /// the responses it has. Where the nodes agree on another sum, `revise` may replace the expected one.
-pub(super) async fn hear(
+pub(super) async fn compare_nodes(
     remote: &Remote,
     expected: &mut Option<Votes>,
     mut revise: impl AsyncFnMut() -> Result<Votes, Failure>,
 ) -> Result<FinalComparison, Failure> {
     let began = Instant::now();
-    let mut heard: Vec<BTreeMap<u64, String>> = vec![BTreeMap::new(); remote.nodes()];
+    let mut reported_hashes: Vec<BTreeMap<u64, String>> = vec![BTreeMap::new(); remote.nodes()];
     loop {
         let is_late = began.elapsed() >= AGREE_MAX;
-        let verdict = once(remote, &mut heard).await;
+        let verdict = poll_once(remote, &mut reported_hashes).await;
         if verdict.agrees(None) && !verdict.agrees(expected.as_ref()) {
             *expected = Some(revise().await?);
         }
-        let complete = verdict.witnesses.iter().all(|witness| witness.hash.is_some());
+        let complete = verdict.nodes.iter().all(|result| result.hash.is_some());
         let enough = complete || began.elapsed() >= ALL_MAX;
         if (enough && verdict.agrees(expected.as_ref())) || is_late {
             return Ok(verdict);
@@ -82,29 +79,29 @@ pub(super) async fn hear(
     }
 }
 
-/// Polls all nodes concurrently, once. `heard` keeps their earlier hashes: background entries advance the nodes at
+/// Polls all nodes concurrently, once. `reported_hashes` keeps their earlier hashes: background entries advance the nodes at
 /// different times, so the common index may be an earlier one.
-async fn once(remote: &Remote, heard: &mut [BTreeMap<u64, String>]) -> FinalComparison {
+async fn poll_once(remote: &Remote, reported_hashes: &mut [BTreeMap<u64, String>]) -> FinalComparison {
     let hashes = join_all((0..remote.nodes()).map(|node| remote.state_hash(node))).await;
-    for (hashes, now) in heard.iter_mut().zip(hashes) {
+    for (hashes, now) in reported_hashes.iter_mut().zip(hashes) {
         hashes.extend(now.map(|now| (now.index, now.hash)));
         while hashes.len() > HASHES_MAX {
             hashes.pop_first();
         }
     }
-    let index = common_index(heard);
+    let index = common_index(reported_hashes);
     let votes = join_all((0..remote.nodes()).map(|node| remote.nation(node))).await;
-    let witnesses = votes.into_iter().zip(heard.iter()).enumerate();
-    let witnesses = witnesses
+    let nodes = votes.into_iter().zip(reported_hashes.iter()).enumerate();
+    let nodes = nodes
         .map(|(node, (votes, hashes))| NodeResult { node, votes, hash: hashes.get(&index).cloned() })
         .collect();
-    FinalComparison { index, witnesses }
+    FinalComparison { index, nodes }
 }
 
 /// The newest of the indexes for which most nodes reported a hash.
-fn common_index(heard: &[BTreeMap<u64, String>]) -> u64 {
+fn common_index(reported_hashes: &[BTreeMap<u64, String>]) -> u64 {
     let mut reported: BTreeMap<u64, usize> = BTreeMap::new();
-    for index in heard.iter().flat_map(BTreeMap::keys) {
+    for index in reported_hashes.iter().flat_map(BTreeMap::keys) {
         *reported.entry(*index).or_default() += 1;
     }
     reported.into_iter().max_by_key(|(index, nodes)| (*nodes, *index)).map_or(0, |(index, _)| index)
@@ -114,23 +111,23 @@ fn common_index(heard: &[BTreeMap<u64, String>]) -> u64 {
 mod tests {
     use super::*;
 
-    fn witness(node: usize, votes: Option<Votes>, hash: Option<&str>) -> NodeResult {
+    fn result(node: usize, votes: Option<Votes>, hash: Option<&str>) -> NodeResult {
         NodeResult { node, votes, hash: hash.map(str::to_owned) }
     }
 
     #[test]
     fn nodes_agree_only_on_the_same_votes_and_hash() {
         let votes = [1, 2, 3];
-        let two = [witness(0, Some(votes), Some("a")), witness(1, Some(votes), Some("a"))];
-        let with = |third: NodeResult| FinalComparison { index: 7, witnesses: [&two[..], &[third]].concat() };
-        assert!(with(witness(2, Some(votes), Some("a"))).agrees(Some(&votes)));
-        assert!(with(witness(2, None, None)).agrees(None), "a dead node does not speak");
-        assert!(!with(witness(2, Some([1, 2, 4]), Some("a"))).agrees(Some(&votes)));
-        assert!(!with(witness(2, Some(votes), Some("b"))).agrees(None));
-        assert!(!with(witness(2, Some(votes), Some("a"))).agrees(Some(&[0, 0, 0])));
-        let alone = witness(0, Some(votes), Some("a"));
-        let silent = |node| witness(node, None, None);
-        assert!(!FinalComparison { index: 7, witnesses: vec![alone, silent(1), silent(2)] }.agrees(None));
+        let two = [result(0, Some(votes), Some("a")), result(1, Some(votes), Some("a"))];
+        let with = |third: NodeResult| FinalComparison { index: 7, nodes: [&two[..], &[third]].concat() };
+        assert!(with(result(2, Some(votes), Some("a"))).agrees(Some(&votes)));
+        assert!(with(result(2, None, None)).agrees(None), "a dead node does not speak");
+        assert!(!with(result(2, Some([1, 2, 4]), Some("a"))).agrees(Some(&votes)));
+        assert!(!with(result(2, Some(votes), Some("b"))).agrees(None));
+        assert!(!with(result(2, Some(votes), Some("a"))).agrees(Some(&[0, 0, 0])));
+        let alone = result(0, Some(votes), Some("a"));
+        let silent = |node| result(node, None, None);
+        assert!(!FinalComparison { index: 7, nodes: vec![alone, silent(1), silent(2)] }.agrees(None));
     }
 
     #[test]

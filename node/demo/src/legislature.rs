@@ -15,8 +15,8 @@ use tally::contest::Contest;
 use tally::form::Form;
 use tally::region::RegionCode;
 
+use super::apportion::{draw, draw_between};
 use super::count::{SEED, StationForm};
-use super::spread::{draw, draw_between};
 
 /// Candidates of a party where the number of seats is not shipped, and of a province for the DPD.
 const LIST_LENGTH: u32 = 8;

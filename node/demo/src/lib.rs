@@ -5,6 +5,7 @@
 //! would use, and all data passes through their listeners.
 #![forbid(unsafe_code)]
 
+mod apportion;
 mod cluster_file;
 mod count;
 mod curve;
@@ -30,7 +31,6 @@ mod remote;
 mod scanner;
 mod screen;
 mod session;
-mod spread;
 mod tour;
 
 use std::path::PathBuf;

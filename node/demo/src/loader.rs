@@ -32,7 +32,7 @@ pub(super) struct Loader {
     whole: u64,
     done: u64,
     calls: usize,
-    on_their_way: JoinSet<Result<u64, Failure>>,
+    in_flight: JoinSet<Result<u64, Failure>>,
 }
 
 impl Loader {
@@ -45,18 +45,18 @@ impl Loader {
             whole,
             done: 0,
             calls: 0,
-            on_their_way: JoinSet::new(),
+            in_flight: JoinSet::new(),
         }
     }
 
     async fn send(&mut self, body: RegionsBody) -> Result<(), Failure> {
-        while self.on_their_way.len() >= CALLS_MAX {
+        while self.in_flight.len() >= CALLS_MAX {
             self.one_done().await?;
         }
         let turn = self.calls;
         self.calls = turn + 1;
         let remote = Arc::clone(&self.remote);
-        drop(self.on_their_way.spawn(async move {
+        drop(self.in_flight.spawn(async move {
             let rows = body.regions.len() + body.stations.len();
             remote.define(turn, "regions", &body).await?;
             Ok(units::to_u64(rows))
@@ -65,20 +65,20 @@ impl Loader {
     }
 
     async fn all_done(&mut self) -> Result<(), Failure> {
-        while !self.on_their_way.is_empty() {
+        while !self.in_flight.is_empty() {
             self.one_done().await?;
         }
         Ok(())
     }
 
     async fn one_done(&mut self) -> Result<(), Failure> {
-        match self.on_their_way.join_next().await {
+        match self.in_flight.join_next().await {
             None => Ok(()),
             Some(Ok(rows)) => {
                 let before = self.done;
                 self.done = before + rows?;
                 let tenth = |done: u64| (done * 10).checked_div(self.whole);
-                if tenth(before) != tenth(self.done) || self.screen.moving() {
+                if tenth(before) != tenth(self.done) || self.screen.has_bar() {
                     let (done, whole, what) = (figure(self.done), figure(self.whole), &self.what);
                     self.screen.progress(self.done, self.whole, &format!("{what}: {done}/{whole}"));
                 }

@@ -3,8 +3,8 @@
 //! Invariant: the provinces add up to the nation. Provinces that share a row of the source share its votes by
 //! their stations, largest remainders first.
 
+use super::apportion::by_largest_remainder;
 use super::register::{BrokenAsset, Register};
-use super::spread::by_largest_remainder;
 
 const OFFICIAL_RESULTS: &str = include_str!("../../assets/official-results.csv");
 /// Pairs on the ballot of 2024.

@@ -7,10 +7,10 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use super::apportion::draw_between;
 use super::count::{ProvinceCount, StationForm};
 use super::official;
 use super::register::{BrokenAsset, Register};
-use super::spread::draw_between;
 
 /// Fixed point of the merge: times are compared as fractions of 2^32.
 const UNIT: u64 = 1 << 32;

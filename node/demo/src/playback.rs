@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use super::count::SEED;
 use super::curve::Curve;
 use super::directory::{Directory, unusable};
-use super::final_check::{FinalComparison, hear};
+use super::final_check::{FinalComparison, compare_nodes};
 use super::incidents::{self, Specimen};
 use super::leadership::Leader;
 use super::legislature::constituencies_table;
@@ -83,7 +83,7 @@ impl Playback<'_> {
             (sum, visitors) = recount.sum(sent.map(|station| remote.final_form(station)));
             Ok(sum)
         };
-        let verdict = hear(remote, &mut expected, with_visitors).await?;
+        let verdict = compare_nodes(remote, &mut expected, with_visitors).await?;
         if visitors > 0 {
             screen.line(&text!(
                 "formulir yang bukan dari demo: {visitors}",
@@ -120,17 +120,17 @@ impl Playback<'_> {
         let forms = async {
             // The sender is dropped at the end, which tells the other two that all forms are in.
             let sent = sent;
-            let report = |standing: &PlayProgress| {
+            let report = |status: &PlayProgress| {
                 let leader = leader.borrow().map_or_else(|| "?".to_owned(), |id| directory.name_of_id(id));
-                screen.progress(standing.played, standing.whole, &pace_line(standing, &leader));
-                sent.send_replace(standing.played);
-                progress.played = standing.frontier;
+                screen.progress(status.played, status.whole, &pace_line(status, &leader));
+                sent.send_replace(status.played);
+                progress.played = status.frontier;
                 progress.write(&directory.path)
             };
-            let standing = player.play(report).await?;
+            let status = player.play(report).await?;
             screen.clear();
-            match (standing.refused, standing.refusal.unwrap_or_default()) {
-                (0, _) => Ok(standing.votes),
+            match (status.refused, status.refusal.unwrap_or_default()) {
+                (0, _) => Ok(status.votes),
                 (refused, first) => Err(Failure::failed(text!(
                     "{refused} formulir ditolak, yang pertama {first}",
                     "{refused} forms were refused, the first {first}"
@@ -143,7 +143,7 @@ impl Playback<'_> {
                 return Ok(());
             }
             drop(playing.wait_for(|count| count * 20 >= whole).await);
-            faults::cause(directory, screen, remote, leader.clone()).await
+            faults::inject(directory, screen, remote, leader.clone()).await
         };
         Ok(tokio::try_join!(forms, corrections, faults)?.0)
     }
@@ -223,10 +223,10 @@ fn report_receipts(screen: &Screen, balance: &Balance) -> Result<(), Failure> {
     Ok(())
 }
 
-fn pace_line(standing: &PlayProgress, leader: &str) -> String {
-    let (played, whole) = (figure(standing.played), figure(standing.whole));
-    let percent = (standing.played * 100).checked_div(standing.whole).unwrap_or(100);
-    let (clock, rate) = (night_clock(standing.night_ms), figure(standing.per_second));
+fn pace_line(status: &PlayProgress, leader: &str) -> String {
+    let (played, whole) = (figure(status.played), figure(status.whole));
+    let percent = (status.played * 100).checked_div(status.whole).unwrap_or(100);
+    let (clock, rate) = (night_clock(status.night_ms), figure(status.per_second));
     text!(
         "{clock} | {played}/{whole} TPS masuk ({percent}%) | {rate} TPS/dtk | pemimpin {leader}",
         "{clock} | {played}/{whole} stations in ({percent}%) | {rate} stations/s | leader {leader}"
@@ -253,13 +253,13 @@ fn conclude(
         let sum = votes(expected);
         screen.line(&text!("jumlah semua formulir: {sum}", "sum of all forms: {sum}"));
     }
-    for witness in &verdict.witnesses {
-        let name = directory.name(witness.node);
-        let said = witness.votes.as_ref().map_or_else(|| text!("tidak menjawab", "no answer"), votes);
-        let hash = witness.hash.as_deref().unwrap_or("?");
+    for result in &verdict.nodes {
+        let name = directory.name(result.node);
+        let outcome = result.votes.as_ref().map_or_else(|| text!("tidak menjawab", "no answer"), votes);
+        let hash = result.hash.as_deref().unwrap_or("?");
         screen.line(&text!(
-            "{name}: {said}, hash keadaan {hash} pada indeks {index}",
-            "{name}: {said}, state hash {hash} at index {index}"
+            "{name}: {outcome}, hash keadaan {hash} pada indeks {index}",
+            "{name}: {outcome}, state hash {hash} at index {index}"
         ));
     }
     if verdict.agrees(expected) {

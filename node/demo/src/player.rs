@@ -45,8 +45,7 @@ pub(super) enum Ending {
 pub(super) trait FormSink: Send + Sync + 'static {
     /// Submits forms to the node selected by `turn`. Returns one outcome per form, in order, or none if the node did
     /// not respond.
-    fn hand_in(&self, turn: usize, forms: &[StationForm])
-    -> impl Future<Output = Option<Vec<Ending>>> + Send;
+    fn submit(&self, turn: usize, forms: &[StationForm]) -> impl Future<Output = Option<Vec<Ending>>> + Send;
 }
 
 /// The progress of a play.
@@ -88,7 +87,7 @@ struct BatchDelivery {
 
 /// A running play.
 pub(super) struct Player<C, F> {
-    counter: Arc<C>,
+    sink: Arc<C>,
     forms: F,
     pace: ArrivalSchedule,
     /// Forms handed out so far.
@@ -99,33 +98,33 @@ pub(super) struct Player<C, F> {
     queue: Vec<StationForm>,
     /// Number of unfinished forms in each range beyond the frontier, keyed by the range's end.
     unfinished: BTreeMap<u64, u64>,
-    on_their_way: JoinSet<BatchDelivery>,
-    standing: PlayProgress,
+    in_flight: JoinSet<BatchDelivery>,
+    status: PlayProgress,
 }
 
 impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
     /// A play of `whole` forms, of which the first `done` are already stored.
-    pub(super) fn new(counter: Arc<C>, forms: F, pace: ArrivalSchedule, (whole, done): (u64, u64)) -> Self {
+    pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, (whole, done): (u64, u64)) -> Self {
         let mut player = Self {
-            counter,
+            sink,
             forms,
             pace,
             next: 0,
             batches: 0,
             queue: Vec::new(),
             unfinished: BTreeMap::new(),
-            on_their_way: JoinSet::new(),
-            standing: PlayProgress { whole, ..PlayProgress::default() },
+            in_flight: JoinSet::new(),
+            status: PlayProgress { whole, ..PlayProgress::default() },
         };
         while player.next < done && player.take().is_some() {}
-        player.standing.played = player.next;
-        player.standing.frontier = player.next;
+        player.status.played = player.next;
+        player.status.frontier = player.next;
         player
     }
 
     fn take(&mut self) -> Option<StationForm> {
         let form = self.forms.next()?;
-        official::add(&mut self.standing.votes, &form.form.votes);
+        official::add(&mut self.status.votes, &form.form.votes);
         self.next += 1;
         Some(form)
     }
@@ -136,44 +135,43 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         mut report: impl FnMut(&PlayProgress) -> Result<(), E>,
     ) -> Result<PlayProgress, E> {
         let began = Instant::now();
-        let night_began = self.pace.curve.time_ms(self.standing.whole, self.next);
+        let night_began = self.pace.curve.time_ms(self.status.whole, self.next);
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut reported, mut played_then) = (began, self.standing.played);
-        while self.next < self.standing.whole || !self.on_their_way.is_empty() {
+        let (mut reported, mut played_then) = (began, self.status.played);
+        while self.next < self.status.whole || !self.in_flight.is_empty() {
             tokio::select! {
-                Some(done) = self.on_their_way.join_next() => {
+                Some(done) = self.in_flight.join_next() => {
                     // Only dropping the set cancels a batch, and batches do not panic.
                     if let Ok(delivered) = done {
-                        self.note(&delivered);
+                        self.record(&delivered);
                     }
                 }
                 _ = ticks.tick() => {}
             }
             let elapsed = units::millis(began.elapsed());
-            self.standing.night_ms =
-                (night_began + elapsed * self.pace.speed).min(self.pace.curve.length_ms());
+            self.status.night_ms = (night_began + elapsed * self.pace.speed).min(self.pace.curve.length_ms());
             self.send_what_is_due();
             let since = reported.elapsed();
             if since >= REPORT_EVERY {
-                let fresh = (self.standing.played - played_then) * 1000;
+                let fresh = (self.status.played - played_then) * 1000;
                 let millis = units::millis(since);
-                self.standing.per_second = fresh / millis;
-                (reported, played_then) = (Instant::now(), self.standing.played);
-                report(&self.standing)?;
+                self.status.per_second = fresh / millis;
+                (reported, played_then) = (Instant::now(), self.status.played);
+                report(&self.status)?;
             }
         }
-        report(&self.standing)?;
-        Ok(self.standing)
+        report(&self.status)?;
+        Ok(self.status)
     }
 
     /// Queues the forms that are due, sorted so that a batch changes the sums of few regions.
     fn queue_what_is_due(&mut self) {
-        let due = self.pace.curve.arrived(self.standing.whole, self.standing.night_ms);
+        let due = self.pace.curve.arrived(self.status.whole, self.status.night_ms);
         while self.next < due && self.queue.len() < QUEUED_MAX {
             let Some(form) = self.take() else {
                 // There are fewer forms than announced, so shorten the play.
-                self.standing.whole = self.next;
+                self.status.whole = self.next;
                 break;
             };
             self.queue.push(form);
@@ -185,7 +183,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
     }
 
     fn send_what_is_due(&mut self) {
-        while self.on_their_way.len() < BATCHES_MAX {
+        while self.in_flight.len() < BATCHES_MAX {
             if self.queue.is_empty() {
                 self.queue_what_is_due();
             }
@@ -195,29 +193,29 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
             }
             let turn = self.batches;
             self.batches += 1;
-            drop(self.on_their_way.spawn(deliver(Arc::clone(&self.counter), turn, self.next, batch)));
+            drop(self.in_flight.spawn(deliver(Arc::clone(&self.sink), turn, self.next, batch)));
         }
     }
 
-    fn note(&mut self, delivered: &BatchDelivery) {
-        let standing = &mut self.standing;
-        standing.refused += delivered.refused;
-        if standing.refusal.is_none() {
-            standing.refusal.clone_from(&delivered.refusal);
+    fn record(&mut self, delivered: &BatchDelivery) {
+        let status = &mut self.status;
+        status.refused += delivered.refused;
+        if status.refusal.is_none() {
+            status.refusal.clone_from(&delivered.refusal);
         }
-        standing.played += delivered.forms - delivered.refused;
+        status.played += delivered.forms - delivered.refused;
         if let Some(left) = self.unfinished.get_mut(&delivered.stretch_end) {
             *left -= delivered.forms;
         }
         while let Some(stretch) = self.unfinished.first_entry().filter(|stretch| *stretch.get() == 0) {
-            standing.frontier = stretch.remove_entry().0;
+            status.frontier = stretch.remove_entry().0;
         }
     }
 }
 
 /// Submits a batch to one node after another until each form has an outcome.
 async fn deliver<C: FormSink>(
-    counter: Arc<C>,
+    sink: Arc<C>,
     mut turn: usize,
     stretch_end: u64,
     batch: Vec<StationForm>,
@@ -227,7 +225,7 @@ async fn deliver<C: FormSink>(
     let mut left = batch;
     let mut wait = RETRY_MIN;
     loop {
-        let endings = counter.hand_in(turn, &left).await;
+        let endings = sink.submit(turn, &left).await;
         if let Some(endings) = endings.filter(|endings| endings.len() == left.len()) {
             let before = left.len();
             let mut later = Vec::new();
@@ -269,13 +267,13 @@ mod tests {
 
     /// Three nodes: one is dead, one loses its answers, one takes half and asks for the rest again.
     #[derive(Default)]
-    struct Unreliable {
+    struct FlakySink {
         taken: Mutex<BTreeSet<StationCode>>,
         refused: Option<StationCode>,
     }
 
-    impl FormSink for Unreliable {
-        async fn hand_in(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
+    impl FormSink for FlakySink {
+        async fn submit(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
             let mut taken = self.taken.lock().unwrap();
             let mut take = |form: &StationForm| {
                 if Some(form.place.code) == self.refused {
@@ -307,10 +305,10 @@ mod tests {
         ArrivalSchedule { curve: Curve::shipped().unwrap(), speed: 1_000_000 }
     }
 
-    async fn play(counter: Arc<Unreliable>, played: u64) -> PlayProgress {
+    async fn play(sink: Arc<FlakySink>, played: u64) -> PlayProgress {
         let register = Register::shipped().unwrap();
         let forms = Play::new(&register, SEED).unwrap().take(1_000);
-        Player::new(counter, forms, pace(), (1_000, played)).play(|_| Ok::<(), ()>(())).await.unwrap()
+        Player::new(sink, forms, pace(), (1_000, played)).play(|_| Ok::<(), ()>(())).await.unwrap()
     }
 
     fn expected() -> Votes {
@@ -324,30 +322,30 @@ mod tests {
 
     #[tokio::test]
     async fn player_delivers_all_forms_despite_node_failures() {
-        let counter = Arc::new(Unreliable::default());
-        let standing = play(Arc::clone(&counter), 0).await;
-        assert_eq!((standing.whole, standing.played, standing.frontier), (1_000, 1_000, 1_000));
-        assert_eq!(standing.votes, expected());
-        assert_eq!(counter.taken.lock().unwrap().len(), 1_000);
+        let sink = Arc::new(FlakySink::default());
+        let status = play(Arc::clone(&sink), 0).await;
+        assert_eq!((status.whole, status.played, status.frontier), (1_000, 1_000, 1_000));
+        assert_eq!(status.votes, expected());
+        assert_eq!(sink.taken.lock().unwrap().len(), 1_000);
     }
 
     #[tokio::test]
     async fn refused_form_is_reported_without_blocking_others() {
         let register = Register::shipped().unwrap();
         let victim = Play::new(&register, SEED).unwrap().nth(300).unwrap().place.code;
-        let counter = Arc::new(Unreliable { refused: Some(victim), ..Unreliable::default() });
-        let standing = play(counter, 0).await;
-        assert_eq!((standing.played, standing.frontier, standing.refused), (999, 1_000, 1));
-        assert_eq!(standing.refusal, Some(format!("{victim}: not-found")));
+        let sink = Arc::new(FlakySink { refused: Some(victim), ..FlakySink::default() });
+        let status = play(sink, 0).await;
+        assert_eq!((status.played, status.frontier, status.refused), (999, 1_000, 1));
+        assert_eq!(status.refusal, Some(format!("{victim}: not-found")));
     }
 
     #[tokio::test]
     async fn player_resumes_after_played_forms() {
-        let counter = Arc::new(Unreliable::default());
-        let again = play(Arc::clone(&counter), 400).await;
+        let sink = Arc::new(FlakySink::default());
+        let again = play(Arc::clone(&sink), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));
         let register = Register::shipped().unwrap();
         let rest = Play::new(&register, SEED).unwrap().take(1_000).skip(400);
-        assert_eq!(*counter.taken.lock().unwrap(), rest.map(|station| station.place.code).collect());
+        assert_eq!(*sink.taken.lock().unwrap(), rest.map(|station| station.place.code).collect());
     }
 }

@@ -85,7 +85,7 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
 /// A node's process: the one in its pid file or, if that has exited, any process started with the node's command.
 pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     let settings = directory.settings(node);
-    named(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
+    pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         // Read only once: the many kernel threads always have an empty command line. A new process is found next time.
@@ -94,7 +94,7 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
 }
 
 /// The pid in a node's pid file.
-fn named(directory: &Directory, node: u16) -> Option<u32> {
+fn pid_in_file(directory: &Directory, node: u16) -> Option<u32> {
     fs::read_to_string(directory.pid_file(node)).ok()?.trim().parse().ok()
 }
 
@@ -130,7 +130,7 @@ fn write_pid(directory: &Directory, node: u16, pid: u32) -> Result<(), Failure> 
 /// Signals all running nodes, waits, and kills the remaining ones at a deadline. Returns how many it had to kill.
 pub(super) async fn stop(directory: &Directory) -> usize {
     let deadline = Instant::now() + STOP_MAX;
-    let mut asked: Vec<(u16, u32)> = Vec::new();
+    let mut signalled: Vec<(u16, u32)> = Vec::new();
     let mut ticks = interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -142,7 +142,7 @@ pub(super) async fn stop(directory: &Directory) -> usize {
             return 0;
         }
         // The user may restart a node meanwhile, so signal any new process too.
-        for (_, pid) in alive.iter().filter(|one| !asked.contains(one)) {
+        for (_, pid) in alive.iter().filter(|one| !signalled.contains(one)) {
             send(*pid, Signal::TERM);
             // A suspended process handles no signal until it continues.
             send(*pid, Signal::CONT);
@@ -153,7 +153,7 @@ pub(super) async fn stop(directory: &Directory) -> usize {
             }
             return alive.len();
         }
-        asked = alive;
+        signalled = alive;
     }
 }
 
@@ -185,7 +185,7 @@ impl Watch {
         let before = self.alive();
         for (node, (seen, command)) in (0_u16..).zip(self.seen.iter_mut()) {
             let (now, name) = (running(directory, node), directory.name(node));
-            if let Some(pid) = now.filter(|pid| named(directory, node) != Some(*pid))
+            if let Some(pid) = now.filter(|pid| pid_in_file(directory, node) != Some(*pid))
                 && let Err(failure) = write_pid(directory, node, pid)
             {
                 lines.push(failure.to_string());
@@ -318,7 +318,7 @@ mod tests {
         let mut child = stand_in(&directory, 2, "echo x; read line");
         durable::write(&directory.pid_file(2), b"1\n", Access::Everyone).unwrap();
         assert_eq!(watch.poll(&directory).len(), 2);
-        assert_eq!(named(&directory, 2), Some(child.id()));
+        assert_eq!(pid_in_file(&directory, 2), Some(child.id()));
         assert_eq!(stop(&directory).await, 0);
         child.wait().unwrap();
     }

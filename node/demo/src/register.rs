@@ -10,7 +10,7 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
 
-use super::spread::share;
+use super::apportion::share;
 
 const REGIONS: [&[u8]; 2] =
     [include_bytes!("../../assets/regions-west.txt.gz"), include_bytes!("../../assets/regions-east.txt.gz")];

@@ -307,7 +307,7 @@ impl Remote {
 }
 
 impl FormSink for Remote {
-    async fn hand_in(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
+    async fn submit(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
         if self.legislature.contests.is_empty() {
             return self.batch(turn, forms).await;
         }

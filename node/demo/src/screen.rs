@@ -35,13 +35,13 @@ impl Screen {
     }
 
     /// Whether the progress bar is visible.
-    pub(super) fn moving(&self) -> bool {
+    pub(super) fn has_bar(&self) -> bool {
         !self.bar.is_hidden()
     }
 
     /// Shows progress on the bar, or as a line if there is no bar.
     pub(super) fn progress(&self, done: u64, whole: u64, text: &str) {
-        if !self.moving() {
+        if !self.has_bar() {
             self.line(text);
             return;
         }

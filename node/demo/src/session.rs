@@ -63,7 +63,7 @@ pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(),
             Some(pictures.listen().await.map_err(|error| Failure::failed(error.to_string()))?);
     }
     let directory = Arc::new(directory);
-    let result = live(arguments, &directory, &screen, (specimen, &pictures), stopping).await;
+    let result = start_and_wait(arguments, &directory, &screen, (specimen, &pictures), stopping).await;
     screen.clear();
     screen.line(&text!("menghentikan semua simpul", "stopping all nodes"));
     // Remove the file before stopping the nodes, so that a script waiting for the next run does not read it.
@@ -109,7 +109,7 @@ fn signals() -> Result<watch::Receiver<bool>, Failure> {
 }
 
 /// Starts the nodes and runs until a stop signal.
-async fn live(
+async fn start_and_wait(
     arguments: &Arguments,
     directory: &Arc<Directory>,
     screen: &Screen,

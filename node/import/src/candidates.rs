@@ -30,9 +30,9 @@ pub fn read(
         .flat_map(|party| [(normalised(&party.name), party), (party.number.to_string(), party)])
         .collect();
     let mut lists: BTreeMap<String, CandidateList> = BTreeMap::new();
-    let mut room = 0..CANDIDATES_MAX;
+    let mut capacity = 0..CANDIDATES_MAX;
     file.rows(&candidates_shape(), |row| {
-        room.next().ok_or_else(|| {
+        capacity.next().ok_or_else(|| {
             Fault::of_line(
                 row.line(),
                 cause!(

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::contest_changes::contest_changes;
 
-use super::contests::{as_stored, checked};
+use super::contests::{as_stored, validate};
 use crate::amend::Amender;
 
 /// How a contest in the file relates to the stored one.
@@ -38,7 +38,7 @@ pub(super) async fn compare(
     mut value: Value,
     changes: &mut Vec<Change>,
 ) -> Result<Difference, Failure> {
-    let id = checked(&value, 0)?.id;
+    let id = validate(&value, 0)?.id;
     let page = amender.find::<ContestPage>(&format!("contests/{id}")).await?;
     let Some(page) = page.filter(|page| page.election.as_deref() != Some(id.as_str())) else {
         return Ok(Difference::New);
@@ -51,7 +51,7 @@ pub(super) async fn compare(
             complete(option, &json!(stored));
         }
     }
-    let (before, after) = (as_stored(&page.contest)?, checked(&value, 0)?);
+    let (before, after) = (as_stored(&page.contest)?, validate(&value, 0)?);
     let differences = contest_changes(&before, &after);
     if differences.is_empty() {
         return Ok(Difference::Same);

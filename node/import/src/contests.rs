@@ -64,7 +64,7 @@ pub fn as_stored(contest: &contests::Contest) -> Result<Contest, Failure> {
 }
 
 /// Applies the checks of a node to one contest.
-pub(super) fn checked(value: &Value, position: usize) -> Result<Contest, Failure> {
+pub(super) fn validate(value: &Value, position: usize) -> Result<Contest, Failure> {
     let pointer = format!("/contests/{position}");
     let contest = contests::parse_definition(value, &pointer).map_err(|problem| malformed(&problem))?;
     let id = contest.id;
@@ -81,7 +81,7 @@ pub(super) fn checked(value: &Value, position: usize) -> Result<Contest, Failure
     }
 }
 
-fn encoded(contest: Contest) -> Vec<u8> {
+fn encode(contest: Contest) -> Vec<u8> {
     store::codec::encode_row(&tally::row::Row::Contest(contest.into()))
 }
 
@@ -94,10 +94,10 @@ impl Spool {
 
     /// Checks a contest and keeps it.
     pub fn push(&mut self, value: &Value) -> Result<(), Failure> {
-        let contest = checked(value, self.ids.len())?;
+        let contest = validate(value, self.ids.len())?;
         let (id, line) = (contest.id, format!("{value}\n"));
         self.regions.extend(contest.regions.iter().map(|region| (*region, id)));
-        let stored = encoded(contest);
+        let stored = encode(contest);
         if stored.len() > tally::command::PROPOSAL_BYTES_MAX {
             return Err(Failure::failed(text!(
                 "{id}: lebih dari 256 KiB; pendekkan nama",
@@ -157,7 +157,7 @@ impl Spool {
 
     /// The contest, if there is exactly one.
     pub fn only(&self) -> Result<Option<Contest>, Failure> {
-        self.values()?.next().filter(|_| self.ids.len() == 1).map(|value| checked(&value?, 0)).transpose()
+        self.values()?.next().filter(|_| self.ids.len() == 1).map(|value| validate(&value?, 0)).transpose()
     }
 
     /// Corrects the stored contests that differ, and defines the new ones. Safe to repeat.
@@ -204,7 +204,7 @@ impl Spool {
     async fn preview(&self, client: &Client, stored_ids: &BTreeSet<String>) -> Result<Defined, Failure> {
         let mut defined = Defined::default();
         for value in self.values()? {
-            let contest = checked(&value?, 0)?;
+            let contest = validate(&value?, 0)?;
             let (id, known) = (contest.id, stored_ids.contains(contest.id.as_str()));
             if known
                 && let stored = stored(client, id.as_str()).await?

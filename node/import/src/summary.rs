@@ -9,7 +9,7 @@ use serde::Serialize;
 
 /// The outcome of one row.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Ending {
+pub enum RowStatus {
     /// It has no votes.
     Skipped,
     /// Stored and counted.
@@ -72,32 +72,32 @@ impl Summary {
     /// Counts one row with its outcome, its error code if it was refused, and the rules that it broke.
     pub fn count<R: ToString>(
         &mut self,
-        ending: Ending,
+        ending: RowStatus,
         code: Option<&str>,
         rules: impl IntoIterator<Item = R>,
     ) {
         self.read += 1;
         let counter = match ending {
-            Ending::Skipped => &mut self.skipped,
-            Ending::Accepted => &mut self.accepted,
-            Ending::Confirmed => &mut self.confirmed,
-            Ending::Corrected => &mut self.corrected,
-            Ending::Held => &mut self.held,
-            Ending::Unchanged => &mut self.unchanged,
-            Ending::Refused => &mut self.refused,
+            RowStatus::Skipped => &mut self.skipped,
+            RowStatus::Accepted => &mut self.accepted,
+            RowStatus::Confirmed => &mut self.confirmed,
+            RowStatus::Corrected => &mut self.corrected,
+            RowStatus::Held => &mut self.held,
+            RowStatus::Unchanged => &mut self.unchanged,
+            RowStatus::Refused => &mut self.refused,
         };
         *counter += 1;
-        if ending == Ending::Refused {
+        if ending == RowStatus::Refused {
             *self.by_code.entry(code.unwrap_or("failed").to_owned()).or_default() += 1;
         }
         for rule in rules {
             let counts = self.by_rule.entry(rule.to_string()).or_default();
             match ending {
-                Ending::Accepted | Ending::Corrected => counts.accepted += 1,
-                Ending::Confirmed => counts.confirmed += 1,
-                Ending::Held => counts.held += 1,
-                Ending::Refused => counts.refused += 1,
-                Ending::Skipped | Ending::Unchanged => {}
+                RowStatus::Accepted | RowStatus::Corrected => counts.accepted += 1,
+                RowStatus::Confirmed => counts.confirmed += 1,
+                RowStatus::Held => counts.held += 1,
+                RowStatus::Refused => counts.refused += 1,
+                RowStatus::Skipped | RowStatus::Unchanged => {}
             }
         }
     }
@@ -126,14 +126,14 @@ mod tests {
     #[test]
     fn summary_counts_each_row_once() {
         let mut summary = Summary::default();
-        summary.count(Ending::Skipped, None, NONE);
-        summary.count(Ending::Accepted, None, ["R16"]);
-        summary.count(Ending::Accepted, None, NONE);
-        summary.count(Ending::Confirmed, None, ["R07", "R16"]);
-        summary.count(Ending::Held, None, ["R07"]);
-        summary.count(Ending::Unchanged, None, NONE);
-        summary.count(Ending::Refused, Some("confirmation-required"), ["R07"]);
-        summary.count(Ending::Refused, Some("not-found"), ["R01"]);
+        summary.count(RowStatus::Skipped, None, NONE);
+        summary.count(RowStatus::Accepted, None, ["R16"]);
+        summary.count(RowStatus::Accepted, None, NONE);
+        summary.count(RowStatus::Confirmed, None, ["R07", "R16"]);
+        summary.count(RowStatus::Held, None, ["R07"]);
+        summary.count(RowStatus::Unchanged, None, NONE);
+        summary.count(RowStatus::Refused, Some("confirmation-required"), ["R07"]);
+        summary.count(RowStatus::Refused, Some("not-found"), ["R01"]);
         assert_eq!(summary.read, 8);
         assert_eq!(summary.ended(), summary.read);
         assert_eq!(summary.by_code.values().sum::<u64>(), summary.refused);

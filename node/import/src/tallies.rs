@@ -21,7 +21,7 @@ use uuid::Uuid;
 use super::feed::{Content, Entry, Feed, Layout, marks};
 use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
-use super::summary::{Ending, Summary};
+use super::summary::{RowStatus, Summary};
 
 /// Forms of one batch.
 const BATCH_FORMS_MAX: usize = 500;
@@ -164,16 +164,18 @@ impl<'i> Import<'i> {
                     batch.push(sender.submission(rows, station, &form));
                     continue;
                 }
-                Content::WithoutVotes => (Ending::Skipped, None),
+                Content::WithoutVotes => (RowStatus::Skipped, None),
                 Content::Repeated(station) => {
                     self.repeated.push(station);
                     self.progress.inc(1);
                     continue;
                 }
-                Content::WrongStation(fault) => (Ending::Refused, Some(("not-found", Some("R01"), fault))),
-                Content::WrongCount(fault) => (Ending::Refused, Some(("invalid-form", Some("R03"), fault))),
-                Content::Held(fault) => (Ending::Refused, Some(("held-at-source", None, fault))),
-                Content::Malformed(fault) => (Ending::Refused, Some(("bad-request", None, fault))),
+                Content::WrongStation(fault) => (RowStatus::Refused, Some(("not-found", Some("R01"), fault))),
+                Content::WrongCount(fault) => {
+                    (RowStatus::Refused, Some(("invalid-form", Some("R03"), fault)))
+                }
+                Content::Held(fault) => (RowStatus::Refused, Some(("held-at-source", None, fault))),
+                Content::Malformed(fault) => (RowStatus::Refused, Some(("bad-request", None, fault))),
             };
             let mut outcome = Outcome {
                 ending,
@@ -195,7 +197,8 @@ impl<'i> Import<'i> {
 
     fn count_repeated(&mut self) {
         for station in &self.repeated {
-            let ending = if self.stored.contains(station) { Ending::Unchanged } else { Ending::Skipped };
+            let ending =
+                if self.stored.contains(station) { RowStatus::Unchanged } else { RowStatus::Skipped };
             self.summary.count(ending, None, Vec::<String>::new());
         }
     }

@@ -18,8 +18,8 @@ use super::media::Media;
 const PATH_BYTES_MAX: usize = 160;
 /// Prefix of a folder's index file; the extension follows. No URL path has such a name.
 const OWN_NAME: &str = "index.";
-/// Path prefix of photos. Their URLs have no extension.
-const PHOTOS: &str = "/api/v1/attachments/";
+/// Path prefix of attachments. Their URLs have no extension.
+const ATTACHMENTS: &str = "/api/v1/attachments/";
 /// Path prefix of results by region.
 const RESULTS: &str = "/api/v1/results/";
 /// Extensions of each region's downloads.
@@ -86,16 +86,16 @@ impl SitePath {
         let (above, name) = rest.rsplit_once('/').map_or((None, rest), |(above, name)| (Some(above), name));
         let folders = above.is_none_or(|above| above.split('/').all(|part| allowed(part, false)));
         let own = name.starts_with(OWN_NAME) || name == super::manifest::FILE;
-        if !folders || !allowed(name, true) || own || text.starts_with(PHOTOS) {
+        if !folders || !allowed(name, true) || own || text.starts_with(ATTACHMENTS) {
             return None;
         }
-        let media = match name.rsplit_once('.').map(|(_, ending)| ending) {
+        let media = match name.rsplit_once('.').map(|(_, extension)| extension) {
             None if text.starts_with("/api/v1/") => Media::Json,
             None | Some("html") => Media::Html,
             Some("json") => Media::Json,
             Some("css") => Media::Style,
             Some("js") => Media::Script,
-            Some("svg") => Media::Picture,
+            Some("svg") => Media::Svg,
             Some("pdf") => Media::Pdf,
             Some("csv") => Media::Csv,
             Some("xlsx") => Media::Workbook,
@@ -104,24 +104,24 @@ impl SitePath {
         Some(Self { text: text.to_owned(), media })
     }
 
-    /// Parses a path whose media type is known. Also accepts photos.
+    /// Parses a path whose media type is known. Also accepts attachments.
     pub fn parse_as(text: &str, media_type: &str) -> Option<Self> {
-        let Some(sha256) = text.strip_prefix(PHOTOS) else { return Self::parse(text) };
-        let media = Media::PHOTOS.into_iter().find(|media| media.is_said_by(media_type))?;
-        Self::photo(sha256, media)
+        let Some(sha256) = text.strip_prefix(ATTACHMENTS) else { return Self::parse(text) };
+        let media = Media::ATTACHMENTS.into_iter().find(|media| media.matches(media_type))?;
+        Self::attachment(sha256, media)
     }
 
-    /// The path of a photo or scan with this hash; `None` for an invalid hash.
-    pub fn photo(sha256: &str, media: Media) -> Option<Self> {
+    /// The path of an attachment with this hash; `None` for an invalid hash.
+    pub fn attachment(sha256: &str, media: Media) -> Option<Self> {
         let hash = sha256.len() == 64
             && sha256.bytes().all(|byte| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte));
-        hash.then(|| Self::of(format!("{PHOTOS}{sha256}"), media))
+        hash.then(|| Self::of(format!("{ATTACHMENTS}{sha256}"), media))
     }
 
     /// The paths of a region's downloads.
     pub fn downloads(contest: ContestId, region: RegionCode) -> impl Iterator<Item = Self> {
-        let path = move |ending: &str| format!("/api/v1/exports/{contest}/{region}.{ending}");
-        DOWNLOADS.into_iter().map(move |(ending, media)| Self::of(path(ending), media))
+        let path = move |extension: &str| format!("/api/v1/exports/{contest}/{region}.{extension}");
+        DOWNLOADS.into_iter().map(move |(extension, media)| Self::of(path(extension), media))
     }
 
     /// The contest and region, if this is a results path.
@@ -233,7 +233,7 @@ impl SitePath {
     /// Its file path relative to a version's directory, with forward slashes.
     pub fn file(&self) -> String {
         let rest = self.text.trim_start_matches('/');
-        let own = format!("{OWN_NAME}{}", self.media.ending());
+        let own = format!("{OWN_NAME}{}", self.media.extension());
         let name = rest.rsplit('/').next().unwrap_or_default();
         match (rest.is_empty(), name.contains('.') || self.is_of_log()) {
             (true, _) => own,
@@ -318,13 +318,13 @@ mod tests {
     #[test]
     fn attachment_path_has_hash_and_media_extension() {
         let (hash, media) = ("0f".repeat(32), Media::Jpeg);
-        let photo = SitePath::photo(&hash, media).expect("a photo");
-        assert_eq!(photo.as_str(), format!("/api/v1/attachments/{hash}"));
-        assert_eq!(photo.file(), format!("api/v1/attachments/{hash}/index.jpg"));
-        assert_eq!(SitePath::parse_as(photo.as_str(), "image/jpeg"), Some(photo.clone()));
-        assert_eq!(SitePath::parse_as(photo.as_str(), "text/html"), None);
+        let attachment = SitePath::attachment(&hash, media).expect("a photo");
+        assert_eq!(attachment.as_str(), format!("/api/v1/attachments/{hash}"));
+        assert_eq!(attachment.file(), format!("api/v1/attachments/{hash}/index.jpg"));
+        assert_eq!(SitePath::parse_as(attachment.as_str(), "image/jpeg"), Some(attachment.clone()));
+        assert_eq!(SitePath::parse_as(attachment.as_str(), "text/html"), None);
         for other in ["", "0F", "../x", &"0F".repeat(32), &format!("{hash}0")] {
-            assert_eq!(SitePath::photo(other, media), None, "{other}");
+            assert_eq!(SitePath::attachment(other, media), None, "{other}");
         }
     }
 

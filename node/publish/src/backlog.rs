@@ -1,4 +1,4 @@
-//! Photos and downloads that remain to be fetched, kept between rounds.
+//! Attachments and downloads that remain to be fetched, kept between rounds.
 //!
 //! Invariant: files never delay pages for long. A file that was postponed or failed is retried in a later round, and
 //! its previous version stays until then.
@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::address::SitePath;
 use super::draft::Draft;
-use super::files::{Outcome, Photo, fetch_region, outdated};
+use super::files::{Attachment, Outcome, fetch_region, outdated};
 use super::source::Source;
 use super::walk::Plan;
 
@@ -23,104 +23,105 @@ use super::walk::Plan;
 /// the whole country. A round that finds nothing new refreshes outdated ones at once.
 const PAUSE: Duration = Duration::from_mins(10);
 /// Time that a single run may spend on failed fetches.
-const IN_VAIN_MAX: Duration = Duration::from_mins(5);
+const FAILURE_BUDGET: Duration = Duration::from_mins(5);
 
 /// A round's time budget for files. Its pages are published only afterwards.
 pub(super) struct FetchBudget {
     /// No fetch starts after this.
     ends: Option<Instant>,
     /// Remaining budget for failed fetches.
-    in_vain: Cell<Duration>,
+    failure_budget: Cell<Duration>,
 }
 
 impl FetchBudget {
-    /// `most` is set if another round follows and fetches the remaining files.
-    pub(super) fn new(most: Option<Duration>) -> Self {
-        let ends = most.map(|most| Instant::now() + most);
+    /// `limit` is set if another round follows and fetches the remaining files.
+    pub(super) fn new(limit: Option<Duration>) -> Self {
+        let ends = limit.map(|limit| Instant::now() + limit);
         // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
-        Self { ends, in_vain: Cell::new(most.map_or(IN_VAIN_MAX, |most| most * 2)) }
+        Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
     }
 
     /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
-    pub(super) fn next(&self, most: Duration) -> Option<Duration> {
+    pub(super) fn next(&self, limit: Duration) -> Option<Duration> {
         let over = self.ends.is_some_and(|ends| ends <= Instant::now());
-        (!over).then(|| most.min(self.in_vain.get()))
+        (!over).then(|| limit.min(self.failure_budget.get()))
     }
 
     /// Charges the duration of a failed fetch to the budget.
     pub(super) fn spend(&self, took: Duration) {
-        self.in_vain.set(self.in_vain.get().saturating_sub(took));
+        self.failure_budget.set(self.failure_budget.get().saturating_sub(took));
     }
 }
 
-/// The photos and downloads that remain to be fetched.
+/// The attachments and downloads that remain to be fetched.
 #[derive(Default)]
 pub(super) struct Backlog {
-    /// Photos to fetch, each with the log index at which a form referenced it.
-    pub(super) photos: BTreeMap<String, u64>,
+    /// Attachments to fetch, each with the log index at which a form referenced it.
+    pub(super) attachments: BTreeMap<String, u64>,
     /// Paths whose fetch failed.
-    missed: BTreeSet<String>,
+    failed: BTreeSet<String>,
     /// Paths of downloads postponed for lack of time.
-    put_off: BTreeSet<String>,
+    postponed: BTreeSet<String>,
     /// The last fetch error.
-    why: String,
+    last_error: String,
     /// When all files were last requested.
-    asked: Option<Instant>,
+    last_full_check: Option<Instant>,
 }
 
 impl Backlog {
     /// The number of missing files, and the last fetch error.
     pub(super) fn missing(&self) -> (usize, &str) {
-        let photos = self.photos.keys().filter(|sha256| !self.missed.contains(&Photo::address(sha256)));
-        (self.missed.len() + self.put_off.len() + photos.count(), &self.why)
+        let attachments =
+            self.attachments.keys().filter(|sha256| !self.failed.contains(&Attachment::address(sha256)));
+        (self.failed.len() + self.postponed.len() + attachments.count(), &self.last_error)
     }
 
-    /// Fetches missing files within the time budget. `every` requests all files, for a draft that began empty.
+    /// Fetches missing files within the time budget. `is_full_check` requests all files, for a draft that began empty.
     pub(super) async fn fetch(
         &mut self,
         source: &Source,
         draft: &mut Draft<'_>,
         plan: &Plan,
-        every: bool,
+        is_full_check: bool,
     ) -> Result<(), Failure> {
-        let everything = every || self.asked.is_none_or(|last| last.elapsed() >= PAUSE);
+        let everything = is_full_check || self.last_full_check.is_none_or(|last| last.elapsed() >= PAUSE);
         if everything {
-            self.missed.clear();
-            self.why.clear();
+            self.failed.clear();
+            self.last_error.clear();
         }
-        let (quiet, patience) = (draft.fresh() == 0, FetchBudget::new(plan.files_max));
-        self.fetch_photos((source, draft), plan.in_flight, &patience).await?;
-        if let Some(lowest) = plan.downloads.filter(|_| everything || quiet || !self.put_off.is_empty()) {
-            self.fetch_downloads((source, draft), lowest, &patience).await?;
+        let (quiet, budget) = (draft.fresh() == 0, FetchBudget::new(plan.files_max));
+        self.fetch_attachments((source, draft), plan.in_flight, &budget).await?;
+        if let Some(lowest) = plan.downloads.filter(|_| everything || quiet || !self.postponed.is_empty()) {
+            self.fetch_downloads((source, draft), lowest, &budget).await?;
         }
         if everything {
-            self.asked = Some(Instant::now());
+            self.last_full_check = Some(Instant::now());
         }
         Ok(())
     }
 
-    async fn fetch_photos(
+    async fn fetch_attachments(
         &mut self,
         (source, draft): (&Source, &mut Draft<'_>),
         in_flight: usize,
-        patience: &FetchBudget,
+        budget: &FetchBudget,
     ) -> Result<(), Failure> {
-        let (missed, wanted) = std::mem::take(&mut self.photos)
+        let (failed, wanted) = std::mem::take(&mut self.attachments)
             .into_iter()
-            .partition::<BTreeMap<_, _>, _>(|(sha256, _)| self.missed.contains(&Photo::address(sha256)));
-        self.photos = missed;
+            .partition::<BTreeMap<_, _>, _>(|(sha256, _)| self.failed.contains(&Attachment::address(sha256)));
+        self.attachments = failed;
         if wanted.is_empty() {
             return Ok(());
         }
         let folder = draft.folder()?;
-        let photos: Vec<Photo> =
-            wanted.into_iter().map(|(sha256, floor)| Photo::new(draft, sha256, floor)).collect();
-        let fetching = photos.into_iter().map(|photo| photo.fetch(source, &folder, patience));
+        let attachments: Vec<Attachment> =
+            wanted.into_iter().map(|(sha256, floor)| Attachment::new(draft, sha256, floor)).collect();
+        let fetching = attachments.into_iter().map(|attachment| attachment.fetch(source, &folder, budget));
         let mut fetching = stream::iter(fetching).buffer_unordered(in_flight);
         while let Some(fetched) = fetching.next().await {
             let (sha256, floor, outcome) = fetched?;
-            if matches!(outcome, Outcome::Late { .. } | Outcome::PutOff(_)) {
-                self.photos.insert(sha256, floor);
+            if matches!(outcome, Outcome::Failed { .. } | Outcome::Postponed(_)) {
+                self.attachments.insert(sha256, floor);
             }
             self.settle(draft, outcome)?;
         }
@@ -132,21 +133,21 @@ impl Backlog {
         &mut self,
         (source, draft): (&Source, &mut Draft<'_>),
         lowest: Level,
-        patience: &FetchBudget,
+        budget: &FetchBudget,
     ) -> Result<(), Failure> {
-        let due = std::mem::take(&mut self.put_off);
-        let regions = outdated(draft, lowest, (&due, &self.missed));
+        let due = std::mem::take(&mut self.postponed);
+        let regions = outdated(draft, lowest, (&due, &self.failed));
         if regions.is_empty() {
             return Ok(());
         }
         let folder = draft.folder()?;
-        let fetching = regions.into_iter().map(|region| fetch_region(source, region, &folder, patience));
+        let fetching = regions.into_iter().map(|region| fetch_region(source, region, &folder, budget));
         let mut fetching = stream::iter(fetching).buffer_unordered(ORDERS_PER_ADDRESS_MAX);
         while let Some(fetched) = fetching.next().await {
             let (files, shown) = fetched?;
             for file in files {
-                if let Outcome::PutOff(Some(path)) = &file {
-                    self.put_off.insert(path.to_string());
+                if let Outcome::Postponed(Some(path)) = &file {
+                    self.postponed.insert(path.to_string());
                 }
                 if let Some(path) = self.settle(draft, file)? {
                     draft.mark(&path, shown);
@@ -159,27 +160,27 @@ impl Backlog {
     /// Applies a fetch outcome to the draft. Returns the path if the fetch succeeded.
     fn settle(&mut self, draft: &mut Draft<'_>, outcome: Outcome) -> Result<Option<SitePath>, Failure> {
         match outcome {
-            Outcome::File { path, sight, landed } => {
-                match landed {
-                    Some(landed) => draft.adopt(&path, landed, &sight)?,
-                    None => draft.keep(&path, &sight),
+            Outcome::File { path, metadata, staged } => {
+                match staged {
+                    Some(staged) => draft.adopt(&path, staged, &metadata)?,
+                    None => draft.keep(&path, &metadata),
                 }
                 return Ok(Some(path));
             }
-            Outcome::Nowhere(here) => {
-                if let Some(path) = here {
+            Outcome::Missing(previous) => {
+                if let Some(path) = previous {
                     draft.forget(&path);
                 }
             }
-            Outcome::Late { address, here, why } => {
-                if let Some(path) = here {
+            Outcome::Failed { address, previous, why } => {
+                if let Some(path) = previous {
                     draft.hold(&path);
                 }
-                self.why = format!("{address}: {why}");
-                self.missed.insert(address);
+                self.last_error = format!("{address}: {why}");
+                self.failed.insert(address);
             }
-            Outcome::PutOff(here) => {
-                if let Some(path) = here {
+            Outcome::Postponed(previous) => {
+                if let Some(path) = previous {
                     draft.hold(&path);
                 }
             }
@@ -206,7 +207,7 @@ mod tests {
     /// Hash of the test file's contents.
     const SHA256: &str = "8e00a429e99e48f2cbd487612d8249888f208cfa6a5504d8cc998584bc01cfea";
 
-    /// A mock node that fails once and then serves the photo. Returns its URL and a request counter.
+    /// A mock node that fails once and then serves the attachment. Returns its URL and a request counter.
     async fn flaky_node() -> (String, Arc<AtomicU32>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("bound"));
@@ -227,13 +228,13 @@ mod tests {
     #[test]
     fn fetch_budget_shrinks_with_failed_fetches() {
         let (second, minute) = (Duration::from_secs(1), Duration::from_mins(1));
-        assert_eq!(FetchBudget::new(Some(minute)).next(IN_VAIN_MAX), Some(minute * 2));
-        let patience = FetchBudget::new(None);
-        assert_eq!(patience.next(minute), Some(minute));
-        patience.spend(IN_VAIN_MAX.saturating_sub(second));
-        assert_eq!(patience.next(minute), Some(second));
-        patience.spend(minute);
-        assert_eq!(patience.next(minute), Some(Duration::ZERO), "each node is asked once");
+        assert_eq!(FetchBudget::new(Some(minute)).next(FAILURE_BUDGET), Some(minute * 2));
+        let budget = FetchBudget::new(None);
+        assert_eq!(budget.next(minute), Some(minute));
+        budget.spend(FAILURE_BUDGET.saturating_sub(second));
+        assert_eq!(budget.next(minute), Some(second));
+        budget.spend(minute);
+        assert_eq!(budget.next(minute), Some(Duration::ZERO), "each node is asked once");
         assert_eq!(FetchBudget::new(Some(Duration::ZERO)).next(minute), None, "the round is over");
     }
 
@@ -241,12 +242,12 @@ mod tests {
     async fn failed_attachment_is_retried_in_a_full_round() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
-        let (url, asked) = flaky_node().await;
+        let (url, requests) = flaky_node().await;
         let source = Source::new(vec![url], None, Duration::from_secs(20)).expect("a source");
         let plan = Plan {
             depth: Depth::Station,
             sirekap: false,
-            photos: true,
+            attachments: true,
             downloads: None,
             keep: 1,
             in_flight: 1,
@@ -255,12 +256,16 @@ mod tests {
         };
         let mut draft = Draft::new(&directory, None, false).expect("a draft");
         let mut backlog = Backlog::default();
-        backlog.photos.insert(SHA256.to_owned(), 7);
+        backlog.attachments.insert(SHA256.to_owned(), 7);
         let mut rounds = Vec::new();
         // At first, in the next round, and once every file is asked for.
-        for every in [false, false, true] {
-            backlog.fetch(&source, &mut draft, &plan, every).await.expect("a round");
-            rounds.push((backlog.missing().0, asked.load(Ordering::Relaxed), Photo::is_in(&draft, SHA256)));
+        for is_full_check in [false, false, true] {
+            backlog.fetch(&source, &mut draft, &plan, is_full_check).await.expect("a round");
+            rounds.push((
+                backlog.missing().0,
+                requests.load(Ordering::Relaxed),
+                Attachment::is_in(&draft, SHA256),
+            ));
         }
         assert_eq!(rounds, [(1, 1, false), (1, 1, false), (0, 2, true)]);
     }

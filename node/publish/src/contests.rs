@@ -18,8 +18,8 @@ use super::address::SitePath;
 use super::draft::{Draft, ResponseMetadata};
 use super::log::OPTION_LISTS;
 use super::media::Media;
-use super::packed::Content;
 use super::source::Source;
+use super::variants::Content;
 use super::walk::SiteContest;
 
 pub(super) const CONTESTS: &str = "/api/v1/contests";
@@ -27,7 +27,7 @@ pub(super) const CONTESTS: &str = "/api/v1/contests";
 /// The response of `/contests` and the contests to walk.
 #[derive(Clone)]
 pub(super) struct ContestList {
-    pub(super) sight: ResponseMetadata,
+    pub(super) metadata: ResponseMetadata,
     pub(super) content: Arc<Content>,
     /// The contest of the home page comes first.
     pub(super) held: Arc<[SiteContest]>,
@@ -54,20 +54,22 @@ impl ContestList {
                 "{CONTESTS}: not what the contract says; nothing was published"
             ))
         };
-        let tag = before.and_then(|before| before.sight.etag.as_deref());
+        let tag = before.and_then(|before| before.metadata.etag.as_deref());
         let answer =
             source.fetch_changed(&format!("{CONTESTS}?min_index={floor}"), Media::Json, (tag, floor)).await?;
         let answer = answer.ok_or_else(|| Failure::failed(format!("{CONTESTS}: 404")))?;
         let Some(body) = answer.body else {
-            return before.map(|before| Self { sight: answer.sight, ..before.clone() }).ok_or_else(invalid);
+            return before
+                .map(|before| Self { metadata: answer.metadata, ..before.clone() })
+                .ok_or_else(invalid);
         };
         // Releases before 0.3.0 have no elections, and answer 404.
         let ballots =
-            source.fetch_changed("/api/v1/ballots/0", Media::Json, (None, answer.sight.index)).await?;
+            source.fetch_changed("/api/v1/ballots/0", Media::Json, (None, answer.metadata.index)).await?;
         let ballots = ballots.and_then(|answer| answer.body);
-        let members = members(source, answer.sight.index).await?;
+        let members = members(source, answer.metadata.index).await?;
         let held = in_order(&body, ballots.as_deref(), &members).ok_or_else(invalid)?;
-        Ok(Self { sight: answer.sight, content: Arc::new(Content::pack(body)), held })
+        Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
     }
 
     /// Adds the description of each contest that the draft's log has and the list lacks. It shows a verifier that the
@@ -82,9 +84,10 @@ impl ContestList {
         let unlisted = logged.filter(|id| !listed.contains(id));
         let paths = unlisted.filter_map(|id| SitePath::parse(&format!("{CONTESTS}/{id}")));
         for path in paths.filter(|path| !draft.entries().contains_key(path)).collect::<Vec<_>>() {
-            let answer = source.fetch_changed(path.as_str(), Media::Json, (None, self.sight.index)).await?;
-            if let Some((body, sight)) = answer.and_then(|answer| Some((answer.body?, answer.sight))) {
-                draft.put(&path, &Content::pack(body), &sight)?;
+            let answer =
+                source.fetch_changed(path.as_str(), Media::Json, (None, self.metadata.index)).await?;
+            if let Some((body, metadata)) = answer.and_then(|answer| Some((answer.body?, answer.metadata))) {
+                draft.put(&path, &Content::pack(body), &metadata)?;
             }
         }
         Ok(())

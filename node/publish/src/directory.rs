@@ -29,7 +29,7 @@ pub struct Directory {
 }
 
 /// The failure for an I/O error at `path`. Its text says that the published version is unchanged.
-pub(super) fn disk(path: &Path, error: &io::Error) -> Failure {
+pub(super) fn disk_failure(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::failed(text!(
         "{shown}: {error}; versi yang tampil tidak berubah",
@@ -51,9 +51,9 @@ fn number(name: &str) -> Option<u64> {
     name.parse().ok().filter(|_| digits)
 }
 
-fn gone(removed: io::Result<()>, path: &Path) -> Result<(), Failure> {
+fn ignore_missing(removed: io::Result<()>, path: &Path) -> Result<(), Failure> {
     match removed {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk(path, &error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk_failure(path, &error)),
         Ok(()) | Err(_) => Ok(()),
     }
 }
@@ -115,25 +115,25 @@ impl Directory {
     /// Removes the version that is being made.
     pub fn discard(&self) -> Result<(), Failure> {
         let partial = self.partial();
-        gone(fs::remove_dir_all(&partial), &partial)
+        ignore_missing(fs::remove_dir_all(&partial), &partial)
     }
 
     /// Flushes the new version and makes it current. Returns its number.
-    pub fn show(&self) -> Result<u64, Failure> {
+    pub fn publish(&self) -> Result<u64, Failure> {
         let next = self.current()?.unwrap_or(0).saturating_add(1);
         let (partial, version) = (self.partial(), self.version(next));
         // One flush of the file system instead of one for each of many thousand files.
         let flushed = File::open(&partial).and_then(|partial| Ok(syncfs(&partial)?));
-        flushed.map_err(|error| disk(&partial, &error))?;
-        fs::rename(&partial, &version).map_err(|error| disk(&version, &error))?;
+        flushed.map_err(|error| disk_failure(&partial, &error))?;
+        fs::rename(&partial, &version).map_err(|error| disk_failure(&version, &error))?;
         let versions = self.root.join(VERSIONS);
-        sync_directory(&versions).map_err(|error| disk(&versions, &error))?;
+        sync_directory(&versions).map_err(|error| disk_failure(&versions, &error))?;
         let (link, next_link) = (self.root.join(CURRENT), self.root.join(NEXT));
-        gone(fs::remove_file(&next_link), &next_link)?;
+        ignore_missing(fs::remove_file(&next_link), &next_link)?;
         let switched = symlink(Path::new(VERSIONS).join(name(next)), &next_link)
             .and_then(|()| fs::rename(&next_link, &link))
             .and_then(|()| sync_directory(&self.root));
-        switched.map_err(|error| disk(&link, &error))?;
+        switched.map_err(|error| disk_failure(&link, &error))?;
         Ok(next)
     }
 
@@ -145,7 +145,7 @@ impl Directory {
         let mut removed = Vec::new();
         for number in numbers.into_iter().take(old) {
             let version = self.version(number);
-            gone(fs::remove_dir_all(&version), &version)?;
+            ignore_missing(fs::remove_dir_all(&version), &version)?;
             removed.push(name(number));
         }
         Ok(removed)
@@ -153,7 +153,7 @@ impl Directory {
 
     fn numbers(&self) -> Result<Vec<u64>, Failure> {
         let versions = self.root.join(VERSIONS);
-        let entries = fs::read_dir(&versions).map_err(|error| disk(&versions, &error))?;
+        let entries = fs::read_dir(&versions).map_err(|error| disk_failure(&versions, &error))?;
         Ok(entries.flatten().filter_map(|entry| number(entry.file_name().to_str()?)).collect())
     }
 
@@ -161,11 +161,11 @@ impl Directory {
     fn clean(&self) -> Result<(), Failure> {
         self.discard()?;
         let next_link = self.root.join(NEXT);
-        gone(fs::remove_file(&next_link), &next_link)?;
+        ignore_missing(fs::remove_file(&next_link), &next_link)?;
         let shown = self.current()?.unwrap_or(0);
         for number in self.numbers()?.into_iter().filter(|number| *number > shown) {
             let version = self.version(number);
-            gone(fs::remove_dir_all(&version), &version)?;
+            ignore_missing(fs::remove_dir_all(&version), &version)?;
         }
         Ok(())
     }
@@ -184,7 +184,7 @@ mod tests {
             node_setup::durable::Access::Everyone,
         )
         .expect("a file");
-        directory.show().expect("shown")
+        directory.publish().expect("shown")
     }
 
     fn shown(root: &Path) -> String {

@@ -14,10 +14,10 @@ use tally::units;
 use tempfile::NamedTempFile;
 
 use super::address::SitePath;
-use super::directory::{Directory, disk};
+use super::directory::{Directory, disk_failure};
 use super::files::StagedFile;
 use super::manifest::{self, Entries, Entry, FileDigest, Manifest, ResultsVersion, State};
-use super::packed::{Content, Packing, sha256};
+use super::variants::{Content, Packing, sha256};
 
 /// The current version, on which the next one is based.
 #[derive(Clone, Debug)]
@@ -90,20 +90,18 @@ impl<'d> Draft<'d> {
     }
 
     /// Whether a file and its compressed variants are complete on disk.
-    fn is_whole(&self, path: &SitePath) -> bool {
+    fn is_complete(&self, path: &SitePath) -> bool {
         let Some((entry, place)) = self.known(path).zip(self.place(path)) else { return false };
         let has = |place: &Path, size: u64| fs::metadata(place).is_ok_and(|found| found.len() == size);
         let packed = |packing: Packing| {
-            entry
-                .neighbour(packing)
-                .is_none_or(|neighbour| has(&packed_path(&place, packing), neighbour.size))
+            entry.variant(packing).is_none_or(|variant| has(&packed_path(&place, packing), variant.size))
         };
         has(&place, entry.size) && Packing::ALL.into_iter().all(packed)
     }
 
     /// The `ETag` of a file that is complete on disk.
     pub fn tag(&self, path: &SitePath) -> Option<String> {
-        self.known(path)?.etag.clone().filter(|_| self.is_whole(path))
+        self.known(path)?.etag.clone().filter(|_| self.is_complete(path))
     }
 
     /// The bytes of a file, if it is on disk.
@@ -113,9 +111,9 @@ impl<'d> Draft<'d> {
     }
 
     /// Records that a file is unchanged.
-    pub fn keep(&mut self, path: &SitePath, sight: &ResponseMetadata) {
+    pub fn keep(&mut self, path: &SitePath, metadata: &ResponseMetadata) {
         let Some(mut entry) = self.known(path).cloned() else { return };
-        (entry.index, entry.late) = (sight.index, sight.late);
+        (entry.index, entry.late) = (metadata.index, metadata.late);
         self.entries.insert(path.clone(), entry);
     }
 
@@ -125,7 +123,7 @@ impl<'d> Draft<'d> {
             (former.size, &former.sha256) == (entry.size, &entry.sha256)
                 && (&former.gzip, &former.brotli) == (&entry.gzip, &entry.brotli)
         };
-        self.known(path).is_some_and(same) && self.is_whole(path)
+        self.known(path).is_some_and(same) && self.is_complete(path)
     }
 
     /// Stores a file's contents.
@@ -133,9 +131,9 @@ impl<'d> Draft<'d> {
         &mut self,
         path: &SitePath,
         content: &Content,
-        sight: &ResponseMetadata,
+        metadata: &ResponseMetadata,
     ) -> Result<(), Failure> {
-        let entry = entry(content, sight);
+        let entry = entry(content, metadata);
         if !self.has(path, &entry) {
             self.write(path, content)?;
         }
@@ -146,7 +144,7 @@ impl<'d> Draft<'d> {
     /// The folder for downloads that [`Self::adopt`] takes over.
     pub(super) fn folder(&self) -> Result<PathBuf, Failure> {
         let partial = self.directory.partial();
-        fs::create_dir_all(&partial).map_err(|error| disk(&partial, &error))?;
+        fs::create_dir_all(&partial).map_err(|error| disk_failure(&partial, &error))?;
         Ok(partial)
     }
 
@@ -154,17 +152,17 @@ impl<'d> Draft<'d> {
     pub(super) fn adopt(
         &mut self,
         path: &SitePath,
-        landed: StagedFile,
-        sight: &ResponseMetadata,
+        staged: StagedFile,
+        metadata: &ResponseMetadata,
     ) -> Result<(), Failure> {
-        let StagedFile { file, content, packed } = landed;
+        let StagedFile { file, content, packed } = staged;
         let (packed, gzip) = packed.unzip();
         let entry = Entry {
             size: content.size,
             sha256: content.sha256,
-            etag: sight.etag.clone(),
-            index: sight.index,
-            late: sight.late,
+            etag: metadata.etag.clone(),
+            index: metadata.index,
+            late: metadata.late,
             results: None,
             gzip,
             brotli: None,
@@ -172,13 +170,13 @@ impl<'d> Draft<'d> {
         if !self.has(path, &entry) {
             let place = self.directory.partial().join(path.file());
             let folder = place.parent().map_or(Ok(()), fs::create_dir_all);
-            folder.map_err(|error| disk(&place, &error))?;
+            folder.map_err(|error| disk_failure(&place, &error))?;
             let moved = |file: NamedTempFile, place: &Path| {
-                file.persist(place).map(drop).map_err(|error| disk(place, &error.error))
+                file.persist(place).map(drop).map_err(|error| disk_failure(place, &error.error))
             };
             moved(file, &place)?;
             for packing in Packing::ALL {
-                absent(&packed_path(&place, packing))?;
+                remove_if_present(&packed_path(&place, packing))?;
             }
             packed.map_or(Ok(()), |packed| moved(packed, &packed_path(&place, Packing::Gzip)))?;
             self.fresh.insert(path.clone());
@@ -189,7 +187,7 @@ impl<'d> Draft<'d> {
 
     /// Keeps the local file if it is complete. For files that were not requested or whose fetch failed.
     pub(super) fn hold(&mut self, path: &SitePath) {
-        let known = self.known(path).filter(|_| self.is_whole(path)).cloned();
+        let known = self.known(path).filter(|_| self.is_complete(path)).cloned();
         if let Some(entry) = known {
             self.entries.insert(path.clone(), entry);
         }
@@ -221,7 +219,7 @@ impl<'d> Draft<'d> {
             let place = packed_path(&place, packing);
             match content.packed(packing) {
                 Some(bytes) => create(&place, bytes)?,
-                None => absent(&place)?,
+                None => remove_if_present(&place)?,
             }
         }
         self.fresh.insert(path.clone());
@@ -239,7 +237,7 @@ impl<'d> Draft<'d> {
     /// Links unchanged files, writes the manifest and makes the version current. Returns its number and the new base.
     pub fn finish(mut self, state: State) -> Result<(u64, Base), Failure> {
         let partial = self.directory.partial();
-        fs::create_dir_all(&partial).map_err(|error| disk(&partial, &error))?;
+        fs::create_dir_all(&partial).map_err(|error| disk_failure(&partial, &error))?;
         if let Some(base) = self.base {
             let kept = self.entries.iter().filter(|(path, _)| !self.fresh.contains(*path));
             link_all(kept, &base.folder, &partial)?;
@@ -247,7 +245,7 @@ impl<'d> Draft<'d> {
         let manifest = Manifest { state, entries: std::mem::take(&mut self.entries) };
         let bytes = manifest.encode().map_err(|error| Failure::failed(error.to_string()))?;
         create(&partial.join(manifest::FILE), &bytes)?;
-        let number = self.directory.show()?;
+        let number = self.directory.publish()?;
         Ok((number, Base { folder: self.directory.version(number), manifest }))
     }
 
@@ -257,46 +255,46 @@ impl<'d> Draft<'d> {
     }
 }
 
-fn entry(content: &Content, sight: &ResponseMetadata) -> Entry {
+fn entry(content: &Content, metadata: &ResponseMetadata) -> Entry {
     let size = |bytes: &[u8]| units::to_u64(bytes.len());
-    let neighbour = |packing: Packing| {
+    let variant = |packing: Packing| {
         content.packed(packing).map(|bytes| FileDigest { size: size(bytes), sha256: sha256(bytes) })
     };
     Entry {
         size: size(&content.plain),
         sha256: sha256(&content.plain),
-        etag: sight.etag.clone(),
-        index: sight.index,
-        late: sight.late,
+        etag: metadata.etag.clone(),
+        index: metadata.index,
+        late: metadata.late,
         results: None,
-        gzip: neighbour(Packing::Gzip),
-        brotli: neighbour(Packing::Brotli),
+        gzip: variant(Packing::Gzip),
+        brotli: variant(Packing::Brotli),
     }
 }
 
 /// The path of a compressed variant.
 fn packed_path(place: &Path, packing: Packing) -> PathBuf {
     let mut name = place.as_os_str().to_owned();
-    name.push(packing.ending());
+    name.push(packing.extension());
     PathBuf::from(name)
 }
 
-fn absent(place: &Path) -> Result<(), Failure> {
+fn remove_if_present(place: &Path) -> Result<(), Failure> {
     match fs::remove_file(place) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk(place, &error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk_failure(place, &error)),
         Ok(()) | Err(_) => Ok(()),
     }
 }
 
 /// Always creates a new file, because an existing one may be a hard link into an earlier version.
 fn create(place: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    absent(place)?;
+    remove_if_present(place)?;
     let written = place
         .parent()
         .map_or(Ok(()), fs::create_dir_all)
         .and_then(|()| OpenOptions::new().write(true).create_new(true).open(place))
         .and_then(|mut file| file.write_all(bytes));
-    written.map_err(|error| disk(place, &error))
+    written.map_err(|error| disk_failure(place, &error))
 }
 
 /// Links files and their compressed variants from one folder into another.
@@ -311,11 +309,11 @@ fn link_all<'e>(
         let (from, to) = (from.join(&file), to.join(&file));
         let folder = to.parent().map(Path::to_owned).unwrap_or_default();
         if !folders.contains(&folder) {
-            fs::create_dir_all(&folder).map_err(|error| disk(&folder, &error))?;
+            fs::create_dir_all(&folder).map_err(|error| disk_failure(&folder, &error))?;
             folders.insert(folder);
         }
         link(&from, &to)?;
-        let packed = Packing::ALL.into_iter().filter(|packing| entry.neighbour(*packing).is_some());
+        let packed = Packing::ALL.into_iter().filter(|packing| entry.variant(*packing).is_some());
         for packing in packed {
             link(&packed_path(&from, packing), &packed_path(&to, packing))?;
         }
@@ -324,7 +322,7 @@ fn link_all<'e>(
 }
 
 fn link(from: &Path, to: &Path) -> Result<(), Failure> {
-    durable::link(from, to).map_err(|error| disk(to, &error))
+    durable::link(from, to).map_err(|error| disk_failure(to, &error))
 }
 
 #[cfg(test)]

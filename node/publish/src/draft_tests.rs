@@ -15,7 +15,7 @@ fn content(text: &str) -> Content {
     Content::pack(Bytes::from(text.repeat(100)))
 }
 
-fn sight(index: u64) -> ResponseMetadata {
+fn metadata(index: u64) -> ResponseMetadata {
     ResponseMetadata { index, late: false, etag: Some(format!("\"{index}\"")) }
 }
 
@@ -42,8 +42,8 @@ fn unchanged_files_are_linked_and_changed_ones_rewritten() {
     let directory = Directory::open(folder.path()).expect("opens");
     let (home, region) = (path("/"), path("/ppwp/31"));
     let mut draft = Draft::new(&directory, None, false).expect("a draft");
-    draft.put(&home, &content("a"), &sight(1)).expect("written");
-    draft.put(&region, &content("b"), &sight(1)).expect("written");
+    draft.put(&home, &content("a"), &metadata(1)).expect("written");
+    draft.put(&region, &content("b"), &metadata(1)).expect("written");
     assert!(!draft.unchanged());
     let (_, first) = draft.finish(state()).expect("shown");
     let loaded = Base::load(&directory).expect("readable").expect("a version");
@@ -52,11 +52,11 @@ fn unchanged_files_are_linked_and_changed_ones_rewritten() {
     let mut draft = Draft::new(&directory, Some(&first), true).expect("a draft");
     assert!(draft.unchanged());
     assert_eq!(draft.tag(&home).as_deref(), Some("\"1\""));
-    draft.keep(&home, &sight(2));
-    draft.put(&region, &content("b"), &sight(2)).expect("the same bytes");
+    draft.keep(&home, &metadata(2));
+    draft.put(&region, &content("b"), &metadata(2)).expect("the same bytes");
     assert!(draft.unchanged());
-    draft.put(&region, &content("c"), &sight(3)).expect("written");
-    draft.put(&region, &content("d"), &sight(4)).expect("written again");
+    draft.put(&region, &content("c"), &metadata(3)).expect("written");
+    draft.put(&region, &content("d"), &metadata(4)).expect("written again");
     assert_eq!(draft.body(&region), Some(content("d").plain.to_vec()));
     let (_, second) = draft.finish(state()).expect("shown");
     let places = |path: &SitePath| (first.folder.join(path.file()), second.folder.join(path.file()));
@@ -74,12 +74,12 @@ fn damaged_file_loses_its_etag_and_is_rewritten() {
     let directory = Directory::open(folder.path()).expect("opens");
     let home = path("/");
     let mut draft = Draft::new(&directory, None, false).expect("a draft");
-    draft.put(&home, &content("a"), &sight(1)).expect("written");
+    draft.put(&home, &content("a"), &metadata(1)).expect("written");
     let (_, first) = draft.finish(state()).expect("shown");
-    absent(&packed_path(&first.folder.join("index.html"), Packing::Brotli)).expect("removed");
+    remove_if_present(&packed_path(&first.folder.join("index.html"), Packing::Brotli)).expect("removed");
     let mut draft = Draft::new(&directory, Some(&first), true).expect("a draft");
     assert_eq!(draft.tag(&home), None);
-    draft.put(&home, &content("a"), &sight(1)).expect("written");
+    draft.put(&home, &content("a"), &metadata(1)).expect("written");
     assert!(!draft.unchanged());
     let (_, second) = draft.finish(state()).expect("shown");
     assert!(packed_path(&second.folder.join("index.html"), Packing::Brotli).exists());
@@ -90,11 +90,11 @@ fn full_draft_drops_unvisited_files() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let mut draft = Draft::new(&directory, None, false).expect("a draft");
-    draft.put(&path("/"), &content("a"), &sight(1)).expect("written");
-    draft.put(&path("/ppwp/31"), &content("b"), &sight(1)).expect("written");
+    draft.put(&path("/"), &content("a"), &metadata(1)).expect("written");
+    draft.put(&path("/ppwp/31"), &content("b"), &metadata(1)).expect("written");
     let (_, first) = draft.finish(state()).expect("shown");
     let mut draft = Draft::new(&directory, Some(&first), false).expect("a draft");
-    draft.keep(&path("/"), &sight(2));
+    draft.keep(&path("/"), &metadata(2));
     assert!(!draft.unchanged());
     let (_, second) = draft.finish(state()).expect("shown");
     assert!(second.folder.join("index.html").exists() && !second.folder.join("ppwp").exists());

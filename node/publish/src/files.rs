@@ -1,4 +1,4 @@
-//! Fetches downloads and photos. They are streamed to disk because they may be larger than memory.
+//! Fetches downloads and attachments. They are streamed to disk because they may be larger than memory.
 //!
 //! Invariant: a download is marked with a state of its region only if it shows exactly that state. If forms arrived
 //! during the fetch, it stays unmarked and is fetched again at the next refresh.
@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use api_contract::dto::results::ResultsPage;
-use node_client::download::{Download, unwritten};
+use node_client::download::{Download, write_failure};
 use node_setup::failure::Failure;
 use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
@@ -25,9 +25,9 @@ use super::media::Media;
 use super::source::{FileResponse, Source};
 
 /// Timeout for a download. The national files take a node longer than any page.
-const DOWNLOAD_PATIENCE: Duration = Duration::from_mins(5);
-/// Timeout for a photo, which the node may have to fetch from a peer.
-const PHOTO_PATIENCE: Duration = Duration::from_secs(30);
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
+/// Timeout for an attachment, which the node may have to fetch from a peer.
+const ATTACHMENT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Bytes that are hashed at a time.
 const PIECE_BYTES: usize = 256 * 1024;
 
@@ -40,21 +40,21 @@ pub(super) struct StagedFile {
     pub(super) packed: Option<(NamedTempFile, FileDigest)>,
 }
 
-/// The outcome of fetching a file. `here` is the path of its previous version.
+/// The outcome of fetching a file. `previous` is the path of its previous version.
 pub(super) enum Outcome {
     /// A node has it.
     File {
         path: SitePath,
-        sight: ResponseMetadata,
+        metadata: ResponseMetadata,
         /// `None` if the local file is unchanged.
-        landed: Option<StagedFile>,
+        staged: Option<StagedFile>,
     },
     /// The file does not exist.
-    Nowhere(Option<SitePath>),
+    Missing(Option<SitePath>),
     /// The fetch failed.
-    Late { address: String, here: Option<SitePath>, why: String },
+    Failed { address: String, previous: Option<SitePath>, why: String },
     /// The fetch was postponed for lack of time.
-    PutOff(Option<SitePath>),
+    Postponed(Option<SitePath>),
 }
 
 /// Size and hash of a file.
@@ -70,7 +70,7 @@ fn measure(file: &mut NamedTempFile) -> io::Result<FileDigest> {
     Ok(FileDigest { size, sha256: hex(&digest.finalize()) })
 }
 
-fn land(download: Download) -> io::Result<StagedFile> {
+fn stage(download: Download) -> io::Result<StagedFile> {
     let Download { mut file, packed, .. } = download;
     let content = measure(&mut file)?;
     let packed = packed.map(|mut packed| measure(&mut packed).map(|size| (packed, size))).transpose()?;
@@ -78,11 +78,14 @@ fn land(download: Download) -> io::Result<StagedFile> {
     Ok(StagedFile { file, content, packed })
 }
 
-async fn landed(download: Option<Download>, folder: &Path) -> Result<Option<StagedFile>, Failure> {
+async fn stage_in_background(
+    download: Option<Download>,
+    folder: &Path,
+) -> Result<Option<StagedFile>, Failure> {
     let Some(download) = download else { return Ok(None) };
-    let landed = tokio::task::spawn_blocking(move || land(download)).await;
-    let landed = landed.map_err(|error| Failure::failed(error.to_string()))?;
-    landed.map(Some).map_err(|error| unwritten(folder, &error))
+    let staged = tokio::task::spawn_blocking(move || stage(download)).await;
+    let staged = staged.map_err(|error| Failure::failed(error.to_string()))?;
+    staged.map(Some).map_err(|error| write_failure(folder, &error))
 }
 
 /// A file to request, and the `ETag` of the local copy.
@@ -103,11 +106,11 @@ pub(super) struct Region {
 /// Regions down to a level whose downloads are outdated, oldest first. The order is fair when forms arrive faster than
 /// files are generated.
 ///
-/// Files in `due` are always included. Other files in `but` are excluded, even if they are outdated.
+/// Files in `due` are always included. Other files in `excluded` are excluded, even if they are outdated.
 pub(super) fn outdated(
     draft: &Draft<'_>,
     lowest: Level,
-    (due, but): (&BTreeSet<String>, &BTreeSet<String>),
+    (due, excluded): (&BTreeSet<String>, &BTreeSet<String>),
 ) -> Vec<Region> {
     let asked = |path: SitePath| FileRequest { tag: draft.tag(&path), path };
     let mut regions = Vec::new();
@@ -116,13 +119,15 @@ pub(super) fn outdated(
         if region.level() > lowest {
             continue;
         }
-        let is_of_it = |path: &SitePath| {
+        let is_current = |path: &SitePath| {
             let known = draft.entries().get(path).and_then(|entry| entry.results);
             known.is_some_and(|known| known.version == shown.version)
         };
         let files = SitePath::downloads(contest, region);
         let files: Vec<SitePath> = files
-            .filter(|path| due.contains(path.as_str()) || !is_of_it(path) && !but.contains(path.as_str()))
+            .filter(|path| {
+                due.contains(path.as_str()) || !is_current(path) && !excluded.contains(path.as_str())
+            })
             .collect();
         let oldest = files.iter().map(|path| draft.entries().get(path).map_or(0, |entry| entry.index)).min();
         if let Some(oldest) = oldest {
@@ -139,37 +144,37 @@ pub(super) async fn fetch_region(
     source: &Source,
     region: Region,
     folder: &Path,
-    patience: &FetchBudget,
+    budget: &FetchBudget,
 ) -> Result<(Vec<Outcome>, Option<ResultsVersion>), Failure> {
     let Region { files, results, shown, seen } = region;
-    let (mut outcomes, mut newest, mut came) = (Vec::new(), seen, false);
+    let (mut outcomes, mut newest, mut has_fetched) = (Vec::new(), seen, false);
     for FileRequest { path, tag } in files {
-        let Some(most) = patience.next(DOWNLOAD_PATIENCE) else {
-            outcomes.push(Outcome::PutOff(Some(path)));
+        let Some(limit) = budget.next(DOWNLOAD_TIMEOUT) else {
+            outcomes.push(Outcome::Postponed(Some(path)));
             continue;
         };
         let began = Instant::now();
         // Require at least the pages' index: names and stations can change without a form.
         let wanted = (tag.as_deref(), seen);
         let late = |path: SitePath, why| {
-            patience.spend(began.elapsed());
-            Outcome::Late { address: path.to_string(), here: Some(path), why }
+            budget.spend(began.elapsed());
+            Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        outcomes.push(match source.fetch(path.as_str(), wanted, folder, most).await? {
+        outcomes.push(match source.fetch(path.as_str(), wanted, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
-                if !path.media().is_said_by(&media_type) =>
+                if !path.media().matches(&media_type) =>
             {
                 late(path, media_type)
             }
-            FileResponse::File { sight, download, .. } => {
-                (newest, came) = (newest.max(sight.index), true);
-                Outcome::File { path, sight, landed: landed(download, folder).await? }
+            FileResponse::File { metadata, download, .. } => {
+                (newest, has_fetched) = (newest.max(metadata.index), true);
+                Outcome::File { path, metadata, staged: stage_in_background(download, folder).await? }
             }
-            FileResponse::Nowhere => Outcome::Nowhere(Some(path)),
-            FileResponse::Late(why) => late(path, why),
+            FileResponse::Missing => Outcome::Missing(Some(path)),
+            FileResponse::Failed(why) => late(path, why),
         });
     }
-    if !came {
+    if !has_fetched {
         return Ok((outcomes, None));
     }
     // If the results are unchanged afterwards, they did not change during the fetch.
@@ -184,8 +189,8 @@ pub(super) async fn fetch_region(
     Ok((outcomes, same.then_some(shown)))
 }
 
-/// A photo to fetch.
-pub(super) struct Photo {
+/// An attachment to fetch.
+pub(super) struct Attachment {
     sha256: String,
     /// Log index at which a form referenced it.
     floor: u64,
@@ -193,14 +198,14 @@ pub(super) struct Photo {
     known: Option<(Media, String)>,
 }
 
-impl Photo {
+impl Attachment {
     /// Its URL path.
     pub(super) fn address(sha256: &str) -> String {
         format!("/api/v1/attachments/{sha256}")
     }
 
     fn paths(sha256: &str) -> impl Iterator<Item = (Media, SitePath)> + '_ {
-        Media::PHOTOS.into_iter().filter_map(|media| Some((media, SitePath::photo(sha256, media)?)))
+        Media::ATTACHMENTS.into_iter().filter_map(|media| Some((media, SitePath::attachment(sha256, media)?)))
     }
 
     /// Whether a draft has it.
@@ -213,14 +218,14 @@ impl Photo {
         Self { sha256, floor, known }
     }
 
-    /// Fetches the photo from a node that has applied the form that references it. Also returns that log index.
+    /// Fetches the attachment from a node that has applied the form that references it. Also returns that log index.
     pub(super) async fn fetch(
         self,
         source: &Source,
         folder: &Path,
-        patience: &FetchBudget,
+        budget: &FetchBudget,
     ) -> Result<(String, u64, Outcome), Failure> {
-        let outcome = self.outcome(source, folder, patience).await?;
+        let outcome = self.outcome(source, folder, budget).await?;
         Ok((self.sha256, self.floor, outcome))
     }
 
@@ -228,33 +233,33 @@ impl Photo {
         &self,
         source: &Source,
         folder: &Path,
-        patience: &FetchBudget,
+        budget: &FetchBudget,
     ) -> Result<Outcome, Failure> {
-        let here = self.known.as_ref().and_then(|(media, _)| SitePath::photo(&self.sha256, *media));
+        let previous = self.known.as_ref().and_then(|(media, _)| SitePath::attachment(&self.sha256, *media));
         let tag = self.known.as_ref().map(|(_, tag)| tag.as_str());
-        let Some(most) = patience.next(PHOTO_PATIENCE) else { return Ok(Outcome::PutOff(here)) };
+        let Some(limit) = budget.next(ATTACHMENT_TIMEOUT) else { return Ok(Outcome::Postponed(previous)) };
         let (began, address) = (Instant::now(), Self::address(&self.sha256));
-        let (sight, media_type, download) =
-            match source.fetch(&address, (tag, self.floor), folder, most).await? {
-                FileResponse::File { sight, media_type, download } => (sight, media_type, download),
-                FileResponse::Nowhere => return Ok(Outcome::Nowhere(here)),
-                FileResponse::Late(why) => {
-                    patience.spend(began.elapsed());
-                    return Ok(Outcome::Late { address, here, why });
+        let (metadata, media_type, download) =
+            match source.fetch(&address, (tag, self.floor), folder, limit).await? {
+                FileResponse::File { metadata, media_type, download } => (metadata, media_type, download),
+                FileResponse::Missing => return Ok(Outcome::Missing(previous)),
+                FileResponse::Failed(why) => {
+                    budget.spend(began.elapsed());
+                    return Ok(Outcome::Failed { address, previous, why });
                 }
             };
-        let Some(landed) = landed(download, folder).await? else {
-            return Ok(match here {
-                Some(path) => Outcome::File { path, sight, landed: None },
-                None => Outcome::Nowhere(None),
+        let Some(staged) = stage_in_background(download, folder).await? else {
+            return Ok(match previous {
+                Some(path) => Outcome::File { path, metadata, staged: None },
+                None => Outcome::Missing(None),
             });
         };
-        let media = Media::PHOTOS.into_iter().find(|media| media.is_said_by(&media_type));
-        let path = media.and_then(|media| SitePath::photo(&self.sha256, media));
-        if let Some(path) = path.filter(|_| landed.content.sha256 == self.sha256) {
-            return Ok(Outcome::File { path, sight, landed: Some(landed) });
+        let media = Media::ATTACHMENTS.into_iter().find(|media| media.matches(&media_type));
+        let path = media.and_then(|media| SitePath::attachment(&self.sha256, media));
+        if let Some(path) = path.filter(|_| staged.content.sha256 == self.sha256) {
+            return Ok(Outcome::File { path, metadata, staged: Some(staged) });
         }
-        let why = format!("{media_type}, SHA-256 {}", landed.content.sha256);
-        Ok(Outcome::Late { address, here, why })
+        let why = format!("{media_type}, SHA-256 {}", staged.content.sha256);
+        Ok(Outcome::Failed { address, previous, why })
     }
 }

@@ -31,11 +31,11 @@ mod log;
 pub mod manifest;
 pub mod media;
 pub mod mirror;
-pub mod packed;
 pub mod round;
 pub mod source;
 mod station;
 mod sums;
+pub mod variants;
 pub mod walk;
 
 use bytes::Bytes;

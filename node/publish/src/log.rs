@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 use super::address::SitePath;
 use super::draft::{Draft, ResponseMetadata};
-use super::packed::Content;
+use super::variants::Content;
 
 /// How long a round waits for a checkpoint that covers its pages. The leader opens one each second.
 const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::address::SitePath;
 use super::depth::Depth;
-use super::packed::Packing;
+use super::variants::Packing;
 
 /// The manifest's own name in the directory of its version.
 pub const FILE: &str = "manifest.json";
@@ -99,7 +99,7 @@ pub struct Entry {
 
 impl Entry {
     /// A compressed variant.
-    pub const fn neighbour(&self, packing: Packing) -> Option<&FileDigest> {
+    pub const fn variant(&self, packing: Packing) -> Option<&FileDigest> {
         match packing {
             Packing::Gzip => self.gzip.as_ref(),
             Packing::Brotli => self.brotli.as_ref(),
@@ -108,8 +108,8 @@ impl Entry {
 
     /// Total bytes of the file and its compressed variants.
     pub fn bytes(&self) -> u64 {
-        let packed = Packing::ALL.into_iter().filter_map(|packing| self.neighbour(packing));
-        packed.fold(self.size, |sum, neighbour| sum.saturating_add(neighbour.size))
+        let packed = Packing::ALL.into_iter().filter_map(|packing| self.variant(packing));
+        packed.fold(self.size, |sum, variant| sum.saturating_add(variant.size))
     }
 }
 

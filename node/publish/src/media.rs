@@ -14,7 +14,7 @@ pub enum Media {
     /// A script.
     Script,
     /// A drawing.
-    Picture,
+    Svg,
     /// A JPEG photo.
     Jpeg,
     /// A PNG photo.
@@ -34,8 +34,8 @@ pub enum Media {
 }
 
 impl Media {
-    /// The allowed types of photos and scans.
-    pub const PHOTOS: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
+    /// The allowed types of attachments.
+    pub const ATTACHMENTS: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
 
     /// The media type (RFC 9110, section 8.3) that a file server should send.
     pub const fn name(self) -> &'static str {
@@ -44,7 +44,7 @@ impl Media {
             Self::Json => "application/json",
             Self::Style => "text/css; charset=utf-8",
             Self::Script => "text/javascript; charset=utf-8",
-            Self::Picture => "image/svg+xml",
+            Self::Svg => "image/svg+xml",
             Self::Jpeg => "image/jpeg",
             Self::Png => "image/png",
             Self::Webp => "image/webp",
@@ -57,13 +57,13 @@ impl Media {
     }
 
     /// The file extension.
-    pub(super) const fn ending(self) -> &'static str {
+    pub(super) const fn extension(self) -> &'static str {
         match self {
             Self::Html => "html",
             Self::Json => "json",
             Self::Style => "css",
             Self::Script => "js",
-            Self::Picture => "svg",
+            Self::Svg => "svg",
             Self::Jpeg => "jpg",
             Self::Png => "png",
             Self::Webp => "webp",
@@ -76,7 +76,7 @@ impl Media {
     }
 
     /// Whether a `Content-Type` matches this type, ignoring parameters.
-    pub fn is_said_by(self, content_type: &str) -> bool {
+    pub fn matches(self, content_type: &str) -> bool {
         let essence = |text: &str| text.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         essence(content_type) == essence(self.name())
     }

@@ -13,7 +13,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 
 use super::address::SitePath;
-use super::directory::disk;
+use super::directory::disk_failure;
 use super::draft::Base;
 use super::manifest::{self, Entries, Manifest, State};
 use super::media::Media;
@@ -23,7 +23,7 @@ const PENDING: &str = ".pending";
 const TRANSFERS_MAX: usize = 16;
 const MANIFEST_BYTES_MAX: u64 = 4 << 30;
 const PAGE_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
-const PHOTO_CACHE: &str = "public, max-age=31536000, immutable";
+const ATTACHMENT_CACHE: &str = "public, max-age=31536000, immutable";
 
 /// The site in a bucket.
 pub struct Mirror {
@@ -32,26 +32,26 @@ pub struct Mirror {
     uploaded: Option<Manifest>,
 }
 
-fn is_photo(path: &SitePath) -> bool {
+fn is_attachment(path: &SitePath) -> bool {
     path.as_str().starts_with("/api/v1/attachments/")
 }
 
-/// A photo has no extension here, because a CDN could not guess it.
+/// An attachment has no extension here, because a CDN could not guess it.
 fn key(path: &SitePath) -> String {
-    if is_photo(path) { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
+    if is_attachment(path) { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
 }
 
 fn headers(path: &SitePath) -> Headers {
-    let is_photo = is_photo(path);
+    let is_attachment = is_attachment(path);
     Headers {
         media_type: path.media().name(),
-        cache: if is_photo { PHOTO_CACHE } else { PAGE_CACHE },
-        is_download: is_photo || path.as_str().starts_with("/api/v1/exports/"),
+        cache: if is_attachment { ATTACHMENT_CACHE } else { PAGE_CACHE },
+        is_download: is_attachment || path.as_str().starts_with("/api/v1/exports/"),
     }
 }
 
 /// Whether it names other files, which must be there first.
-fn is_late(path: &SitePath) -> bool {
+fn uploads_last(path: &SitePath) -> bool {
     path.media() == Media::Html || ["/log/checkpoint", "/log/totals"].contains(&path.as_str())
 }
 
@@ -91,7 +91,7 @@ impl Mirror {
         let (changed, gone): (BTreeSet<_>, BTreeSet<_>) =
             pending.entries.keys().partition(|path| entries.contains_key(path));
         for late in [false, true] {
-            let paths = changed.iter().filter(|path| is_late(path) == late);
+            let paths = changed.iter().filter(|path| uploads_last(path) == late);
             let uploads = stream::iter(paths).map(|path| self.upload(version, path));
             uploads.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
         }
@@ -105,7 +105,7 @@ impl Mirror {
 
     async fn upload(&self, version: &Base, path: &SitePath) -> Result<(), Failure> {
         let source = version.folder.join(path.file());
-        let mut file = File::open(&source).map_err(|error| disk(&source, &error))?;
+        let mut file = File::open(&source).map_err(|error| disk_failure(&source, &error))?;
         self.bucket.upload(&key(path), headers(path), || read_part(&mut file)).await
     }
 

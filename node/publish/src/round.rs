@@ -24,9 +24,9 @@ use super::directory::Directory;
 use super::draft::{Base, Draft, ResponseMetadata};
 use super::log::LogCopy;
 use super::manifest::{ContestState, Entry, State};
-use super::packed::Content;
 use super::source::Source;
-use super::walk::{InconsistentRegions, Plan, SiteContest, Walk, ask_all};
+use super::variants::Content;
+use super::walk::{InconsistentRegions, Plan, SiteContest, Walk, fetch_pages};
 
 /// Limit for walks per round. Each fetches only the pages that changed during the previous one. If forms arrive faster
 /// than that, the version is published anyway, with `whole: false`.
@@ -61,7 +61,7 @@ pub struct Report {
     pub bytes: u64,
     /// Files written in this round. The others are linked from the previous version.
     pub written: usize,
-    /// Photos and downloads still missing or outdated. Their previous versions stay.
+    /// Attachments and downloads still missing or outdated. Their previous versions stay.
     pub missing: usize,
     /// The last fetch error among them.
     #[serde(skip)]
@@ -141,14 +141,17 @@ impl Publication {
         let now = Instant::now();
         let begin = self.begin().await?;
         let releases = begin.status.nodes.iter().filter_map(|node| node.release.clone()).collect();
-        let every = self.checks_everything(&begin, &releases);
-        let mut unsettled =
-            if every { InconsistentRegions::new() } else { std::mem::take(&mut self.memory.unsettled) };
-        let mut draft = Draft::new(&self.directory, self.base.as_ref(), !every)?;
-        self.fixed(&mut draft, &begin, every).await?;
-        if every {
-            // This round visits all forms and collects their photos again.
-            self.backlog.photos.clear();
+        let is_full_check = self.checks_everything(&begin, &releases);
+        let mut unsettled = if is_full_check {
+            InconsistentRegions::new()
+        } else {
+            std::mem::take(&mut self.memory.unsettled)
+        };
+        let mut draft = Draft::new(&self.directory, self.base.as_ref(), !is_full_check)?;
+        self.fixed(&mut draft, &begin, is_full_check).await?;
+        if is_full_check {
+            // This round visits all forms and collects their attachments again.
+            self.backlog.attachments.clear();
         }
         for number in 0..WALKS_MAX {
             if number > 0 {
@@ -161,9 +164,9 @@ impl Publication {
                     plan: &self.plan,
                     contests: &begin.held,
                     unsettled: &mut unsettled,
-                    photos: &mut self.backlog.photos,
+                    attachments: &mut self.backlog.attachments,
                     floor: begin.floor,
-                    every: every && number == 0,
+                    is_full_check: is_full_check && number == 0,
                 };
                 walk.contest(*held).await?;
             }
@@ -173,13 +176,13 @@ impl Publication {
         }
         if may_repeat && !draft.unchanged() {
             let list =
-                ContestList::read(&self.source, begin.contests.sight.index, Some(&begin.contests)).await?;
+                ContestList::read(&self.source, begin.contests.metadata.index, Some(&begin.contests)).await?;
             if self.contests.insert(list).content.plain != begin.contests.content.plain {
                 drop(draft);
                 return Box::pin(self.attempt(false)).await;
             }
         }
-        self.backlog.fetch(&self.source, &mut draft, &self.plan, every).await?;
+        self.backlog.fetch(&self.source, &mut draft, &self.plan, is_full_check).await?;
         let is_same_epoch =
             self.base.as_ref().is_some_and(|base| base.manifest.state.epoch == begin.status.epoch);
         let is_last = self.plan.files_max.is_none();
@@ -189,7 +192,7 @@ impl Publication {
         let state = self.state(&draft, &begin, &unsettled);
         let (base, report) = finish(&self.directory, draft, state, self.base.as_ref())?;
         self.base = Some(base);
-        let full_check_at = if every { Some(now) } else { self.memory.full_check_at };
+        let full_check_at = if is_full_check { Some(now) } else { self.memory.full_check_at };
         self.memory =
             Memory { full_check_at, releases, master_data_index: begin.status.master_data_index, unsettled };
         let removed = self.directory.prune(self.plan.keep)?;
@@ -233,22 +236,27 @@ impl Publication {
             || *releases != self.memory.releases
             || begin.status.master_data_index != self.memory.master_data_index
             || begin.status.epoch != base.manifest.state.epoch
-            || contests.is_none_or(|known| known.etag != begin.contests.sight.etag)
+            || contests.is_none_or(|known| known.etag != begin.contests.metadata.etag)
             || entries.values().any(|entry| entry.late)
     }
 
     /// Fetches the pages that do not depend on forms.
-    async fn fixed(&self, draft: &mut Draft<'_>, begin: &RoundInputs, every: bool) -> Result<(), Failure> {
-        let (mut unsettled, mut photos) = (InconsistentRegions::new(), BTreeMap::new());
+    async fn fixed(
+        &self,
+        draft: &mut Draft<'_>,
+        begin: &RoundInputs,
+        is_full_check: bool,
+    ) -> Result<(), Failure> {
+        let (mut unsettled, mut attachments) = (InconsistentRegions::new(), BTreeMap::new());
         let mut walk = Walk {
             source: &self.source,
             draft,
             plan: &self.plan,
             contests: &begin.held,
             unsettled: &mut unsettled,
-            photos: &mut photos,
+            attachments: &mut attachments,
             floor: begin.floor,
-            every,
+            is_full_check,
         };
         let home = begin.held.is_empty().then_some("/");
         let elections = self.plan.sirekap && begin.held.iter().any(|held| held.election);
@@ -260,11 +268,11 @@ impl Publication {
             .chain(lists)
             .filter_map(SitePath::parse);
         let pages = paths.filter_map(|path| walk.register_page(path)).collect();
-        for answer in ask_all(&self.source, pages, begin.floor).await? {
+        for answer in fetch_pages(&self.source, pages, begin.floor).await? {
             walk.accept(&answer)?;
         }
         if let Some(path) = SitePath::parse(CONTESTS) {
-            draft.put(&path, &begin.contests.content, &begin.contests.sight)?;
+            draft.put(&path, &begin.contests.content, &begin.contests.metadata)?;
         }
         Ok(())
     }
@@ -295,7 +303,7 @@ impl Publication {
         State {
             cluster: begin.status.cluster.clone(),
             epoch: begin.status.epoch,
-            index: index.unwrap_or(begin.contests.sight.index),
+            index: index.unwrap_or(begin.contests.metadata.index),
             at: newest.1,
             whole: contests.iter().all(|contest| contest.whole),
             depth: self.plan.depth,
@@ -357,14 +365,14 @@ fn stand_ins(draft: &mut Draft<'_>, begin: &RoundInputs, site: SiteFiles) -> Res
             links.extend(address.map(|address| (address.to_string(), line.name.clone())));
         }
     }
-    let sight = ResponseMetadata { index: begin.contests.sight.index, late: false, etag: None };
+    let metadata = ResponseMetadata { index: begin.contests.metadata.index, late: false, etag: None };
     for (path, body) in (site.stand_ins)(&links) {
         if let Some(path) = SitePath::parse(path) {
-            draft.put(&path, &Content::pack(body), &sight)?;
+            draft.put(&path, &Content::pack(body), &metadata)?;
         }
     }
     match SitePath::parse(MISSING_PAGE) {
-        Some(path) => draft.put(&path, &Content::pack((site.not_found)()), &sight),
+        Some(path) => draft.put(&path, &Content::pack((site.not_found)()), &metadata),
         None => Ok(()),
     }
 }

@@ -37,7 +37,7 @@ const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 #[derive(Clone, Debug)]
 pub struct PageResponse {
     /// Its metadata.
-    pub sight: ResponseMetadata,
+    pub metadata: ResponseMetadata,
     /// Its body; `None` if the `ETag` matched.
     pub body: Option<Bytes>,
 }
@@ -47,16 +47,16 @@ pub struct PageResponse {
 pub(super) enum FileResponse {
     /// The file exists.
     File {
-        sight: ResponseMetadata,
+        metadata: ResponseMetadata,
         /// The media type that the node sent.
         media_type: String,
         /// The file; `None` if the `ETag` matched.
         download: Option<Download>,
     },
     /// The file does not exist.
-    Nowhere,
+    Missing,
     /// The fetch failed for this reason.
-    Late(String),
+    Failed(String),
 }
 
 /// A client of the public listeners that pages are fetched from.
@@ -101,28 +101,28 @@ impl Source {
         patience: Duration,
     ) -> Result<FileResponse, Failure> {
         let asked = format!("{address}?consistency=local&min_index={floor}");
-        let wanted = DownloadRequest { address: &asked, tag, folder, packed_too: true, patience };
+        let wanted = DownloadRequest { address: &asked, tag, folder, keep_gzip: true, patience };
         let (status, headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
             Ok(download) => (StatusCode::OK, download.headers.clone(), Some(download)),
-            Err(DownloadError::Answered { status: StatusCode::NOT_MODIFIED, headers, .. }) => {
+            Err(DownloadError::Status { status: StatusCode::NOT_MODIFIED, headers, .. }) => {
                 (StatusCode::NOT_MODIFIED, headers, None)
             }
             // No form references the file any more, the scanner flagged it, or it would exceed its format's size limit.
-            Err(DownloadError::Answered {
+            Err(DownloadError::Status {
                 status: StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::PAYLOAD_TOO_LARGE,
                 ..
-            }) => return Ok(FileResponse::Nowhere),
-            Err(DownloadError::Answered { detail: why, .. } | DownloadError::Late(why)) => {
-                return Ok(FileResponse::Late(why));
+            }) => return Ok(FileResponse::Missing),
+            Err(DownloadError::Status { detail: why, .. } | DownloadError::TimedOut(why)) => {
+                return Ok(FileResponse::Failed(why));
             }
             Err(DownloadError::Failed(failure)) => return Err(failure),
         };
-        let (index, _) = moment(address, &headers)?;
+        let (index, _) = read_position(address, &headers)?;
         let tag = if status == StatusCode::OK { header(&headers, "etag") } else { tag };
         // Only pages show the staleness notice; files never do.
-        let sight = ResponseMetadata { index, late: false, etag: tag.map(str::to_owned) };
+        let metadata = ResponseMetadata { index, late: false, etag: tag.map(str::to_owned) };
         let media_type = header(&headers, "content-type").unwrap_or_default().to_owned();
-        Ok(FileResponse::File { sight, media_type, download })
+        Ok(FileResponse::File { metadata, media_type, download })
     }
 
     /// The cluster's status.
@@ -144,9 +144,9 @@ impl Source {
         }
         for _ in 0..BEHIND_RETRIES_MAX {
             let (response, _) = self.client.send_for_any(&call).await.map_err(failure)?;
-            let (seen, index) = read(address, media, tag, response)?;
+            let (page, index) = read(address, media, tag, response)?;
             if index >= floor {
-                return Ok(seen);
+                return Ok(page);
             }
             // Another node may be further ahead.
             let turn = self.turn.fetch_add(1, Ordering::Relaxed);
@@ -161,7 +161,7 @@ impl Source {
 }
 
 /// A response's log index, and whether the node had been without leader contact for long.
-fn moment(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
+fn read_position(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
     let number = |name: &str| header(headers, name).and_then(|text| text.parse::<i64>().ok());
     let index = number("rakit-index").and_then(|index| u64::try_from(index).ok());
     let (Some(index), Some(age_ms)) = (index, number("rakit-leader-age-ms")) else {
@@ -173,10 +173,10 @@ fn moment(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
     Ok((index, !(0..=LEADER_AGE_MS_MAX).contains(&age_ms)))
 }
 
-fn unexpected(address: &str, status: StatusCode, said: &str) -> Failure {
+fn unexpected(address: &str, status: StatusCode, content_type: &str) -> Failure {
     Failure::failed(text!(
-        "{address}: jawaban tak terduga: {status} {said}",
-        "{address}: an unexpected answer: {status} {said}"
+        "{address}: jawaban tak terduga: {status} {content_type}",
+        "{address}: an unexpected answer: {status} {content_type}"
     ))
 }
 
@@ -188,21 +188,21 @@ fn read(
     response: Response<Bytes>,
 ) -> Result<(Option<PageResponse>, u64), Failure> {
     let (parts, body) = response.into_parts();
-    let (index, late) = moment(address, &parts.headers)?;
-    let said = header(&parts.headers, "content-type").unwrap_or_default();
+    let (index, late) = read_position(address, &parts.headers)?;
+    let content_type = header(&parts.headers, "content-type").unwrap_or_default();
     let etag = header(&parts.headers, "etag").map(str::to_owned);
-    let seen = match parts.status {
-        StatusCode::OK if media.is_said_by(said) => {
-            Some(PageResponse { sight: ResponseMetadata { index, late, etag }, body: Some(body) })
+    let page = match parts.status {
+        StatusCode::OK if media.matches(content_type) => {
+            Some(PageResponse { metadata: ResponseMetadata { index, late, etag }, body: Some(body) })
         }
         StatusCode::NOT_MODIFIED if tag.is_some() => Some(PageResponse {
-            sight: ResponseMetadata { index, late, etag: tag.map(str::to_owned) },
+            metadata: ResponseMetadata { index, late, etag: tag.map(str::to_owned) },
             body: None,
         }),
         StatusCode::NOT_FOUND => None,
-        status => return Err(unexpected(address, status, said)),
+        status => return Err(unexpected(address, status, content_type)),
     };
-    Ok((seen, index))
+    Ok((page, index))
 }
 
 #[cfg(test)]
@@ -219,14 +219,14 @@ mod tests {
     #[test]
     fn response_reports_index_staleness_and_etag() {
         let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "-1"), ("content-type", "text/html")];
-        let (seen, index) = read("/", Media::Html, None, answer(200, &common)).expect("an answer");
-        let seen = seen.expect("a page");
-        assert_eq!((index, seen.sight.index, seen.sight.late), (7, 7, true));
-        let (seen, _) = read("/", Media::Html, Some("\"t\""), answer(304, &common)).expect("an answer");
-        let seen = seen.expect("a page");
-        assert_eq!((seen.body, seen.sight.etag.as_deref()), (None, Some("\"t\"")));
-        let (seen, _) = read("/", Media::Html, None, answer(404, &common)).expect("an answer");
-        assert!(seen.is_none());
+        let (page, index) = read("/", Media::Html, None, answer(200, &common)).expect("an answer");
+        let page = page.expect("a page");
+        assert_eq!((index, page.metadata.index, page.metadata.late), (7, 7, true));
+        let (page, _) = read("/", Media::Html, Some("\"t\""), answer(304, &common)).expect("an answer");
+        let page = page.expect("a page");
+        assert_eq!((page.body, page.metadata.etag.as_deref()), (None, Some("\"t\"")));
+        let (page, _) = read("/", Media::Html, None, answer(404, &common)).expect("an answer");
+        assert!(page.is_none());
     }
 
     #[test]

@@ -9,9 +9,9 @@ use tally::ids::ContestId;
 use tally::region::StationCode;
 
 use super::address::SitePath;
-use super::files::Photo;
+use super::files::Attachment;
 use super::source::Source;
-use super::walk::{Answer, Page, SiteContest, Walk, ask, ask_all, senseless};
+use super::walk::{FetchedPage, Page, SiteContest, Walk, contract_violation, fetch_page, fetch_pages};
 
 /// A form to fetch, with the values from its row in the village's results.
 pub(super) struct FormVisit {
@@ -22,47 +22,55 @@ pub(super) struct FormVisit {
 
 /// The pages to request for a form, the form itself last.
 struct FormRequests {
-    wanted: FormVisit,
+    visit: FormVisit,
     register: Vec<Page>,
     shown: Vec<Page>,
     form: Page,
 }
 
 struct FormResponses {
-    wanted: FormVisit,
-    register: Vec<Answer>,
-    shown: Vec<Answer>,
-    shown_wanted: usize,
-    form: Option<Answer>,
+    visit: FormVisit,
+    register: Vec<FetchedPage>,
+    shown: Vec<FetchedPage>,
+    shown_count: usize,
+    form: Option<FetchedPage>,
 }
 
-async fn fetch_changed(source: &Source, asking: FormRequests, floor: u64) -> Result<FormResponses, Failure> {
-    let FormRequests { wanted, register, shown, form } = asking;
-    let shown_wanted = shown.len();
-    let register = ask_all(source, register, floor).await?;
-    let shown = ask_all(source, shown, floor).await?;
-    let form = ask(source, form, floor).await?;
-    Ok(FormResponses { wanted, register, shown, shown_wanted, form })
+async fn fetch_changed(
+    source: &Source,
+    requests: FormRequests,
+    floor: u64,
+) -> Result<FormResponses, Failure> {
+    let FormRequests { visit, register, shown, form } = requests;
+    let shown_count = shown.len();
+    let register = fetch_pages(source, register, floor).await?;
+    let shown = fetch_pages(source, shown, floor).await?;
+    let form = fetch_page(source, form, floor).await?;
+    Ok(FormResponses { visit, register, shown, shown_count, form })
 }
 
 impl Walk<'_, '_> {
     /// Fetches the pages of these forms.
     pub(super) async fn forms(&mut self, held: SiteContest, forms: Vec<FormVisit>) -> Result<(), Failure> {
-        let asking: Vec<FormRequests> =
-            forms.into_iter().map(|wanted| self.asking_form(held, wanted)).collect();
+        let requests: Vec<FormRequests> =
+            forms.into_iter().map(|visit| self.form_requests(held, visit)).collect();
         let (source, floor) = (self.source, self.floor);
-        let fetches = asking.into_iter().map(|asking| fetch_changed(source, asking, floor));
+        let fetches = requests.into_iter().map(|requests| fetch_changed(source, requests, floor));
         let mut fetches = stream::iter(fetches).buffer_unordered(self.plan.in_flight);
-        while let Some(asked) = fetches.next().await {
-            self.take_form(held.contest, asked?)?;
+        while let Some(responses) = fetches.next().await {
+            self.take_form(held.contest, responses?)?;
         }
         Ok(())
     }
 
-    fn asking_form(&self, SiteContest { contest, kind, .. }: SiteContest, wanted: FormVisit) -> FormRequests {
-        let station = wanted.station;
+    fn form_requests(
+        &self,
+        SiteContest { contest, kind, .. }: SiteContest,
+        visit: FormVisit,
+    ) -> FormRequests {
+        let station = visit.station;
         let mut register: Vec<Page> = self.register_page(SitePath::station(station)).into_iter().collect();
-        if !self.every {
+        if !self.is_full_check {
             // The pages of the station's other ballots show the state of this form too.
             let others = self
                 .contests
@@ -82,7 +90,7 @@ impl Walk<'_, '_> {
             let files = [contest].into_iter().chain(election).map(|id| SitePath::sirekap_form(id, station));
             shown.extend(files.map(|path| self.page(path)));
         }
-        FormRequests { wanted, register, shown, form: self.page(SitePath::form(station, contest)) }
+        FormRequests { visit, register, shown, form: self.page(SitePath::form(station, contest)) }
     }
 
     /// Whether the station's page shows this contest. Contests are walked in order, so the pages of earlier ones
@@ -93,9 +101,9 @@ impl Walk<'_, '_> {
         !before.into_iter().any(has)
     }
 
-    fn take_form(&mut self, contest: ContestId, asked: FormResponses) -> Result<(), Failure> {
-        let FormResponses { wanted, register, shown, shown_wanted, form } = asked;
-        let village = (contest, wanted.station.village());
+    fn take_form(&mut self, contest: ContestId, responses: FormResponses) -> Result<(), Failure> {
+        let FormResponses { visit, register, shown, shown_count, form } = responses;
+        let village = (contest, visit.station.village());
         let Some(form) = form else {
             self.unsettled.insert(village);
             return Ok(());
@@ -104,18 +112,18 @@ impl Walk<'_, '_> {
             self.accept(answer)?;
         }
         let page = self.draft.body(&form.path).and_then(|body| serde_json::from_slice(&body).ok());
-        let page: TallyPage = page.ok_or_else(|| senseless(&form.path))?;
+        let page: TallyPage = page.ok_or_else(|| contract_violation(&form.path))?;
         let changed = page.history.last().map_or(0, |event| event.index);
-        let span = changed..=form.sight.index;
-        let settled = shown.len() == shown_wanted
-            && shown.iter().all(|answer| span.contains(&answer.sight.index))
-            && (page.state, page.revision) == (wanted.state, wanted.revision);
+        let span = changed..=form.metadata.index;
+        let settled = shown.len() == shown_count
+            && shown.iter().all(|answer| span.contains(&answer.metadata.index))
+            && (page.state, page.revision) == (visit.state, visit.revision);
         if !settled {
             self.unsettled.insert(village);
         }
-        let named = page.attachments.into_iter().map(|photo| photo.sha256);
-        for sha256 in named.filter(|sha256| self.plan.photos && !Photo::is_in(self.draft, sha256)) {
-            self.photos.insert(sha256, form.sight.index);
+        let named = page.attachments.into_iter().map(|attachment| attachment.sha256);
+        for sha256 in named.filter(|sha256| self.plan.attachments && !Attachment::is_in(self.draft, sha256)) {
+            self.attachments.insert(sha256, form.metadata.index);
         }
         Ok(())
     }

@@ -22,10 +22,10 @@ use super::address::SitePath;
 use super::depth::Depth;
 use super::draft::{Draft, ResponseMetadata};
 use super::manifest::ResultsVersion;
-use super::packed::Content;
 use super::source::Source;
 use super::station::FormVisit;
 use super::sums;
+use super::variants::Content;
 
 /// Publishing options.
 #[derive(Clone, Copy, Debug)]
@@ -34,8 +34,8 @@ pub struct Plan {
     pub depth: Depth,
     /// Whether Sirekap's files are wanted.
     pub sirekap: bool,
-    /// Whether the photos of published forms are wanted.
-    pub photos: bool,
+    /// Whether the attachments of published forms are wanted.
+    pub attachments: bool,
     /// The deepest level whose downloads are published.
     pub downloads: Option<Level>,
     /// Number of versions to keep.
@@ -44,7 +44,7 @@ pub struct Plan {
     pub in_flight: usize,
     /// Interval after which every page is requested again, regardless of change counts.
     pub recheck: Duration,
-    /// How long a round may delay its pages to fetch photos and downloads; `None` if no other round follows.
+    /// How long a round may delay its pages to fetch attachments and downloads; `None` if no other round follows.
     pub files_max: Option<Duration>,
 }
 
@@ -94,12 +94,12 @@ pub(super) struct Walk<'w, 'd> {
     /// All contests, the default one first.
     pub(super) contests: &'w [SiteContest],
     pub(super) unsettled: &'w mut InconsistentRegions,
-    /// Photos that forms reference and the draft lacks, each with the log index of the reference.
-    pub(super) photos: &'w mut BTreeMap<String, u64>,
+    /// Attachments that forms reference and the draft lacks, each with the log index of the reference.
+    pub(super) attachments: &'w mut BTreeMap<String, u64>,
     /// Minimum log index of any response.
     pub(super) floor: u64,
     /// Whether to fetch every page, changed or not.
-    pub(super) every: bool,
+    pub(super) is_full_check: bool,
 }
 
 /// A page to request, and the `ETag` of the local copy.
@@ -109,9 +109,9 @@ pub(super) struct Page {
 }
 
 /// A fetched page.
-pub(super) struct Answer {
+pub(super) struct FetchedPage {
     pub(super) path: SitePath,
-    pub(super) sight: ResponseMetadata,
+    pub(super) metadata: ResponseMetadata,
     content: Option<Content>,
 }
 
@@ -125,7 +125,7 @@ struct RegionVisit {
 
 /// The pages to request for a region: register pages, pages that show forms, and last its results.
 struct RegionRequests {
-    wanted: RegionVisit,
+    visit: RegionVisit,
     register: Vec<Page>,
     shown: Vec<Page>,
     results: Page,
@@ -135,17 +135,21 @@ struct RegionRequests {
 
 /// The responses for a region. Pages that do not exist are omitted.
 struct RegionResponses {
-    wanted: RegionVisit,
-    register: Vec<Answer>,
-    shown: Vec<Answer>,
+    visit: RegionVisit,
+    register: Vec<FetchedPage>,
+    shown: Vec<FetchedPage>,
     /// Number of pages requested for `shown`.
-    shown_wanted: usize,
-    results: Option<Answer>,
+    shown_count: usize,
+    results: Option<FetchedPage>,
     former: Option<ResultsPage>,
 }
 
 /// Fetches a page and compresses it if it is new.
-pub(super) async fn ask(source: &Source, page: Page, floor: u64) -> Result<Option<Answer>, Failure> {
+pub(super) async fn fetch_page(
+    source: &Source,
+    page: Page,
+    floor: u64,
+) -> Result<Option<FetchedPage>, Failure> {
     let Page { path, tag } = page;
     let seen = source.fetch_changed(path.as_str(), path.media(), (tag.as_deref(), floor)).await?;
     let Some(seen) = seen else { return Ok(None) };
@@ -156,30 +160,34 @@ pub(super) async fn ask(source: &Source, page: Page, floor: u64) -> Result<Optio
             Some(packed.map_err(|error| Failure::failed(error.to_string()))?)
         }
     };
-    Ok(Some(Answer { path, sight: seen.sight, content }))
+    Ok(Some(FetchedPage { path, metadata: seen.metadata, content }))
 }
 
 /// Fetches pages in order, and omits those that do not exist.
-pub(super) async fn ask_all(source: &Source, pages: Vec<Page>, floor: u64) -> Result<Vec<Answer>, Failure> {
+pub(super) async fn fetch_pages(
+    source: &Source,
+    pages: Vec<Page>,
+    floor: u64,
+) -> Result<Vec<FetchedPage>, Failure> {
     let mut answers = Vec::new();
     for page in pages {
-        answers.extend(ask(source, page, floor).await?);
+        answers.extend(fetch_page(source, page, floor).await?);
     }
     Ok(answers)
 }
 
 async fn fetch_changed(
     source: &Source,
-    asking: RegionRequests,
+    requests: RegionRequests,
     floor: u64,
 ) -> Result<RegionResponses, Failure> {
-    let RegionRequests { wanted, register, shown, results, former } = asking;
-    let shown_wanted = shown.len();
-    let register = ask_all(source, register, floor).await?;
-    let shown = ask_all(source, shown, floor).await?;
+    let RegionRequests { visit, register, shown, results, former } = requests;
+    let shown_count = shown.len();
+    let register = fetch_pages(source, register, floor).await?;
+    let shown = fetch_pages(source, shown, floor).await?;
     // Fetch the results last, so that they are not older than the pages that show them.
-    let results = ask(source, results, floor).await?;
-    Ok(RegionResponses { wanted, register, shown, shown_wanted, results, former })
+    let results = fetch_page(source, results, floor).await?;
+    Ok(RegionResponses { visit, register, shown, shown_count, results, former })
 }
 
 impl Walk<'_, '_> {
@@ -189,13 +197,13 @@ impl Walk<'_, '_> {
         while !level.is_empty() {
             let mut below = Vec::new();
             let mut forms = Vec::new();
-            let asking: Vec<RegionRequests> =
-                level.into_iter().map(|wanted| self.asking(held, wanted)).collect();
+            let requests: Vec<RegionRequests> =
+                level.into_iter().map(|visit| self.region_requests(held, visit)).collect();
             let (source, floor) = (self.source, self.floor);
-            let fetches = asking.into_iter().map(|asking| fetch_changed(source, asking, floor));
+            let fetches = requests.into_iter().map(|requests| fetch_changed(source, requests, floor));
             let mut fetches = stream::iter(fetches).buffer_unordered(self.plan.in_flight);
-            while let Some(asked) = fetches.next().await {
-                let page = self.take(held, asked?)?;
+            while let Some(responses) = fetches.next().await {
+                let page = self.take(held, responses?)?;
                 if let Some((page, former)) = page {
                     below.extend(self.descend(held, &page, former.as_ref())?);
                     forms.extend(self.forms_of(held, &page)?);
@@ -219,11 +227,11 @@ impl Walk<'_, '_> {
     }
 
     /// Stores a response in the draft.
-    pub(super) fn accept(&mut self, answer: &Answer) -> Result<(), Failure> {
+    pub(super) fn accept(&mut self, answer: &FetchedPage) -> Result<(), Failure> {
         if let Some(content) = &answer.content {
-            return self.draft.put(&answer.path, content, &answer.sight);
+            return self.draft.put(&answer.path, content, &answer.metadata);
         }
-        self.draft.keep(&answer.path, &answer.sight);
+        self.draft.keep(&answer.path, &answer.metadata);
         Ok(())
     }
 
@@ -231,8 +239,8 @@ impl Walk<'_, '_> {
         serde_json::from_slice(&self.draft.body(&SitePath::results(contest, region))?).ok()
     }
 
-    fn asking(&self, held: SiteContest, wanted: RegionVisit) -> RegionRequests {
-        let (contest, region) = (held.contest, wanted.region);
+    fn region_requests(&self, held: SiteContest, visit: RegionVisit) -> RegionRequests {
+        let (contest, region) = (held.contest, visit.region);
         let former = self.former(contest, region);
         let mut register: Vec<Page> = self.register_page(SitePath::region(region)).into_iter().collect();
         let mut shown = vec![self.page(SitePath::page(contest, region))];
@@ -252,9 +260,9 @@ impl Walk<'_, '_> {
             shown.extend(held.sirekap_council(region).map(|path| self.page(path)));
         }
         // A full walk compares nothing, so drop the old results: a whole level is in memory at once.
-        let former = former.filter(|_| !self.every);
+        let former = former.filter(|_| !self.is_full_check);
         RegionRequests {
-            wanted,
+            visit,
             register,
             shown,
             results: self.page(SitePath::results(contest, region)),
@@ -266,10 +274,10 @@ impl Walk<'_, '_> {
     fn take(
         &mut self,
         held: SiteContest,
-        asked: RegionResponses,
+        responses: RegionResponses,
     ) -> Result<Option<(ResultsPage, Option<ResultsPage>)>, Failure> {
-        let RegionResponses { wanted, register, shown, shown_wanted, results, former } = asked;
-        let (contest, region) = (held.contest, wanted.region);
+        let RegionResponses { visit, register, shown, shown_count, results, former } = responses;
+        let (contest, region) = (held.contest, visit.region);
         let Some(results) = results else {
             // A contest without any known region has no page. Below the nation it means that the register changed.
             if region != RegionCode::NATION {
@@ -283,15 +291,15 @@ impl Walk<'_, '_> {
         let page = self.former(contest, region).filter(|page| {
             page.contest == contest.as_str() && RegionCode::parse(&page.region.code) == Some(region)
         });
-        let page = page.ok_or_else(|| senseless(&results.path))?;
+        let page = page.ok_or_else(|| contract_violation(&results.path))?;
         sums::check(&page).map_err(|what| wrong_sums(&results.path, what))?;
         let shows = ResultsVersion { version: page.as_of.version, changed: page.as_of.index };
         self.draft.mark(&results.path, Some(shows));
-        let newest = results.sight.index;
+        let newest = results.metadata.index;
         let span = shows.changed..=newest;
-        let settled = shown.len() == shown_wanted
-            && shown.iter().all(|answer| span.contains(&answer.sight.index))
-            && wanted.version.is_none_or(|version| version == shows.version)
+        let settled = shown.len() == shown_count
+            && shown.iter().all(|answer| span.contains(&answer.metadata.index))
+            && visit.version.is_none_or(|version| version == shows.version)
             && (!needs_check(&page)
                 || shown.iter().any(|answer| answer.path == SitePath::anomalies(contest, region)));
         if settled {
@@ -310,7 +318,7 @@ impl Walk<'_, '_> {
         former: Option<&ResultsPage>,
     ) -> Result<Vec<RegionVisit>, Failure> {
         let path = || SitePath::results(held.contest, RegionCode::NATION);
-        let region = RegionCode::parse(&page.region.code).ok_or_else(|| senseless(&path()))?;
+        let region = RegionCode::parse(&page.region.code).ok_or_else(|| contract_violation(&path()))?;
         if region.level() >= self.plan.depth.level() {
             return Ok(Vec::new());
         }
@@ -318,8 +326,8 @@ impl Walk<'_, '_> {
         for child in &page.children {
             let ResultChild::Region(line) = child else { continue };
             let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region));
-            let code = code.ok_or_else(|| senseless(&SitePath::results(held.contest, region)))?;
-            if self.every || !self.as_it_was(held.contest, (code, line), former) {
+            let code = code.ok_or_else(|| contract_violation(&SitePath::results(held.contest, region)))?;
+            if self.is_full_check || !self.is_unchanged(held.contest, (code, line), former) {
                 below.push(RegionVisit { region: code, version: Some(line.version) });
             }
         }
@@ -327,7 +335,7 @@ impl Walk<'_, '_> {
     }
 
     /// Whether a region and its subtree are unchanged since their last fetch.
-    fn as_it_was(
+    fn is_unchanged(
         &self,
         contest: ContestId,
         (code, line): (RegionCode, &ResultRegionLine),
@@ -358,7 +366,7 @@ impl Walk<'_, '_> {
             let ResultChild::Station(line) = child else { continue };
             let station = StationCode::parse(&line.code)
                 .filter(|station| station.village().to_string() == page.region.code)
-                .ok_or_else(|| senseless(&SitePath::results(contest, RegionCode::NATION)))?;
+                .ok_or_else(|| contract_violation(&SitePath::results(contest, RegionCode::NATION)))?;
             forms.push(FormVisit { station, state: line.state.clone(), revision: line.revision });
         }
         Ok(forms)
@@ -370,7 +378,7 @@ fn needs_check(page: &ResultsPage) -> bool {
     page.progress.held > 0 || page.progress.flagged > 0
 }
 
-pub(super) fn senseless(path: &SitePath) -> Failure {
+pub(super) fn contract_violation(path: &SitePath) -> Failure {
     Failure::failed(text!(
         "{path}: isinya tidak sesuai kontrak; tidak ada yang diterbitkan",
         "{path}: not what the contract says; nothing was published"

@@ -85,7 +85,7 @@ impl<'a> FileName<'a> {
 ///
 /// A later part can have an earlier time. The daemon writes a message's parts in order and at once, so a part follows
 /// the previous part that was written last before it. Among files of one tick of the file system, the nearest earlier time wins.
-fn joined<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
+fn join_parts<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
     let mut messages: Vec<Vec<&str>> = Vec::new();
     let (mut ends, mut previous) = (BTreeSet::<(u64, i64, usize)>::new(), None);
     let has_parts = files.last().is_some_and(|file| file.part > 0);
@@ -133,7 +133,7 @@ pub(super) fn modified_ms(metadata: &Metadata) -> u64 {
 }
 
 /// The text of a file in gammu's `unicode` or `standard` format. The former may have a zero and garbage after it.
-fn decoded(bytes: &[u8]) -> String {
+fn decode(bytes: &[u8]) -> String {
     let text = match bytes {
         [0xfe, 0xff, units @ ..] => utf16(units, u16::from_be_bytes),
         [0xff, 0xfe, units @ ..] => utf16(units, u16::from_le_bytes),
@@ -201,7 +201,7 @@ impl Inbox {
         let mut unread = Vec::new();
         for files in files.chunk_by(|one, other| (one.sender, one.serial) == (other.sender, other.serial)) {
             let sender = Sender::parse(files.first().map_or("", |first| first.sender));
-            for names in joined(files, |name| self.since(name).unwrap_or(0)) {
+            for names in join_parts(files, |name| self.since(name).unwrap_or(0)) {
                 let names = names.into_iter().map(str::to_owned).collect();
                 unread.push(Files { sender: sender.clone(), names });
             }
@@ -221,7 +221,7 @@ impl Inbox {
         for name in &files.names {
             let (file, mut bytes) = (File::open(self.path.join(name))?, Vec::new());
             (&file).take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
-            let (text, modified) = (decoded(&bytes), modified_ms(&file.metadata()?));
+            let (text, modified) = (decode(&bytes), modified_ms(&file.metadata()?));
             let settle_ms = if text.is_empty() { EMPTY_SETTLE_MS } else { SETTLE_MS };
             let is_recent = (self.listed_at..=now_ms()).contains(&modified);
             if is_recent || is_within(modified, self.listed_at, settle_ms) {

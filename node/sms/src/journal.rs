@@ -56,7 +56,7 @@ fn line_of(records: &[Record]) -> io::Result<Vec<u8>> {
 }
 
 /// The JSON of a whole line with a right checksum.
-fn checked(line: &[u8]) -> Option<&[u8]> {
+fn verify_line(line: &[u8]) -> Option<&[u8]> {
     let (stated, json) = line.strip_suffix(b"\n")?.split_at_checked(9)?;
     (stated == format!("{:08x} ", crc32c::crc32c(json)).as_bytes()).then_some(json)
 }
@@ -87,7 +87,7 @@ fn read(path: &Path) -> io::Result<State> {
         if file.read_until(b'\n', &mut line)? == 0 {
             break;
         }
-        match (checked(&line), torn) {
+        match (verify_line(&line), torn) {
             (None, _) => torn = torn.or(Some(number)),
             (Some(_), Some(torn)) => return Err(damaged(torn)),
             (Some(json), None) => {

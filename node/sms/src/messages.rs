@@ -68,7 +68,7 @@ fn add(counter: &mut u64, count: usize) {
 }
 
 /// Shortens a long text. The rest is still too long for a node, which then calls it unknown.
-fn cut(text: &mut String) {
+fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
 
@@ -133,7 +133,7 @@ impl Messages {
             return None;
         }
         add(&mut self.state.totals.received, 1);
-        cut(&mut text);
+        truncate_text(&mut text);
         let from = (&sender, route);
         let text = match segment {
             _ if waiting >= self.sender_waiting_max => self.drop_message(&sender, &text, now),
@@ -183,7 +183,7 @@ impl Messages {
             self.record(Record::GroupEnded(from.0.clone(), place.group.clone()));
         }
         let mut whole = self.collect(place, text, from, now)?.concat();
-        cut(&mut whole);
+        truncate_text(&mut whole);
         Some(whole)
     }
 

@@ -51,7 +51,7 @@ pub struct Nodes {
     /// Each node with its URL.
     each: Vec<(String, Client<HttpTransport>)>,
     /// Only signs in, because that clears a client's token.
-    entrance: Client<HttpTransport>,
+    sign_in_client: Client<HttpTransport>,
     username: String,
     password: String,
     session: Mutex<Session>,
@@ -89,17 +89,17 @@ impl Nodes {
         let client = |urls: &[String]| web::client(shared.clone(), urls, PATIENCE);
         let each = urls.iter().map(|url| (url.clone(), client(std::slice::from_ref(url)))).collect();
         let (username, session) = (username.to_owned(), Mutex::new(None));
-        Ok(Self { any: client(urls), each, entrance: client(urls), username, password, session })
+        Ok(Self { any: client(urls), each, sign_in_client: client(urls), username, password, session })
     }
 
     /// Fails with [`Exit::Usage`] if the account is wrong.
     async fn sign_in(&self) -> Result<String, Failure> {
         let username = &self.username;
-        match self.entrance.sign_in(username, &self.password).await.map(|response| response.value) {
+        match self.sign_in_client.sign_in(username, &self.password).await.map(|response| response.value) {
             Ok(session) if session.account.role == Role::SmsGateway.name() => Ok(session.token),
             Ok(session) => {
                 let role = session.account.role;
-                drop(self.entrance.sign_out(uuid::Uuid::new_v4()).await);
+                drop(self.sign_in_client.sign_out(uuid::Uuid::new_v4()).await);
                 Err(Failure::usage(text!(
                     "akun {username} berperan {role}; gerbang perlu akun berperan sms_gateway",
                     "the account {username} has the role {role}; a gateway needs one with the role sms_gateway"

@@ -68,9 +68,9 @@ impl Fields {
     fn add_form(&mut self, form: &str) {
         for (name, value) in form.split('&').filter_map(|pair| pair.split_once('=')) {
             if name == "udh" {
-                self.udh = unescaped(value);
+                self.udh = unescape(value);
             }
-            self.add(&text_of(&unescaped(name)), text_of(&unescaped(value)));
+            self.add(&text_of(&unescape(name)), text_of(&unescape(value)));
         }
     }
 
@@ -118,7 +118,7 @@ fn concatenation(udh: &[u8]) -> Option<[u16; 3]> {
     }
 }
 
-fn unescaped(text: &str) -> Vec<u8> {
+fn unescape(text: &str) -> Vec<u8> {
     percent_encoding::percent_decode_str(&text.replace('+', " ")).collect()
 }
 

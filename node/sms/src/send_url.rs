@@ -67,17 +67,17 @@ pub struct SendUrl {
     transport: HttpTransport,
 }
 
-fn in_url(value: &str) -> String {
+fn escape_url(value: &str) -> String {
     utf8_percent_encode(value, NON_ALPHANUMERIC).to_string()
 }
 
 /// The inside of a JSON string.
-fn in_json(value: &str) -> String {
+fn escape_json(value: &str) -> String {
     let quoted = Value::from(value).to_string();
     quoted.get(1..quoted.len() - 1).unwrap_or_default().to_owned()
 }
 
-fn filled(template: &str, to: &str, text: &str, escape: fn(&str) -> String) -> String {
+fn fill(template: &str, to: &str, text: &str, escape: fn(&str) -> String) -> String {
     template.replace("{to}", &escape(to)).replace("{text}", &escape(text))
 }
 
@@ -120,7 +120,7 @@ impl SendOptions {
     /// `None` without `--send-url`. Over HTTPS it trusts the system's authorities.
     pub fn parse(&self) -> Result<Option<SendUrl>, Failure> {
         let Some(url) = self.url.clone() else { return Ok(None) };
-        let example = filled(&url, "to", "text", in_url);
+        let example = fill(&url, "to", "text", escape_url);
         let has = |place| url.contains(place) || self.body.as_ref().is_some_and(|body| body.contains(place));
         let has_host = |uri: http::Uri| uri.authority().is_some_and(|host| !host.as_str().contains('@'));
         if !has("{to}") || !has("{text}") || !web::is_url(&example) || !example.parse().is_ok_and(has_host) {
@@ -140,16 +140,16 @@ impl SendUrl {
         let body = self
             .body
             .as_ref()
-            .map(|body| filled(body, to, text, if is_json(body) { in_json } else { in_url }));
+            .map(|body| fill(body, to, text, if is_json(body) { escape_json } else { escape_url }));
         let request = Request::builder().method(if body.is_some() { Method::POST } else { Method::GET });
         let mut request =
-            request.uri(filled(&self.url, to, text, in_url)).body(body.unwrap_or_default().into())?;
+            request.uri(fill(&self.url, to, text, escape_url)).body(body.unwrap_or_default().into())?;
         request.headers_mut().clone_from(&self.headers);
         Ok(request)
     }
 
     /// An answer without the expected text is given up: a wrong `--send-expect` must not send it again and again.
-    pub(super) fn judge(&self, status: StatusCode, body: &[u8]) -> Attempt<()> {
+    pub(super) fn classify(&self, status: StatusCode, body: &[u8]) -> Attempt<()> {
         match status {
             StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => {
                 Attempt::Invalid(status.to_string())
@@ -169,7 +169,7 @@ impl SendUrl {
             Err(error) => return Attempt::Invalid(error.to_string()),
         };
         match tokio::time::timeout(TIMEOUT, self.transport.send("", request)).await {
-            Ok(Ok(response)) => self.judge(response.status(), response.body()),
+            Ok(Ok(response)) => self.classify(response.status(), response.body()),
             Ok(Err(error)) => Attempt::Failed(error.text),
             Err(_) => Attempt::Failed(text!("tidak ada jawaban pada waktunya", "no answer in time")),
         }

@@ -84,14 +84,14 @@ fn recounted(
 
 /// Each option with its votes. Parties are named and ordered by ballot number, because the suffix of a party's identifier
 /// depends on the order in which contests were defined, which is not public.
-fn named<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
+fn label_votes<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
     let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
     let votes = votes.iter().copied().chain(std::iter::repeat(0));
-    let mut named: Vec<_> = options.iter().copied().map(name).zip(votes).collect();
+    let mut labelled: Vec<_> = options.iter().copied().map(name).zip(votes).collect();
     if by_party {
-        named.sort_unstable();
+        labelled.sort_unstable();
     }
-    named
+    labelled
 }
 
 fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay, findings: &mut Findings) {
@@ -144,9 +144,9 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
         let lists =
             [("votes.", published.votes.as_slice(), recounted.votes.as_slice())].into_iter().chain(counted);
         for (prefix, published, recounted) in lists.filter(|_| has_same_options) {
-            let recounted = named(parties.as_ref().unwrap_or(&shown), recounted, parties.is_some());
+            let recounted = label_votes(parties.as_ref().unwrap_or(&shown), recounted, parties.is_some());
             for ((name, published), (_, recounted)) in
-                named(&shown, published, parties.is_some()).into_iter().zip(recounted)
+                label_votes(&shown, published, parties.is_some()).into_iter().zip(recounted)
             {
                 record(prefix, name, (published, recounted));
             }

@@ -20,7 +20,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
     String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
 }
 
-fn decoded(bytes: &[u8]) -> String {
+fn decode(bytes: &[u8]) -> String {
     match bytes {
         [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => utf16(bytes, u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => utf16(bytes, u16::from_be_bytes),
@@ -32,8 +32,8 @@ fn decoded(bytes: &[u8]) -> String {
 }
 
 /// The text with line feeds, one of them at its end, and no other white space around lines.
-fn normalised(bytes: &[u8]) -> String {
-    let text = decoded(bytes).replace(MISREAD_DASH, "\u{2014}").replace("\r\n", "\n").replace('\r', "\n");
+fn normalise(bytes: &[u8]) -> String {
+    let text = decode(bytes).replace(MISREAD_DASH, "\u{2014}").replace("\r\n", "\n").replace('\r', "\n");
     let text = text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{1a}'));
     text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
 }
@@ -44,7 +44,7 @@ pub fn read(path: &Path) -> Result<String, Failure> {
     let bytes = read_limited(path, FILE_BYTES_MAX).map_err(|error| {
         Failure::usage(text!("{shown}: tidak dapat dibaca: {error}", "{shown}: cannot be read: {error}"))
     })?;
-    Ok(normalised(&bytes))
+    Ok(normalise(&bytes))
 }
 
 #[cfg(test)]
@@ -67,7 +67,7 @@ mod tests {
             text.replace('\u{2014}', MISREAD_DASH).into(),
             b"origin\n3\n\n\x97 name AAAA\n".to_vec(),
         ] {
-            assert_eq!(normalised(&bytes), text, "{bytes:?}");
+            assert_eq!(normalise(&bytes), text, "{bytes:?}");
         }
     }
 }

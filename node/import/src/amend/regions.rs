@@ -79,16 +79,22 @@ impl Plan {
                     "region {from} has gone to {successor} already"
                 )));
             }
-            let there = page(amender, to).await?;
-            let name = target_name(&source, to, there.as_ref(), target)?;
+            let existing = page(amender, to).await?;
+            let name = target_name(&source, to, existing.as_ref(), target)?;
             for child in source.children.iter().rev() {
                 let RegionChild::Region(line) = child else { continue };
                 let below = line.code.replacen(&source.code, &to.to_string(), 1);
                 let codes = RegionCode::parse(&line.code).zip(RegionCode::parse(&below));
                 waiting.extend(codes.map(|(from, to)| (from, to, Target::New(None))));
             }
-            let stations = new_codes(&source, to, there.as_ref())?;
-            steps.push(Step { from, to, name, target: there.map(|page| page.closure.is_some()), stations });
+            let stations = new_codes(&source, to, existing.as_ref())?;
+            steps.push(Step {
+                from,
+                to,
+                name,
+                target: existing.map(|page| page.closure.is_some()),
+                stations,
+            });
         }
         Ok(Self(steps))
     }
@@ -145,14 +151,14 @@ impl Plan {
 fn target_name(
     source: &RegionPage,
     to: RegionCode,
-    there: Option<&RegionPage>,
+    existing: Option<&RegionPage>,
     target: Target<'_>,
 ) -> Result<String, Failure> {
     let Target::New(name) = target else {
-        return there.map(|page| page.name.clone()).ok_or_else(|| missing(to));
+        return existing.map(|page| page.name.clone()).ok_or_else(|| missing(to));
     };
     let name = name.unwrap_or(&source.name);
-    if let Some(other) = there.map(|page| &page.name).filter(|other| *other != name) {
+    if let Some(other) = existing.map(|page| &page.name).filter(|other| *other != name) {
         let from = &source.code;
         return Err(Failure::failed(text!(
             "{from} ({name}) akan berkode {to}, tetapi itu kode {other}. Beri {from} kode lain dengan `rakit regions move`, atau gabungkan dengan `rakit regions merge`",
@@ -167,7 +173,7 @@ fn target_name(
 fn new_codes(
     source: &RegionPage,
     to: RegionCode,
-    there: Option<&RegionPage>,
+    existing: Option<&RegionPage>,
 ) -> Result<Vec<(StationCode, StationCode)>, Failure> {
     let codes = |page: &RegionPage| -> Vec<StationCode> {
         let lines = page
@@ -176,8 +182,8 @@ fn new_codes(
             .filter_map(|child| if let RegionChild::Station(line) = child { Some(&line.code) } else { None });
         lines.filter_map(|code| StationCode::parse(code)).collect()
     };
-    let closed = there.map(|page| page.closed_children.as_slice()).unwrap_or_default();
-    let used = there
+    let closed = existing.map(|page| page.closed_children.as_slice()).unwrap_or_default();
+    let used = existing
         .map(codes)
         .unwrap_or_default()
         .into_iter()

@@ -61,10 +61,10 @@ impl CodeStore {
 
     /// The digest that the cluster stores for an account's code. Generates a code if the account has none.
     pub fn digest_for(&mut self, username: &str) -> Result<String, Failure> {
-        let unmakable = || Failure::failed(text!("kode tidak dapat dibuat", "no code could be made"));
+        let no_code = || Failure::failed(text!("kode tidak dapat dibuat", "no code could be made"));
         let code = match self.codes.get(username) {
             Some(code) => code.clone(),
-            None => code::new().map_err(|_| unmakable())?,
+            None => code::new().map_err(|_| no_code())?,
         };
         let digest = code::digest(username, &code).ok_or_else(|| {
             Failure::usage(text!(

@@ -26,7 +26,7 @@ const SMS_TOP: f32 = 172.0;
 /// Phone numbers on one line.
 const NUMBERS_IN_LINE: usize = 2;
 /// Side of the QR code, without its quiet zone.
-const SQUARE: f32 = 112.0;
+const QR_SIDE: f32 = 112.0;
 const PADDING: f32 = 12.0;
 /// Characters of a name that fit next to the QR code.
 const NAME_CHARS_MAX: usize = 26;
@@ -71,7 +71,7 @@ pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
             }
         }
         drop(written);
-        let bytes = compressed(&drawn(chunk, height)?)?;
+        let bytes = compress(&draw_page(chunk, height)?)?;
         document.stream(content, &bytes).filter(Filter::FlateDecode);
     }
     let count = i32::try_from(pages.len()).unwrap_or(i32::MAX);
@@ -79,14 +79,14 @@ pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
     Ok(document.finish())
 }
 
-fn compressed(bytes: &[u8]) -> io::Result<Vec<u8>> {
+fn compress(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(bytes)?;
     encoder.finish()
 }
 
 /// The cards of one page, from the upper left.
-fn drawn(cards: &[Card], height: f32) -> io::Result<Vec<u8>> {
+fn draw_page(cards: &[Card], height: f32) -> io::Result<Vec<u8>> {
     let mut content = Content::new();
     let mut top = PAGE_HEIGHT - MARGIN;
     for row in cards.chunks(COLUMNS) {
@@ -106,7 +106,7 @@ fn drawn(cards: &[Card], height: f32) -> io::Result<Vec<u8>> {
 }
 
 fn show(content: &mut Content, (font, size): (Name<'static>, f32), (left, line): (f32, f32), text: &str) {
-    content.begin_text().set_font(font, size).next_line(left, line).show(Str(&encoded(text))).end_text();
+    content.begin_text().set_font(font, size).next_line(left, line).show(Str(&encode(text))).end_text();
 }
 
 fn draw_sms(content: &mut Content, sms: &SmsSection, (left, top): (f32, f32)) {
@@ -149,19 +149,19 @@ fn draw(content: &mut Content, card: &Card, (left, top): (f32, f32)) -> io::Resu
     write(BOLD, 8.0, 10.0, &card.app);
     write(PLAIN, 8.0, 10.0, "lalu ketik nama akun dan kode. Jangan difoto,");
     write(PLAIN, 8.0, 10.0, "jangan dibagikan. Hilang: minta kode baru ke PPK.");
-    square(content, &card.address, (left + CARD_WIDTH - PADDING - SQUARE, top - PADDING - SQUARE))
+    draw_qr_code(content, &card.address, (left + CARD_WIDTH - PADDING - QR_SIDE, top - PADDING - QR_SIDE))
 }
 
 /// Draws the QR code, with one rectangle per run of dark modules.
-fn square(content: &mut Content, text: &str, (left, bottom): (f32, f32)) -> io::Result<()> {
+fn draw_qr_code(content: &mut Content, text: &str, (left, bottom): (f32, f32)) -> io::Result<()> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M)
         .map_err(|error| io::Error::other(error.to_string()))?;
     let width = code.width();
     let dark: Vec<bool> = code.to_colors().into_iter().map(|color| color == Color::Dark).collect();
-    let module = SQUARE / f32::from(u16::try_from(width).unwrap_or(u16::MAX));
+    let module = QR_SIDE / f32::from(u16::try_from(width).unwrap_or(u16::MAX));
     let place = |number: usize| f32::from(u16::try_from(number).unwrap_or(u16::MAX)) * module;
     for (row, modules) in dark.chunks(width).enumerate() {
-        let bottom = bottom + SQUARE - place(row + 1);
+        let bottom = bottom + QR_SIDE - place(row + 1);
         let mut column = 0;
         while column < width {
             let run = modules.iter().skip(column).take_while(|dark| **dark).count();
@@ -176,7 +176,7 @@ fn square(content: &mut Content, text: &str, (left, bottom): (f32, f32)) -> io::
 }
 
 /// Encodes text for the fonts. An unsupported character becomes a question mark.
-fn encoded(text: &str) -> Vec<u8> {
+fn encode(text: &str) -> Vec<u8> {
     text.chars()
         .map(|character| if character.is_ascii() { u8::try_from(character).unwrap_or(b'?') } else { b'?' })
         .collect()

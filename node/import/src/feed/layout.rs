@@ -46,7 +46,7 @@ struct KeyColumns {
     absent_is_zero: bool,
 }
 
-fn joined(row: &Row, columns: &[usize], joint: &str) -> String {
+fn join_cells(row: &Row, columns: &[usize], joint: &str) -> String {
     columns.iter().map(|column| row.cell(*column)).collect::<Vec<_>>().join(joint)
 }
 
@@ -237,10 +237,10 @@ impl Layout {
     /// The station of a row. The outer error is a code that lost digits.
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(first) = self.village.first() else { return station_code(row) };
-        let key = joined(row, &self.village, JOINT);
+        let key = join_cells(row, &self.village, JOINT);
         let village = match self.villages.get(&normalised(&key)) {
             Some(code) => code.clone(),
-            None => table::cell::code(&joined(row, &self.village, ""))
+            None => table::cell::code(&join_cells(row, &self.village, ""))
                 .map_err(|cause| row.fault(*first, cause))?,
         };
         let number = row.code(0)?;
@@ -278,7 +278,7 @@ impl Layout {
         };
         let (mut sums, mut lines) = (BTreeMap::new(), BTreeMap::new());
         for row in rows {
-            let key = joined(row, &keyed.key, JOINT);
+            let key = join_cells(row, &keyed.key, JOINT);
             let fault = |cause| Fault::of_line(row.line(), cause);
             if let Some(first) = lines.insert(normalised(&key), row.line()) {
                 return Err(fault(cause!(

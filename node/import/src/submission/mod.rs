@@ -27,11 +27,11 @@ use tally::station::CountKind;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::decision::{RowDecision, decide};
 use super::feed::{Layout, marks};
 use super::rejects::Reject;
-use super::summary::Ending;
+use super::summary::RowStatus;
 use super::tallies::Plan;
-use super::verdict::{RowDecision, judge};
 
 /// The reason recorded with a confirmation.
 const CONFIRMATION_REASON: &str = "impor";
@@ -52,7 +52,7 @@ pub(super) struct Submission {
 
 /// How a form ended.
 pub(super) struct Outcome {
-    pub(super) ending: Ending,
+    pub(super) ending: RowStatus,
     /// Its station, unless the form was refused.
     pub(super) stored: Option<StationCode>,
     pub(super) code: Option<String>,
@@ -100,7 +100,7 @@ impl Submission {
         self.item.count_kind.as_deref().and_then(CountKind::parse).filter(|kind| kind.is_irregular())
     }
 
-    fn ended(self, ending: Ending, rules: Vec<String>) -> Outcome {
+    fn ended(self, ending: RowStatus, rules: Vec<String>) -> Outcome {
         Outcome {
             ending,
             stored: StationCode::parse(&self.item.station),
@@ -119,7 +119,7 @@ impl Submission {
         });
         let reject = reject.map(|reject| (self.rows, reject));
         Outcome {
-            ending: Ending::Refused,
+            ending: RowStatus::Refused,
             stored: None,
             code: Some(code.to_owned()),
             rules,
@@ -168,12 +168,12 @@ impl Sender<'_> {
             count_kind: kind.map(|kind| kind.name().to_owned()),
         };
         let digest = hex(&form_digest(form, self.contest).0);
-        self.keyed(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
+        self.with_key(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
     }
 
     /// Derives the key from the form, so that every run sends the same request. An import with corrections uses random
     /// keys: the receipt of an earlier run would hide that the station has another form by now.
-    fn keyed(&self, mut submission: Submission) -> Submission {
+    fn with_key(&self, mut submission: Submission) -> Submission {
         if self.plan.correction_reason.is_some() {
             return submission.with_fresh_key();
         }
@@ -212,7 +212,7 @@ impl Sender<'_> {
                 let result = results.remove(&submission.item.key);
                 let verdict = result
                     .as_ref()
-                    .map(|result| judge(result, confirmed, self.before, submission.comparable_digest()));
+                    .map(|result| decide(result, confirmed, self.before, submission.comparable_digest()));
                 let step = match result.zip(verdict) {
                     Some((result, verdict)) if verdict != RowDecision::Unknown => {
                         self.step(submission, verdict, &result).await?
@@ -254,9 +254,9 @@ impl Sender<'_> {
             outcomes.push(match self.compare(submission, &freshness).await? {
                 Step::Done(outcome) => outcome,
                 Step::Again(submission) if submission.item.if_revision > 0 => {
-                    submission.ended(Ending::Corrected, Vec::new())
+                    submission.ended(RowStatus::Corrected, Vec::new())
                 }
-                Step::Again(submission) => submission.ended(Ending::Accepted, Vec::new()),
+                Step::Again(submission) => submission.ended(RowStatus::Accepted, Vec::new()),
             });
         }
         Ok(outcomes)
@@ -277,7 +277,7 @@ impl Sender<'_> {
             RowDecision::Confirm(rules) if self.plan.confirm && !rules.is_empty() => {
                 submission.item.confirm = rules;
                 submission.item.reason.get_or_insert_with(|| CONFIRMATION_REASON.to_owned());
-                return Ok(Step::Again(self.keyed(submission)));
+                return Ok(Step::Again(self.with_key(submission)));
             }
             RowDecision::Confirm(rules) => ("confirmation-required".to_owned(), rules),
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
@@ -289,13 +289,13 @@ impl Sender<'_> {
             }
             RowDecision::Ended { code: Some(code), rules, .. } => (code, rules),
             RowDecision::Ended { mut ending, code: None, rules } => {
-                if self.release(&submission, result).await? && ending == Ending::Held {
-                    ending = Ending::Confirmed;
+                if self.release(&submission, result).await? && ending == RowStatus::Held {
+                    ending = RowStatus::Confirmed;
                 }
-                let corrected =
-                    submission.item.if_revision > 0 && matches!(ending, Ending::Accepted | Ending::Confirmed);
+                let corrected = submission.item.if_revision > 0
+                    && matches!(ending, RowStatus::Accepted | RowStatus::Confirmed);
                 return Ok(Step::Done(
-                    submission.ended(if corrected { Ending::Corrected } else { ending }, rules),
+                    submission.ended(if corrected { RowStatus::Corrected } else { ending }, rules),
                 ));
             }
         };

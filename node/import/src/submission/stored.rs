@@ -12,7 +12,7 @@ use table::cause;
 use tally::station::CountKind;
 
 use super::super::feed::marks;
-use super::super::summary::Ending;
+use super::super::summary::RowStatus;
 use super::{Sender, Step, Submission, pointer};
 
 /// Differences that a message lists.
@@ -83,7 +83,7 @@ impl Sender<'_> {
             Change::note(&mut submission.changes, &submission.item.station, "count_kind", names);
         }
         if submission.changes.is_empty() {
-            return Ok(Step::Done(submission.ended(Ending::Unchanged, Vec::new())));
+            return Ok(Step::Done(submission.ended(RowStatus::Unchanged, Vec::new())));
         }
         if let (Some(reason), 0) = (&self.plan.correction_reason, submission.item.if_revision) {
             let item = &mut submission.item;

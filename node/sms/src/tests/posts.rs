@@ -121,9 +121,9 @@ fn provider_response_must_contain_expected_text() {
     let expect = Some(r#""status": "0""#.to_owned());
     let url =
         SendOptions { expect, ..options("http://127.0.0.1/{to}{text}", None) }.parse().unwrap().unwrap();
-    assert!(matches!(url.judge(StatusCode::OK, br#"{"messages":[{"status":"0"}]}"#), Attempt::Done(())));
-    assert!(matches!(url.judge(StatusCode::OK, br#"{"messages":[{"status":"9"}]}"#), Attempt::Invalid(_)));
-    assert!(matches!(url.judge(StatusCode::BAD_GATEWAY, br#""status":"0""#), Attempt::Failed(_)));
+    assert!(matches!(url.classify(StatusCode::OK, br#"{"messages":[{"status":"0"}]}"#), Attempt::Done(())));
+    assert!(matches!(url.classify(StatusCode::OK, br#"{"messages":[{"status":"9"}]}"#), Attempt::Invalid(_)));
+    assert!(matches!(url.classify(StatusCode::BAD_GATEWAY, br#""status":"0""#), Attempt::Failed(_)));
 }
 
 #[test]

@@ -53,7 +53,7 @@ enum Verb {
     /// Create an account and show its one-time code
     Add {
         #[command(flatten)]
-        one: One,
+        one: OneAccount,
         #[arg(long, help = ROLES, value_name = "ROLE")]
         role: String,
         /// Scope: code of a region or a station; 0 is everywhere
@@ -63,7 +63,7 @@ enum Verb {
     /// Change an account's role or scope, or whether it may sign in
     Change {
         #[command(flatten)]
-        one: One,
+        one: OneAccount,
         #[arg(long, help = ROLES, value_name = "ROLE", required_unless_present_any = ["scope", "active"])]
         role: Option<String>,
         /// Scope: code of a region or a station; 0 is everywhere
@@ -76,7 +76,7 @@ enum Verb {
     /// Give an account a new one-time code in place of its password and second factor, and sign it out
     Reset {
         #[command(flatten)]
-        one: One,
+        one: OneAccount,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
@@ -87,27 +87,27 @@ enum Verb {
         connection: Connection,
     },
     /// End all sessions of an account, on every node
-    SignOut(One),
+    SignOut(OneAccount),
 }
 
 /// An account and the connection flags. `--username` names the account that the command signs in with.
 #[derive(Debug, Args)]
-struct One {
+struct OneAccount {
     /// Name of the account
-    #[arg(value_name = "ACCOUNT", value_parser = word)]
+    #[arg(value_name = "ACCOUNT", value_parser = parse_segment)]
     account: String,
     #[command(flatten)]
     connection: Connection,
 }
 
-impl One {
+impl OneAccount {
     fn client(&self) -> Result<Client, Failure> {
         self.connection.officer(PATIENCE)
     }
 }
 
 /// Validates a URL path segment. Names, roles and codes contain no other characters.
-fn word(text: &str) -> Result<String, String> {
+fn parse_segment(text: &str) -> Result<String, String> {
     let plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | '_');
     let fits = !text.is_empty() && text.chars().all(plain);
     fits.then(|| text.to_owned()).ok_or_else(|| "a-z, 0-9, . - _".to_owned())
@@ -120,12 +120,12 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             let mut query = format!("/api/v1/accounts?limit={PAGE}");
             for (name, value) in [("q", Some(prefix)), ("role", role.as_ref())] {
                 if let Some(value) = value.filter(|value| !value.is_empty()) {
-                    let value = word(value).map_err(Failure::usage)?;
+                    let value = parse_segment(value).map_err(Failure::usage)?;
                     query.extend(["&", name, "=", &value]);
                 }
             }
             let client = connection.officer(PATIENCE)?;
-            let accounts = block_on(all(&client, &query, |page: Accounts| (page.accounts, page.next)))?;
+            let accounts = block_on(all_pages(&client, &query, |page: Accounts| (page.accounts, page.next)))?;
             output.answer(&json!({"accounts": accounts}), || {
                 table(account_header(), accounts.iter().map(account_row))
             });
@@ -134,7 +134,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         Verb::Sessions { connection } => {
             let client = connection.officer(PATIENCE)?;
             let query = format!("/api/v1/accounts/sessions?limit={PAGE}");
-            let sessions = block_on(all(&client, &query, |page: Sessions| (page.sessions, page.next)))?;
+            let sessions = block_on(all_pages(&client, &query, |page: Sessions| (page.sessions, page.next)))?;
             output.answer(&json!({"sessions": sessions}), || {
                 table(session_header(), sessions.iter().map(session_row))
             });
@@ -149,7 +149,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         }
         Verb::Change { one, role, scope, active } => {
             let body = AccountPatch { role: role.clone(), scope: scope.clone(), active: *active };
-            let account: AccountEntry = block_on(ask(&one.client()?, one, Method::PATCH, "", Some(&body)))?;
+            let account: AccountEntry =
+                block_on(call_account(&one.client()?, one, Method::PATCH, "", Some(&body)))?;
             output.answer(&account, || table(account_header(), [account_row(&account)]));
             Ok(())
         }
@@ -163,7 +164,11 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
                 ),
             )?;
             let client = one.client()?;
-            block_on(print_code(output, &client, ask(&client, one, Method::POST, "/reset", None::<&()>)))
+            block_on(print_code(
+                output,
+                &client,
+                call_account(&client, one, Method::POST, "/reset", None::<&()>),
+            ))
         }
         Verb::SignOut(one) => {
             let name = &one.account;
@@ -182,9 +187,9 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 }
 
 /// One call about an account.
-async fn ask<B, V>(
+async fn call_account<B, V>(
     client: &Client,
-    one: &One,
+    one: &OneAccount,
     method: Method,
     below: &str,
     body: Option<&B>,
@@ -204,7 +209,7 @@ where
 }
 
 /// All pages of a list.
-async fn all<P, T>(
+async fn all_pages<P, T>(
     client: &Client,
     query: &str,
     open: impl Fn(P) -> (Vec<T>, Option<String>),

@@ -23,7 +23,7 @@ const ALIASES: [(&str, &str); 16] = [
 ];
 
 /// The command line with its alias replaced.
-pub(super) fn expanded(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
+pub(super) fn expand(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = arguments.into_iter().collect();
     let first = arguments.iter().skip(1).take_while(|argument| *argument == "--json").count() + 1;
     for (alias, command) in ALIASES {
@@ -51,16 +51,13 @@ mod tests {
     fn every_alias_leads_to_a_command() {
         for (alias, _) in ALIASES {
             let parsed = super::super::Cli::command()
-                .try_get_matches_from(expanded(line(&format!("rakit {alias} --help"))));
+                .try_get_matches_from(expand(line(&format!("rakit {alias} --help"))));
             assert!(
                 matches!(parsed.unwrap_err().kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion),
                 "{alias}"
             );
         }
-        assert_eq!(
-            expanded(line("rakit --json member list --ops x")),
-            line("rakit --json node list --ops x")
-        );
-        assert_eq!(expanded(line("rakit backup members")), line("rakit backup members"));
+        assert_eq!(expand(line("rakit --json member list --ops x")), line("rakit --json node list --ops x"));
+        assert_eq!(expand(line("rakit backup members")), line("rakit backup members"));
     }
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 use tally::ids::NodeId;
 
 use super::rollout::concerns;
-use crate::rollout::{NodePoller, words};
+use crate::rollout::{NodePoller, messages};
 use crate::upgrade::{self, Concern, RolloutError};
 
 /// Arguments of `rakit cluster`.
@@ -36,9 +36,9 @@ enum Verb {
 /// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let Verb::Check { without, operator } = &arguments.verb;
-    let survey = block_on(async { Ok(NodePoller::new(operator)?.ask().await.survey()) })?;
+    let survey = block_on(async { Ok(NodePoller::new(operator)?.poll().await.survey()) })?;
     if survey.is_empty() {
-        return Err(Failure::unavailable(words::doubt(&RolloutError::NoResponse)));
+        return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
     }
     let mut asked: Vec<NodeId> = survey.members().map(|(node, _)| node).collect();
     if let Some(id) = without {
@@ -51,7 +51,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         }
     }
     let found: Vec<(NodeId, Vec<Concern>)> =
-        asked.into_iter().map(|node| (node, upgrade::without(&survey, node))).collect();
+        asked.into_iter().map(|node| (node, upgrade::concerns_without(&survey, node))).collect();
     let shown = found.iter().map(|(node, found)| {
         json!({"id": node.0, "may_go": !found.iter().any(Concern::stops), "concerns": concerns(found, Concern::stops).0})
     });

@@ -29,7 +29,7 @@ use tokio::process::Command;
 /// Timeout of one request. A timeout is recorded in the bundle.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// Paths requested from each ops listener, and their file names in the bundle.
-const ASKED: [(&str, &str); 5] = [
+const ENDPOINTS: [(&str, &str); 5] = [
     ("/api/v1/cluster", "cluster.json"),
     ("/readyz?verbose", "readyz.txt"),
     ("/metrics", "metrics.txt"),
@@ -84,12 +84,12 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         entries.push((name, shown.unwrap_or_else(|why| why).into_bytes()));
     }
     entries.push(("journal.txt".to_owned(), block_on(async { Ok(journal(unit).await) })?));
-    entries.extend(block_on(asked(operator))?);
+    entries.extend(block_on(collect_responses(operator))?);
     let shown = out.display();
     let failed = |error: std::io::Error| {
         Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))
     };
-    let packed = packed(&entries).map_err(failed)?;
+    let packed = pack(&entries).map_err(failed)?;
     durable::write(out, &packed, Access::Owner).map_err(failed)?;
     let names: Vec<&str> = entries.iter().map(|(name, _)| name.as_str()).collect();
     output.answer(&json!({"file": out, "entries": names}), || {
@@ -103,11 +103,11 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 }
 
 /// The responses of each ops listener, or the errors.
-async fn asked(operator: &Operator) -> Result<Vec<(String, Vec<u8>)>, Failure> {
+async fn collect_responses(operator: &Operator) -> Result<Vec<(String, Vec<u8>)>, Failure> {
     let (mut entries, transport) = (Vec::new(), operator.transport()?);
     for (position, (_, url)) in operator.endpoints()?.into_iter().enumerate() {
-        for (path, name) in ASKED {
-            let bytes = fetched(&transport, &format!("{url}{path}")).await;
+        for (path, name) in ENDPOINTS {
+            let bytes = fetch(&transport, &format!("{url}{path}")).await;
             let bytes = bytes.unwrap_or_else(|why| format!("{url}{path}: {why}\n").into());
             entries.push((format!("node-{}/{name}", position + 1), bytes.to_vec()));
         }
@@ -115,7 +115,7 @@ async fn asked(operator: &Operator) -> Result<Vec<(String, Vec<u8>)>, Failure> {
     Ok(entries)
 }
 
-async fn fetched(transport: &HttpTransport, url: &str) -> Result<Bytes, String> {
+async fn fetch(transport: &HttpTransport, url: &str) -> Result<Bytes, String> {
     let request = Request::get(url).body(Bytes::new()).map_err(|error| error.to_string())?;
     let answer = tokio::time::timeout(ANSWER_MAX, transport.send(url, request)).await;
     let answer = answer.map_err(|_| text!("tidak ada jawaban", "no answer"))?;
@@ -129,18 +129,18 @@ async fn journal(unit: &str) -> Vec<u8> {
     // Newest first, so that the limit cuts off the oldest lines.
     command.args(["--reverse", "--no-pager", "--output=short-iso"]);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-    let said = async {
+    let printed = async {
         let mut child = command.spawn()?;
-        let mut said = read(child.stdout.take()).await?;
-        said.extend(read(child.stderr.take()).await?);
-        std::io::Result::Ok(said)
+        let mut printed = read(child.stdout.take()).await?;
+        printed.extend(read(child.stderr.take()).await?);
+        std::io::Result::Ok(printed)
     };
-    let said = match tokio::time::timeout(ANSWER_MAX, said).await {
-        Ok(Ok(said)) => String::from_utf8_lossy(&said).into_owned(),
+    let printed = match tokio::time::timeout(ANSWER_MAX, printed).await {
+        Ok(Ok(printed)) => String::from_utf8_lossy(&printed).into_owned(),
         Ok(Err(error)) => format!("journalctl: {error}"),
         Err(_) => text!("journalctl: tidak ada jawaban", "journalctl: no answer"),
     };
-    let lines = said.lines().rev().map(|line| without_accounts(line) + "\n");
+    let lines = printed.lines().rev().map(|line| without_accounts(line) + "\n");
     lines.collect::<String>().into_bytes()
 }
 
@@ -181,7 +181,7 @@ fn machine() -> Vec<u8> {
     serde_json::to_vec_pretty(&machine).unwrap_or_default()
 }
 
-fn packed(entries: &[(String, Vec<u8>)]) -> std::io::Result<Vec<u8>> {
+fn pack(entries: &[(String, Vec<u8>)]) -> std::io::Result<Vec<u8>> {
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
     for (name, bytes) in entries {
         let mut header = tar::Header::new_gnu();

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use node_client::download::{Download, DownloadError, DownloadRequest, Downloads, unwritten};
+use node_client::download::{Download, DownloadError, DownloadRequest, Downloads, write_failure};
 use node_client::operator::block_on;
 use node_client::output::{Output, progress};
 use node_client::target::{Listener, Target};
@@ -96,13 +96,13 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let scratch = if to_standard_output { std::env::temp_dir() } else { folder.clone() };
     let fetched = block_on(fetch(arguments, &scratch))?;
     if to_standard_output {
-        return pour(fetched);
+        return copy_to_stdout(fetched);
     }
     let ExportDownload { file, index, bytes } = fetched;
-    let unwritten = |error: std::io::Error| unwritten(&path, &error);
-    file.as_file().sync_all().map_err(unwritten)?;
-    file.persist(&path).map_err(|error| unwritten(error.error))?;
-    durable::sync_directory(&folder).map_err(unwritten)?;
+    let write_failure = |error: std::io::Error| write_failure(&path, &error);
+    file.as_file().sync_all().map_err(write_failure)?;
+    file.persist(&path).map_err(|error| write_failure(error.error))?;
+    durable::sync_directory(&folder).map_err(write_failure)?;
     let shown = path.display();
     output.answer(&json!({"file": path, "index": index, "bytes": bytes}), || {
         let index = index.unwrap_or_default();
@@ -112,7 +112,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 }
 
 /// Copies the file to standard output. A closed pipe is not an error.
-fn pour(fetched: ExportDownload) -> Result<(), Failure> {
+fn copy_to_stdout(fetched: ExportDownload) -> Result<(), Failure> {
     let mut file = fetched.file.into_file();
     file.rewind().map_err(|error| Failure::failed(error.to_string()))?;
     match std::io::copy(&mut file, &mut std::io::stdout().lock()) {
@@ -131,18 +131,18 @@ async fn fetch(arguments: &Arguments, folder: &Path) -> Result<ExportDownload, F
     let patience = Duration::from_secs(u64::from(arguments.patience));
     let downloads = Downloads::new(HttpTransport::new(ca.as_deref())?, endpoints, patience);
     let bar = progress(None);
-    let wanted = DownloadRequest { address: &address, tag: None, folder, packed_too: false, patience };
+    let wanted = DownloadRequest { address: &address, tag: None, folder, keep_gzip: false, patience };
     let download = downloads.fetch(wanted, |bytes| bar.inc(bytes)).await;
     bar.finish_and_clear();
     let Download { headers, file, .. } = download.map_err(|missed| match missed {
-        DownloadError::Answered { detail, .. } => Failure::failed(detail),
-        DownloadError::Late(why) => Failure::unavailable(text!(
+        DownloadError::Status { detail, .. } => Failure::failed(detail),
+        DownloadError::TimedOut(why) => Failure::unavailable(text!(
             "berkasnya tidak datang pada waktunya; terakhir: {why}",
             "the file did not come in time; last: {why}"
         )),
         DownloadError::Failed(failure) => failure,
     })?;
     let index = headers.get("rakit-index").and_then(|index| index.to_str().ok()?.parse().ok());
-    let bytes = file.as_file().metadata().map_err(|error| unwritten(folder, &error))?.len();
+    let bytes = file.as_file().metadata().map_err(|error| write_failure(folder, &error))?.len();
     Ok(ExportDownload { file, index, bytes })
 }

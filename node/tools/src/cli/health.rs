@@ -13,7 +13,7 @@ use serde_json::json;
 use tally::ids::NodeId;
 
 use super::level;
-use crate::rollout::{Answers, NodePoller, words};
+use crate::rollout::{Answers, NodePoller, messages};
 use crate::upgrade::Concern;
 
 #[derive(Serialize)]
@@ -34,7 +34,7 @@ impl NodeHealth {
         let asked = !answers.unasked().contains(&node);
         let reasons: Vec<String> = match own {
             Some(own) => {
-                let key = own.log_key_damaged.then(|| words::concern(&Concern::LogKey { node }));
+                let key = own.log_key_damaged.then(|| messages::concern(&Concern::LogKey { node }));
                 own.not_ready.iter().cloned().chain(key).collect()
             }
             None if asked => {
@@ -75,7 +75,7 @@ impl NodeHealth {
 
 /// Runs the command. Exits 3 when a member is unhealthy, 4 when no node answers.
 pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
-    let answers = block_on(async { Ok(NodePoller::new(operator)?.ask().await) })?;
+    let answers = block_on(async { Ok(NodePoller::new(operator)?.poll().await) })?;
     let Some(cluster) = answers.newest() else {
         let why = answers.silent.iter().map(|(_, _, why)| why.as_str()).collect::<Vec<_>>().join("; ");
         return Err(Failure::unavailable(text!(

@@ -106,7 +106,7 @@ fn join(
         let held = settings.node.data.exists().then(|| store::hold(&settings.node.data)).transpose();
         let held = held.map_err(|error| data::refused(&error))?;
         progress.save(settings)?;
-        let answer = block_on(ask(&client, &progress.request));
+        let answer = block_on(await_answer(&client, &progress.request));
         if !resumed && answer.as_ref().is_err_and(|failure| failure.exit != Exit::Unavailable) {
             Progress::remove(settings)?;
         }
@@ -216,7 +216,7 @@ fn client(invitation: &InvitationFile) -> Result<Client<HttpTransport>, Failure>
 }
 
 /// Polls until the operator has answered.
-async fn ask(client: &Client<HttpTransport>, request: &JoinBody) -> Result<JoinAnswer, Failure> {
+async fn await_answer(client: &Client<HttpTransport>, request: &JoinBody) -> Result<JoinAnswer, Failure> {
     let asking = async {
         loop {
             match client.join(request, JoinStep::Asking).await.map_err(CallError::from)? {

@@ -83,7 +83,7 @@ impl Levels {
     /// The highest level that all members support.
     fn possible(&self) -> u32 {
         let newest =
-            self.members.iter().map(|knows| knows.levels.map_or(self.active, |levels| levels.newest));
+            self.members.iter().map(|member| member.levels.map_or(self.active, |levels| levels.newest));
         newest.min().unwrap_or(self.active)
     }
 
@@ -113,7 +113,7 @@ pub(super) fn notice(level: u32) -> String {
 }
 
 fn show(operator: &Operator, output: &Output) -> Result<(), Failure> {
-    let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.ask().await) })?;
+    let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.poll().await) })?;
     let member = |MemberLevels { id, release, levels }: &MemberLevels| {
         json!({
             "id": id,
@@ -124,11 +124,11 @@ fn show(operator: &Operator, output: &Output) -> Result<(), Failure> {
     };
     let members: Vec<_> = levels.members.iter().map(member).collect();
     let answer = json!({"level": levels.active, "possible": levels.possible(), "members": members});
-    output.answer(&answer, || described(&levels));
+    output.answer(&answer, || describe(&levels));
     Ok(())
 }
 
-fn described(levels: &Levels) -> String {
+fn describe(levels: &Levels) -> String {
     let (active, possible) = (levels.active, levels.possible());
     let mut lines = vec![text!("tingkat yang berlaku: {active}", "level in force: {active}")];
     for MemberLevels { id, release, levels } in &levels.members {
@@ -154,7 +154,7 @@ fn described(levels: &Levels) -> String {
 
 fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(), Failure> {
     let client = operator.any(RAISE_MAX)?;
-    let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.ask().await) })?;
+    let levels = block_on(async { Levels::of(&NodePoller::new(operator)?.poll().await) })?;
     if levels.is_newest() {
         let level = levels.active;
         output.answer(&json!({"level": level}), || {
@@ -166,7 +166,7 @@ fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(
         return Ok(());
     }
     let next = levels.active.saturating_add(1);
-    let lacks = |knows: &&MemberLevels| knows.levels.is_none_or(|levels| levels.newest < next);
+    let lacks = |member: &&MemberLevels| member.levels.is_none_or(|levels| levels.newest < next);
     if let Some(MemberLevels { id, levels, .. }) = levels.members.iter().find(lacks) {
         let newest = levels.map_or_else(|| "?".to_owned(), |levels| levels.newest.to_string());
         return Err(Failure::precondition(text!(

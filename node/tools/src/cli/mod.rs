@@ -145,7 +145,7 @@ enum Verb {
 pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> ExitCode {
     let command = help::localised(Cli::command());
     let parsed = command
-        .try_get_matches_from(aliases::expanded(arguments))
+        .try_get_matches_from(aliases::expand(arguments))
         .and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,

@@ -98,7 +98,7 @@ impl Arguments {
         Ok(Plan {
             depth: self.depth,
             sirekap: self.sirekap,
-            photos: self.photos,
+            attachments: self.photos,
             downloads,
             keep: usize::from(self.keep),
             in_flight: usize::from(self.in_flight),
@@ -141,7 +141,7 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
         let mut publisher = Publisher { publication, mirror };
         let Some(seconds) = arguments.interval else {
             let report = publisher.round().await?;
-            complain_of_missing(&report, 0);
+            report_missing(&report, 0);
             print_report(output, &report);
             return Ok(());
         };
@@ -151,13 +151,13 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
             signal = shutdown::asked() => {
                 signal.map(drop)
             }
-            failure = Box::pin(go_on(&mut publisher, interval, output)) => Err(failure),
+            failure = Box::pin(publish_repeatedly(&mut publisher, interval, output)) => Err(failure),
         }
     })
 }
 
 /// Publishes in a loop. Reports transient failures and retries; returns the first permanent one.
-async fn go_on(publisher: &mut Publisher, interval: Duration, output: &Output) -> Failure {
+async fn publish_repeatedly(publisher: &mut Publisher, interval: Duration, output: &Output) -> Failure {
     let mut rounds = tokio::time::interval(interval);
     rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut reported = 0;
@@ -165,7 +165,7 @@ async fn go_on(publisher: &mut Publisher, interval: Duration, output: &Output) -
         rounds.tick().await;
         match publisher.round().await {
             Ok(report) => {
-                complain_of_missing(&report, reported);
+                report_missing(&report, reported);
                 reported = report.missing;
                 if report.published || report.uploaded.is_some() {
                     print_report(output, &report);
@@ -180,7 +180,7 @@ async fn go_on(publisher: &mut Publisher, interval: Duration, output: &Output) -
 }
 
 /// Reports the number of missing files, unless it is zero or unchanged since the last report.
-fn complain_of_missing(report: &Report, reported: usize) {
+fn report_missing(report: &Report, reported: usize) {
     let Report { missing, why_missing, .. } = report;
     if *missing == 0 || *missing == reported {
         return;

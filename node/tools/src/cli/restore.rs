@@ -18,7 +18,7 @@ use store::{Identity, RocksDisk};
 use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{NodeId, hex};
 
-use super::backup::{BackupCheck, Place, check, photos};
+use super::backup::{BackupCheck, Place, attachments, check};
 use super::init::finding_hint;
 
 /// Arguments of `rakit restore`.
@@ -86,7 +86,8 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
     let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
-    let copy_to = |node: &PlannedNode| photos::for_all(place, |dir| photos::copy(dir, &node.data, output));
+    let copy_to =
+        |node: &PlannedNode| attachments::for_all(place, |dir| attachments::copy(dir, &node.data, output));
     let photos = planned.first().map(copy_to).transpose().map_err(|Failure { exit, text }| {
         let dir = arguments.cluster_dir.display();
         Failure {
@@ -94,7 +95,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
             text: text!("{text}; hapus {dir} sebelum mengulang", "{text}; remove {dir} before you try again"),
         }
     })?;
-    let photos_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_photos(&node.data))?;
+    let attachments_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_attachments(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
     let (context, tunnels) = blueprint.context(&made, admin);
@@ -104,10 +105,10 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let value = json!({
         "nodes": made, "cluster": cluster, "name": name, "epoch": epoch, "backup": manifest.id,
         "forms": sums.forms, "content_hash": content_hash, "context": context, "photos": photos,
-        "photos_lost": photos_lost,
+        "photos_lost": attachments_lost,
     });
     output.answer(&value, || {
-        let mut lines = lost_photos_line(photos_lost) + &sessions_line(arguments.end_sessions);
+        let mut lines = lost_attachments_line(attachments_lost) + &sessions_line(arguments.end_sessions);
         lines += &settings_line(blueprint.model.as_ref());
         lines += &text!(
             "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
@@ -146,15 +147,15 @@ fn settings_line(model: Option<&settings::Settings>) -> String {
     files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()
 }
 
-/// Counts the photos that the new data names and lacks. `None` if they are in a bucket.
-pub(super) fn count_lost_photos(data: &Path) -> Result<Option<u64>, Failure> {
+/// Counts the attachments that the new data names and lacks. `None` if they are in a bucket.
+pub(super) fn count_lost_attachments(data: &Path) -> Result<Option<u64>, Failure> {
     let disk = RocksDisk::new(data);
     store::restore::lost_attachments(&disk, std::slice::from_ref(&disk))
         .map_err(|error| data::refused(&error))
 }
 
-/// With its line break; empty if no photo is lost.
-pub(super) fn lost_photos_line(count: Option<u64>) -> String {
+/// With its line break; empty if no attachment is lost.
+pub(super) fn lost_attachments_line(count: Option<u64>) -> String {
     let Some(count) = count else {
         return text!(
             "foto ada di bucket dan tidak diperiksa; simpul baru perlu [bucket]. Hanya bila klaster lama sudah berakhir, bukan dalam latihan: `rakit attachments move --to bucket --take-over`\n",

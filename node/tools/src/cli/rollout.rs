@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tally::Levels;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, words};
+use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, messages};
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 /// Interval for polling the nodes.
@@ -85,63 +85,63 @@ enum RolloutKind {
 /// Runs the command. Exits 3 if the rollout halts, 4 if no node responds, 5 if the request is impossible.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        let mut asking = NodePoller::new(&arguments.operator)?;
+        let mut poller = NodePoller::new(&arguments.operator)?;
         let file = StateFile(arguments.state.clone());
         let patience = Duration::from_secs(arguments.patience);
         // Lock before reading anything: the current holder may still change nodes and the state file.
         let lock = if arguments.plan { None } else { Some(Lock::take(&file, patience, output).await?) };
-        let survey = asking.ask().await.survey();
-        let Some((_, first)) = survey.seen().next() else {
-            return Err(Failure::unavailable(words::doubt(&RolloutError::NoResponse)));
+        let survey = poller.poll().await.survey();
+        let Some((_, first)) = survey.reports().next() else {
+            return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         };
-        let (rollout, addresses) = chosen(arguments, &file, &first.cluster, survey.level())?;
-        asking.remember(addresses);
+        let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
+        poller.remember(addresses);
         let Some(lock) = lock else {
             show(&rollout, &survey, output);
             return Ok(());
         };
         let restarter = Restarter { command: arguments.restart.clone().unwrap_or_default(), patience };
-        let remote = Remote::new(asking, restarter, file.clone(), lock, output.clone());
-        carry_out(arguments, remote, rollout, &file, output).await
+        let remote = Remote::new(poller, restarter, file.clone(), lock, output.clone());
+        execute(arguments, remote, rollout, &file, output).await
     })
 }
 
 /// The rollout to resume, or a new one.
-fn chosen(
+fn choose(
     arguments: &Arguments,
     file: &StateFile,
     cluster: &str,
     level: u32,
 ) -> Result<(Rollout, Addresses), Failure> {
-    let (kept, addresses) =
-        file.load()?.map_or((None, Addresses::new()), |(kept, known)| (Some(kept), known));
+    let (saved, addresses) =
+        file.load()?.map_or((None, Addresses::new()), |(saved, known)| (Some(saved), known));
     let shown = file.0.display();
-    if let Some(kept) = kept.as_ref().filter(|kept| kept.cluster != cluster) {
-        let other = &kept.cluster;
+    if let Some(saved) = saved.as_ref().filter(|saved| saved.cluster != cluster) {
+        let other = &saved.cluster;
         return Err(Failure::precondition(text!(
             "{shown} milik klaster lain ({other}); sebutkan berkas lain dengan --state",
             "{shown} belongs to another cluster ({other}); name another file with --state"
         )));
     }
     if arguments.back {
-        let kept = kept.ok_or_else(|| {
+        let saved = saved.ok_or_else(|| {
             Failure::precondition(text!(
                 "{shown}: tidak ada pergantian yang belum selesai; untuk rilis lama pakai --apply --release",
                 "{shown}: no rollout is under way; for an older release use --apply --release"
             ))
         })?;
-        return Ok((way_back(&kept, level)?, addresses));
+        return Ok((rollback(&saved, level)?, addresses));
     }
     let goal = match arguments.what {
-        RolloutKind::Release => Goal::Release(wanted(arguments)),
+        RolloutKind::Release => Goal::Release(target_release(arguments)),
         RolloutKind::Settings => Goal::Settings,
         RolloutKind::Certificates => Goal::Certificates,
     };
     if let Goal::Release(release) = &goal {
         refuse_below_level(release, file, level)?;
     }
-    match kept {
-        Some(kept) if kept.goal == goal => Ok((continued(kept, arguments, file)?, addresses)),
+    match saved {
+        Some(saved) if saved.goal == goal => Ok((resume_or_restart(saved, arguments, file)?, addresses)),
         Some(_) => Err(Failure::precondition(text!(
             "{shown} menyimpan pergantian lain yang belum selesai; teruskan, kembali dengan --back, atau sebutkan berkas lain",
             "{shown} holds another rollout that is under way; go on with it, return with --back, or name another file"
@@ -152,20 +152,24 @@ fn chosen(
 
 /// Names the nodes that an unfinished rollout would skip. Only a release can be checked on them: whether they have the
 /// settings or certificates that are meant now, the operator must know.
-fn continued(mut kept: Rollout, arguments: &Arguments, file: &StateFile) -> Result<Rollout, Failure> {
-    let is_checked = matches!(kept.goal, Goal::Release(_));
+fn resume_or_restart(
+    mut saved: Rollout,
+    arguments: &Arguments,
+    file: &StateFile,
+) -> Result<Rollout, Failure> {
+    let is_checked = matches!(saved.goal, Goal::Release(_));
     if arguments.start_over && !is_checked {
         // The current node keeps its turn, since it may be drained.
-        (kept.done, kept.restarting) = Default::default();
-        kept.before.retain(|node, _| Some(*node) == kept.current && kept.goal == Goal::Settings);
+        (saved.done, saved.restarting) = Default::default();
+        saved.before.retain(|node, _| Some(*node) == saved.current && saved.goal == Goal::Settings);
     }
-    if kept.done.is_empty() {
-        return Ok(kept);
+    if saved.done.is_empty() {
+        return Ok(saved);
     }
     let age =
         file.0.metadata().ok().and_then(|found| found.modified().ok()?.elapsed().ok()).unwrap_or_default();
     let (shown, minutes) = (file.0.display(), age.as_secs() / 60);
-    let nodes = kept.done.iter().map(|node| node.0.to_string()).collect::<Vec<_>>().join(", ");
+    let nodes = saved.done.iter().map(|node| node.0.to_string()).collect::<Vec<_>>().join(", ");
     let finding = text!(
         "{shown} menyimpan pergantian yang berhenti {minutes} menit lalu; simpul yang sudah selesai: {nodes}",
         "{shown} holds a rollout that stopped {minutes} minutes ago; nodes that are done: {nodes}"
@@ -183,10 +187,10 @@ fn continued(mut kept: Rollout, arguments: &Arguments, file: &StateFile) -> Resu
             "{finding}; they are skipped, so use --start-over for a newer change"
         ));
     }
-    Ok(kept)
+    Ok(saved)
 }
 
-fn wanted(arguments: &Arguments) -> String {
+fn target_release(arguments: &Arguments) -> String {
     arguments.release.clone().unwrap_or_else(|| env!("CARGO_PKG_VERSION").to_owned())
 }
 
@@ -207,16 +211,16 @@ fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(),
     )))
 }
 
-fn way_back(kept: &Rollout, level: u32) -> Result<Rollout, Failure> {
-    match kept.goal {
+fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
+    match saved.goal {
         // The file now records the rollback. Going forward again is a new rollout.
-        Goal::Back => kept.back(level).map_err(|(level, release)| {
+        Goal::Back => saved.back(level).map_err(|(level, release)| {
             Failure::precondition(text!(
                 "tidak ada jalan kembali lagi: tingkat {level} berlaku dan rilis {release} tidak mengenalnya; maju dengan --apply dan --state lain",
                 "there is no way back any more: level {level} is in force and release {release} does not know it; go forward with --apply and another --state"
             ))
         }),
-        Goal::Release(_) => kept.back(level).map_err(|(level, release)| {
+        Goal::Release(_) => saved.back(level).map_err(|(level, release)| {
             Failure::precondition(text!(
                 "tidak ada jalan kembali: tingkat {level} berlaku dan rilis {release} tidak mengenalnya; selesaikan dengan --apply",
                 "there is no way back: level {level} is in force and release {release} does not know it; finish with --apply"
@@ -229,7 +233,7 @@ fn way_back(kept: &Rollout, level: u32) -> Result<Rollout, Failure> {
     }
 }
 
-async fn carry_out(
+async fn execute(
     arguments: &Arguments,
     mut remote: Remote,
     mut rollout: Rollout,
@@ -246,9 +250,9 @@ async fn carry_out(
     let asked = select_all(signals.iter_mut().map(|signal| Box::pin(signal.recv())));
     let ended = tokio::select! {
         ended = upgrade::run(&mut remote, &mut rollout, &pace) => ended,
-        _ = asked => Err(upgrade::give_up(&mut remote, &mut rollout).await),
+        _ = asked => Err(upgrade::abort(&mut remote, &mut rollout).await),
     };
-    let ended = ended.map_err(|doubt| failure(&doubt))?;
+    let ended = ended.map_err(|error| failure(&error))?;
     if ended == RolloutOutcome::Finished {
         file.finish(&rollout)?;
     }
@@ -284,19 +288,19 @@ fn outlives_terminal(status: &str) -> bool {
     ignored.is_some_and(|signals| signals & 1 == 1)
 }
 
-fn failure(doubt: &RolloutError) -> Failure {
-    let text = words::doubt(doubt);
-    match doubt {
+fn failure(error: &RolloutError) -> Failure {
+    let text = messages::halt_reason(error);
+    match error {
         RolloutError::NoResponse => Failure::unavailable(text),
         RolloutError::Save(_) => Failure::precondition(text),
-        RolloutError::GivenUp => Failure::failed(text),
-        RolloutError::Unsound(..)
+        RolloutError::Aborted => Failure::failed(text),
+        RolloutError::Unhealthy(..)
         | RolloutError::Silent(..)
         | RolloutError::Drain(..)
         | RolloutError::Restart(..)
         | RolloutError::Release(..)
-        | RolloutError::OutOfUse(..)
-        | RolloutError::NotBack(..) => Failure::unhealthy(text),
+        | RolloutError::StillDrained(..)
+        | RolloutError::NotRecovered(..) => Failure::unhealthy(text),
     }
 }
 
@@ -304,20 +308,20 @@ fn failure(doubt: &RolloutError) -> Failure {
 pub(super) fn concerns(found: &[Concern], stops: impl Fn(&Concern) -> bool) -> (Vec<Value>, Vec<String>) {
     let shown = found.iter().map(|concern| {
         json!({
-            "code": words::code(concern),
-            "node": words::node(concern),
+            "code": messages::code(concern),
+            "node": messages::node(concern),
             "stops": stops(concern),
-            "text": words::concern(concern),
+            "text": messages::concern(concern),
         })
     });
-    (shown.collect(), found.iter().map(words::concern).collect())
+    (shown.collect(), found.iter().map(messages::concern).collect())
 }
 
 fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
     let order: Vec<u64> = rollout.waiting(survey).iter().map(|node| node.0).collect();
-    let mut found = upgrade::about(survey);
+    let mut found = upgrade::current_concerns(survey);
     found.retain(|concern| !matches!(concern, Concern::Releases(_)));
-    let (shown, lines) = concerns(&found, |concern| concern.stops() && !rollout.mends(survey));
+    let (shown, lines) = concerns(&found, |concern| concern.stops() && !rollout.replaces_expired(survey));
     let done: Vec<u64> = rollout.done.iter().map(|node| node.0).collect();
     let current = rollout.current.map(|node| node.0);
     let answer = json!({

@@ -43,14 +43,14 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     if !arguments.all {
         clients.truncate(1);
     }
-    let (reports, index) = block_on(async { Ok(hear(&clients, arguments.all).await) })?;
+    let (reports, index) = block_on(async { Ok(poll_hashes(&clients, arguments.all).await) })?;
     let verdict = HashComparison::of(&reports, index);
     output.answer(&verdict.as_json(&reports), || verdict.as_text(&reports));
     verdict.outcome(&reports)
 }
 
 /// Polls all nodes until the responding ones have a hash at a common index.
-async fn hear(clients: &[(String, OperatorClient)], all: bool) -> (Vec<NodeHashes>, Option<u64>) {
+async fn poll_hashes(clients: &[(String, OperatorClient)], all: bool) -> (Vec<NodeHashes>, Option<u64>) {
     let began = Instant::now();
     loop {
         let reports = join_all(clients.iter().map(|(url, client)| async move {
@@ -90,14 +90,14 @@ struct HashComparison {
     /// Positions of the nodes with a different hash.
     differing: Vec<usize>,
     /// Positions of the quarantined nodes.
-    apart: Vec<usize>,
+    quarantined: Vec<usize>,
     silent: Vec<usize>,
 }
 
 impl HashComparison {
     fn of(reports: &[NodeHashes], index: Option<u64>) -> Self {
         let mut verdict =
-            Self { index, hash: None, differing: Vec::new(), apart: Vec::new(), silent: Vec::new() };
+            Self { index, hash: None, differing: Vec::new(), quarantined: Vec::new(), silent: Vec::new() };
         let mut by_hash: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         for (place, (_, reports)) in reports.iter().enumerate() {
             let Ok(reports) = reports else {
@@ -105,7 +105,7 @@ impl HashComparison {
                 continue;
             };
             if reports.equality.quarantine.is_some() {
-                verdict.apart.push(place);
+                verdict.quarantined.push(place);
             }
             if let Some(hash) = index.and_then(|index| hashes(reports).get(&index).map(ToString::to_string)) {
                 by_hash.entry(hash).or_default().push(place);
@@ -123,7 +123,7 @@ impl HashComparison {
     }
 
     fn equal(&self) -> bool {
-        self.hash.is_some() && self.differing.is_empty() && self.apart.is_empty()
+        self.hash.is_some() && self.differing.is_empty() && self.quarantined.is_empty()
     }
 
     fn outcome(&self, reports: &[NodeHashes]) -> Result<(), Failure> {
@@ -136,7 +136,7 @@ impl HashComparison {
                 "no index that all nodes remember; try again"
             )));
         }
-        let wrong: BTreeSet<usize> = self.differing.iter().chain(&self.apart).copied().collect();
+        let wrong: BTreeSet<usize> = self.differing.iter().chain(&self.quarantined).copied().collect();
         let named: Vec<String> = wrong.iter().filter_map(|place| reports.get(*place)).map(name).collect();
         let named = named.join(", ");
         if !self.equal() {
@@ -164,7 +164,7 @@ impl HashComparison {
                     "url": url,
                     "node": reports.node,
                     "hash": self.index.and_then(|index| hashes(reports).get(&index).map(ToString::to_string)),
-                    "differs": self.differing.contains(&place) || self.apart.contains(&place),
+                    "differs": self.differing.contains(&place) || self.quarantined.contains(&place),
                     "quarantine": reports.equality.quarantine,
                 }),
                 Err(failure) => json!({"url": url, "error": failure.to_string()}),
@@ -179,7 +179,7 @@ impl HashComparison {
         let mut lines = vec![text!("indeks {index}", "index {index}")];
         for (place, node) in reports.iter().enumerate() {
             let name = name(node);
-            let said = match &node.1 {
+            let state = match &node.1 {
                 Err(failure) => {
                     let silent = text!("diam", "silent");
                     format!("{silent}: {failure}")
@@ -189,12 +189,12 @@ impl HashComparison {
                         self.index.and_then(|index| hashes(reports).get(&index).copied()).unwrap_or("-");
                     let differs = self.differing.contains(&place);
                     let verdict = if differs { text!("BERBEDA", "DIFFERS") } else { String::new() };
-                    let apart = reports.equality.quarantine.as_ref();
-                    let apart = apart.map(|why| text!("DIPISAHKAN: {why}", "SET APART: {why}"));
-                    format!("{hash} {verdict} {}", apart.unwrap_or_default()).trim_end().to_owned()
+                    let quarantined = reports.equality.quarantine.as_ref();
+                    let quarantined = quarantined.map(|why| text!("DIPISAHKAN: {why}", "SET APART: {why}"));
+                    format!("{hash} {verdict} {}", quarantined.unwrap_or_default()).trim_end().to_owned()
                 }
             };
-            lines.push(format!("{name}: {said}"));
+            lines.push(format!("{name}: {state}"));
         }
         lines.join("\n")
     }

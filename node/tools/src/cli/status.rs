@@ -20,7 +20,7 @@ use tally::ids::NodeId;
 use tally::units;
 
 use super::rollout::concerns;
-use crate::rollout::{Answers, NodePoller, words};
+use crate::rollout::{Answers, NodePoller, messages};
 use crate::upgrade::{self, Concern, RolloutError};
 
 /// Interval between the two samples that give the commit rate.
@@ -41,8 +41,8 @@ pub struct Arguments {
 /// Runs the command. Exits 3 when something is wrong that stops a rollout, 4 when all are silent.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        let mut asking = NodePoller::new(&arguments.operator)?;
-        let mut screen = Screen::poll(&mut asking, PACE_INTERVAL).await;
+        let mut poller = NodePoller::new(&arguments.operator)?;
+        let mut screen = Screen::poll(&mut poller, PACE_INTERVAL).await;
         if !arguments.watch {
             output.answer(&screen.json(), || screen.text());
             return screen.verdict();
@@ -56,7 +56,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             }
             output.answer(&screen.json(), || screen.text());
             tokio::select! {
-                next = Screen::poll(&mut asking, WATCH_INTERVAL) => screen = next,
+                next = Screen::poll(&mut poller, WATCH_INTERVAL) => screen = next,
                 _ = &mut ended => return Ok(()),
             }
         }
@@ -78,16 +78,16 @@ struct Screen {
 type Line<'a> = (&'a Member, Option<&'a Cluster>);
 
 impl Screen {
-    async fn poll(asking: &mut NodePoller, interval: Duration) -> Self {
-        let before = asking.ask().await.survey().committed();
+    async fn poll(poller: &mut NodePoller, interval: Duration) -> Self {
+        let before = poller.poll().await.survey().committed();
         tokio::time::sleep(interval).await;
-        let answers = asking.ask().await;
+        let answers = poller.poll().await;
         let survey = answers.survey();
         // If the operator names only some nodes, the others raise no alarm.
         let unasked = answers.unasked();
         let reported = answers.newest().and_then(|reported| reported.leader).map(NodeId);
         let leader = survey.leader().or(reported.filter(|_| !unasked.is_empty()));
-        let mut alarms = upgrade::about(&survey);
+        let mut alarms = upgrade::current_concerns(&survey);
         alarms.retain(|alarm| {
             let not_asked = matches!(alarm, Concern::Silent { node, .. } if unasked.contains(node));
             !not_asked && (leader.is_none() || *alarm != Concern::NoLeader)
@@ -105,10 +105,10 @@ impl Screen {
 
     fn verdict(&self) -> Result<(), Failure> {
         if self.answers.nodes.is_empty() {
-            return Err(Failure::unavailable(words::doubt(&RolloutError::NoResponse)));
+            return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         }
         match self.alarms.iter().find(|alarm| alarm.stops()) {
-            Some(alarm) => Err(Failure::unhealthy(words::concern(alarm))),
+            Some(alarm) => Err(Failure::unhealthy(messages::concern(alarm))),
             None => Ok(()),
         }
     }
@@ -190,7 +190,7 @@ impl Screen {
         if self.alarms.is_empty() && advice.is_empty() {
             lines.push(text!("tidak ada alarm", "no alarms"));
         }
-        lines.extend(self.alarms.iter().map(|alarm| format!("! {}", words::concern(alarm))));
+        lines.extend(self.alarms.iter().map(|alarm| format!("! {}", messages::concern(alarm))));
         lines.extend(advice.iter().map(|advice| format!("! {advice}")));
         lines.extend(super::level::available(&self.answers).map(super::level::notice));
         lines.join("\n")

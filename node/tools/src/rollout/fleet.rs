@@ -17,9 +17,9 @@ use tally::ids::NodeId;
 use tokio::time::Instant;
 
 use super::lock::Lock;
+use super::messages;
 use super::poller::NodePoller;
 use super::state::StateFile;
-use super::words;
 use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
 
 /// Interval for polling whether the hook has exited.
@@ -36,7 +36,7 @@ pub struct Restarter {
 
 /// Executes a rollout's steps on the real nodes.
 pub struct Remote {
-    asking: NodePoller,
+    poller: NodePoller,
     restarter: Restarter,
     file: StateFile,
     lock: Lock,
@@ -48,17 +48,17 @@ pub struct Remote {
 impl Remote {
     /// Combines the nodes, the restart hook and the state file.
     pub const fn new(
-        asking: NodePoller,
+        poller: NodePoller,
         restarter: Restarter,
         file: StateFile,
         lock: Lock,
         output: Output,
     ) -> Self {
-        Self { asking, restarter, file, lock, output, last_line: String::new() }
+        Self { poller, restarter, file, lock, output, last_line: String::new() }
     }
 
     async fn run_hook(&self, node: NodeId, release: Option<&str>) -> Result<(), String> {
-        let found = self.asking.found(node).ok_or("no address of this node is known")?;
+        let found = self.poller.address_of(node).ok_or("no address of this node is known")?;
         let mut hook = Command::new("sh");
         hook.args(["-c", &self.restarter.command])
             .env("RAKIT_NODE", node.0.to_string())
@@ -105,15 +105,15 @@ impl Drop for Hook {
 
 impl Fleet for Remote {
     async fn survey(&mut self) -> Survey {
-        self.asking.ask().await.survey()
+        self.poller.poll().await.survey()
     }
 
     async fn drain(&mut self, node: NodeId) -> Result<(), String> {
-        self.asking.one(node)?.drain().await.map(drop).map_err(error_text)
+        self.poller.one(node)?.drain().await.map(drop).map_err(error_text)
     }
 
     async fn resume(&mut self, node: NodeId) -> Result<(), String> {
-        self.asking.one(node)?.resume().await.map(drop).map_err(error_text)
+        self.poller.one(node)?.resume().await.map(drop).map_err(error_text)
     }
 
     async fn restart(&mut self, node: NodeId, release: Option<&str>) -> Result<(), String> {
@@ -121,11 +121,11 @@ impl Fleet for Remote {
     }
 
     fn save(&mut self, rollout: &Rollout) -> Result<(), String> {
-        self.file.save(rollout, self.asking.addresses()).map_err(|failure| failure.to_string())
+        self.file.save(rollout, self.poller.addresses()).map_err(|failure| failure.to_string())
     }
 
     async fn notify(&mut self, rollout: &Rollout, waiting: &[NodeId], event: Event<'_>) {
-        let line = words::event(rollout, event);
+        let line = messages::event(rollout, event);
         // A halt is printed as the command's error instead.
         if line != self.last_line && !matches!(event, Event::Halted(_)) {
             self.output.note(&line);
@@ -133,7 +133,7 @@ impl Fleet for Remote {
         }
         // A finished rollout has no progress to display.
         let note = (!matches!(event, Event::Finished)).then(|| note(rollout, waiting, event, &line));
-        self.asking.note(note.as_ref()).await;
+        self.poller.note(note.as_ref()).await;
     }
 }
 

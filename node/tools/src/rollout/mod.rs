@@ -5,9 +5,9 @@
 
 mod fleet;
 mod lock;
+pub mod messages;
 mod poller;
 mod state;
-pub mod words;
 
 pub use fleet::{Remote, Restarter};
 pub use lock::Lock;

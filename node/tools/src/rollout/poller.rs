@@ -71,7 +71,7 @@ impl NodePoller {
     }
 
     /// Queries all nodes.
-    pub async fn ask(&mut self) -> Answers {
+    pub async fn poll(&mut self) -> Answers {
         let asked = self.clients.iter().map(async |client| client.cluster().await);
         let answered = futures_util::future::join_all(asked).await;
         let mut answers = Answers::default();
@@ -87,7 +87,7 @@ impl NodePoller {
                 }
                 Err(error) => {
                     let known = known.map(NodeId).or_else(|| self.number_of(url));
-                    answers.silent.push((known, url.clone(), why(error)));
+                    answers.silent.push((known, url.clone(), describe_error(error)));
                 }
             }
         }
@@ -111,7 +111,7 @@ impl NodePoller {
     }
 
     /// The addresses of a node that has responded before or is listed in `cluster.json`.
-    pub fn found(&self, node: NodeId) -> Option<NodeAddress> {
+    pub fn address_of(&self, node: NodeId) -> Option<NodeAddress> {
         let named = || {
             let (_, url) = self.endpoints.iter().find(|(known, _)| *known == Some(node.0))?;
             Some(NodeAddress { ops: url.clone(), host: host_of(url.split("//").nth(1)?).to_owned() })
@@ -121,7 +121,7 @@ impl NodePoller {
 
     /// A client for changes of one node.
     pub fn one(&self, node: NodeId) -> Result<OperatorClient, String> {
-        let found = self.found(node).ok_or_else(|| format!("node {}: no address is known", node.0))?;
+        let found = self.address_of(node).ok_or_else(|| format!("node {}: no address is known", node.0))?;
         Ok(self.client(found.ops))
     }
 
@@ -132,8 +132,8 @@ impl NodePoller {
     /// A client for changing the node that reports this id. Without an id, exactly one node must be named.
     pub async fn pick(&mut self, id: Option<u64>) -> Result<OperatorClient, Failure> {
         if let Some(id) = id {
-            let answers = self.ask().await;
-            return self.one(NodeId(id)).map_err(|_| answers.lack(id));
+            let answers = self.poll().await;
+            return self.one(NodeId(id)).map_err(|_| answers.missing_node(id));
         }
         match self.endpoints.as_slice() {
             [(_, url)] => Ok(self.client(url.clone())),
@@ -156,7 +156,11 @@ impl Answers {
     /// The responses as input for the rollout planner.
     pub fn survey(&self) -> Survey {
         let known = self.silent.iter().filter_map(|(node, _, why)| Some(((*node)?, why.clone())));
-        Survey::new(self.nodes.values().map(seen).collect(), &known.collect(), &self.nameless())
+        Survey::new(
+            self.nodes.values().map(node_report).collect(),
+            &known.collect(),
+            &self.unknown_address_error(),
+        )
     }
 
     /// Members that were not queried because no address of theirs was given. Empty while an address with an unknown id
@@ -171,9 +175,9 @@ impl Answers {
     }
 
     /// The failure for a node that was not named or does not respond.
-    fn lack(&self, id: u64) -> Failure {
+    fn missing_node(&self, id: u64) -> Failure {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
-            let why = self.nameless();
+            let why = self.unknown_address_error();
             return Failure::unavailable(text!(
                 "simpul {id} tidak menjawab: {why}",
                 "node {id} does not answer: {why}"
@@ -187,7 +191,7 @@ impl Answers {
     }
 
     /// Explains the missing response of a member whose address is unknown.
-    fn nameless(&self) -> String {
+    fn unknown_address_error(&self) -> String {
         let silent = self.silent.iter().filter(|(node, ..)| node.is_none());
         let silent: Vec<(&str, &str)> = silent.map(|(_, url, why)| (url.as_str(), why.as_str())).collect();
         match silent.as_slice() {
@@ -215,7 +219,9 @@ impl Answers {
         let advice = (silent.filter(|(member, _)| !member.reachable)).map(|(member, _)| {
             api_contract::advice::unreachable(member, cluster).text(node_setup::messages::language())
         });
-        advice.chain(self.nodes.keys().filter_map(|node| super::words::outsider(node.0, cluster))).collect()
+        advice
+            .chain(self.nodes.keys().filter_map(|node| super::messages::outsider(node.0, cluster)))
+            .collect()
     }
 
     /// All members with their responses. A member that did not respond is described by its peers.
@@ -230,7 +236,7 @@ impl Answers {
     }
 }
 
-fn why(error: ClientError) -> String {
+fn describe_error(error: ClientError) -> String {
     match error {
         ClientError::Unavailable { last, problem, .. } => translations::unavailable(last, problem.as_deref()),
         ClientError::Refused(problem) => translations::detail(&problem),
@@ -244,7 +250,7 @@ fn host_of(address: &str) -> &str {
     host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']'])
 }
 
-fn seen(reported: &Cluster) -> NodeReport {
+fn node_report(reported: &Cluster) -> NodeReport {
     let own = reported.own();
     let levels = own.and_then(|own| own.levels);
     NodeReport {
@@ -262,7 +268,7 @@ fn seen(reported: &Cluster) -> NodeReport {
         draining: own.is_some_and(|own| own.draining),
         not_ready: translations::not_ready(reported),
         log_key_damaged: reported.log_key_damaged,
-        room: own.map_or(DiskState::Plenty, |own| own.disk),
+        disk: own.map_or(DiskState::Plenty, |own| own.disk),
         certificates: reported
             .certificates
             .iter()

@@ -70,12 +70,12 @@ struct BaselineRecord {
 impl StateFile {
     /// The unfinished rollout; `None` if there is no file or the rollout has ended.
     pub fn load(&self) -> Result<Option<(Rollout, Addresses)>, Failure> {
-        Ok(self.read()?.filter(|kept| !kept.finished).map(restored))
+        Ok(self.read()?.filter(|record| !record.finished).map(from_record))
     }
 
     /// The last rollout, finished or not. It records what the nodes ran before.
     pub fn last(&self) -> Result<Option<Rollout>, Failure> {
-        Ok(self.read()?.map(|kept| restored(kept).0))
+        Ok(self.read()?.map(|record| from_record(record).0))
     }
 
     fn read(&self) -> Result<Option<RolloutRecord>, Failure> {
@@ -124,23 +124,23 @@ impl StateFile {
                 "{shown}: cannot be written: {error}; name another file with --state"
             ))
         };
-        let mut bytes =
-            serde_json::to_vec_pretty(&kept(rollout, addresses, finished)).map_err(|error| failed(&error))?;
+        let mut bytes = serde_json::to_vec_pretty(&to_record(rollout, addresses, finished))
+            .map_err(|error| failed(&error))?;
         bytes.push(b'\n');
         durable::write(&self.0, &bytes, Access::Everyone).map_err(|error| failed(&error))
     }
 }
 
-fn kept(rollout: &Rollout, addresses: &Addresses, finished: bool) -> RolloutRecord {
+fn to_record(rollout: &Rollout, addresses: &Addresses, finished: bool) -> RolloutRecord {
     let before = |(node, before): (&NodeId, &NodeBaseline)| {
-        let kept = BaselineRecord {
+        let record = BaselineRecord {
             run: before.run.clone(),
             release: before.release.clone(),
             oldest_level: before.levels.oldest,
             newest_level: before.levels.newest,
             certificates: before.certificates.clone(),
         };
-        (node.0, kept)
+        (node.0, record)
     };
     RolloutRecord {
         version: VERSION,
@@ -163,7 +163,7 @@ fn kept(rollout: &Rollout, addresses: &Addresses, finished: bool) -> RolloutReco
     }
 }
 
-fn restored(kept: RolloutRecord) -> (Rollout, Addresses) {
+fn from_record(record: RolloutRecord) -> (Rollout, Addresses) {
     let before = |(node, before): (u64, BaselineRecord)| {
         let levels = Levels { oldest: before.oldest_level, newest: before.newest_level };
         let BaselineRecord { run, release, certificates, .. } = before;
@@ -171,19 +171,19 @@ fn restored(kept: RolloutRecord) -> (Rollout, Addresses) {
     };
     let address =
         |(node, AddressRecord { ops, host }): (u64, AddressRecord)| (NodeId(node), NodeAddress { ops, host });
-    let addresses = kept.addresses.into_iter().map(address).collect();
+    let addresses = record.addresses.into_iter().map(address).collect();
     let rollout = Rollout {
-        cluster: kept.cluster,
-        goal: match kept.goal {
+        cluster: record.cluster,
+        goal: match record.goal {
             GoalRecord::Release(release) => Goal::Release(release),
             GoalRecord::Back => Goal::Back,
             GoalRecord::Settings => Goal::Settings,
             GoalRecord::Certificates => Goal::Certificates,
         },
-        before: kept.before.into_iter().map(before).collect(),
-        done: kept.done.into_iter().map(NodeId).collect(),
-        current: kept.current.map(NodeId),
-        restarting: kept.restarting,
+        before: record.before.into_iter().map(before).collect(),
+        done: record.done.into_iter().map(NodeId).collect(),
+        current: record.current.map(NodeId),
+        restarting: record.restarting,
     };
     (rollout, addresses)
 }
@@ -223,10 +223,10 @@ mod tests {
     fn version_1_state_file_is_resumed() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = StateFile(folder.path().join("rollout.json"));
-        let kept = br#"{"version": 1, "cluster": "c", "goal": "settings",
+        let record = br#"{"version": 1, "cluster": "c", "goal": "settings",
             "before": {"2": {"run": "a", "release": "0.1.0", "oldest_level": 1, "newest_level": 1, "certificates": []}},
             "done": [1], "current": 2, "addresses": {}, "finished": false}"#;
-        durable::write(&file.0, kept, Access::Everyone).expect("written");
+        durable::write(&file.0, record, Access::Everyone).expect("written");
         let (rollout, _) = file.load().expect("read").expect("under way");
         assert_eq!((rollout.goal, rollout.current), (Goal::Settings, Some(NodeId(2))));
         assert!(!rollout.restarting);

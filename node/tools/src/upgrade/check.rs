@@ -53,11 +53,11 @@ pub enum Concern {
         votes: bool,
     },
     /// A member is low on disk space.
-    Room {
+    Disk {
         /// The member.
         node: NodeId,
         /// Its disk space level.
-        room: DiskState,
+        disk: DiskState,
     },
     /// A certificate expires soon or has expired.
     Certificate {
@@ -96,7 +96,7 @@ impl Concern {
             | Self::NoSuccessor
             | Self::Level { .. }
             | Self::LogKey { .. } => true,
-            Self::Room { room, .. } => matches!(room, DiskState::Scarce | DiskState::Critical),
+            Self::Disk { disk, .. } => matches!(disk, DiskState::Scarce | DiskState::Critical),
             Self::Certificate { days, .. } => *days < 0,
             Self::Releases(_) => false,
         }
@@ -104,7 +104,7 @@ impl Concern {
 }
 
 /// Lists all current problems of the cluster.
-pub fn about(survey: &Survey) -> Vec<Concern> {
+pub fn current_concerns(survey: &Survey) -> Vec<Concern> {
     let mut concerns = Vec::new();
     if survey.leader().is_none() {
         concerns.push(Concern::NoLeader);
@@ -112,7 +112,7 @@ pub fn about(survey: &Survey) -> Vec<Concern> {
     for (node, role) in survey.members() {
         concerns.extend(of_member(survey, node, role));
     }
-    let mut releases: Vec<String> = survey.seen().map(|(_, seen)| seen.release.clone()).collect();
+    let mut releases: Vec<String> = survey.reports().map(|(_, report)| report.release.clone()).collect();
     // A node that waits for its first contact does not list itself yet.
     releases.retain(|release| !release.is_empty());
     releases.sort();
@@ -124,7 +124,7 @@ pub fn about(survey: &Survey) -> Vec<Concern> {
 }
 
 /// Lists what would break if `gone` stopped now, and the existing problems of the other members.
-pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
+pub fn concerns_without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
     let mut concerns: Vec<Concern> = Vec::new();
     if survey.leader().is_none() {
         concerns.push(Concern::NoLeader);
@@ -137,8 +137,8 @@ pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
         let found = of_member(survey, node, role);
         if role == NodeRole::Voter && !found.iter().any(Concern::stops) {
             sound += 1;
-            let roomy = !found.iter().any(|concern| matches!(concern, Concern::Room { .. }));
-            leaders += usize::from(roomy);
+            let has_space = !found.iter().any(|concern| matches!(concern, Concern::Disk { .. }));
+            leaders += usize::from(has_space);
         }
         concerns.extend(found);
     }
@@ -152,39 +152,39 @@ pub fn without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
 }
 
 /// Lists the concerns that block the rollout from working on `node`.
-pub(super) fn against(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Concern> {
+pub(super) fn blockers(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Concern> {
     // Starting a node that is down takes nothing away.
-    if rollout.mends(survey) || (rollout.restarts() && survey.is_down(node)) {
+    if rollout.replaces_expired(survey) || (rollout.restarts() && survey.is_down(node)) {
         return Vec::new();
     }
-    let mut concerns = without(survey, node);
+    let mut concerns = concerns_without(survey, node);
     // A node with a full disk can stop safely, but it might fail to start again.
-    let own = survey.heard(node);
-    concerns.extend(own.filter(|_| rollout.restarts()).and_then(of_room));
+    let own = survey.report_of(node);
+    concerns.extend(own.filter(|_| rollout.restarts()).and_then(disk_concern));
     concerns.retain(Concern::stops);
     concerns
 }
 
-fn of_room(seen: &NodeReport) -> Option<Concern> {
-    (seen.room > DiskState::Plenty).then_some(Concern::Room { node: seen.node, room: seen.room })
+fn disk_concern(report: &NodeReport) -> Option<Concern> {
+    (report.disk > DiskState::Plenty).then_some(Concern::Disk { node: report.node, disk: report.disk })
 }
 
 fn of_member(survey: &Survey, node: NodeId, role: NodeRole) -> Vec<Concern> {
     let votes = role == NodeRole::Voter;
-    let seen = match survey.node(node) {
-        Some(Ok(seen)) => seen,
+    let report = match survey.node(node) {
+        Some(Ok(report)) => report,
         Some(Err(why)) => return vec![Concern::Silent { node, why: why.clone(), votes }],
         None => return Vec::new(),
     };
     let mut concerns: Vec<Concern> =
-        seen.not_ready.iter().map(|why| Concern::NotReady { node, why: why.clone(), votes }).collect();
-    let entries = behind(survey, seen);
+        report.not_ready.iter().map(|why| Concern::NotReady { node, why: why.clone(), votes }).collect();
+    let entries = lag(survey, report);
     if entries > LAG_ENTRIES_MAX {
         concerns.push(Concern::Behind { node, entries, votes });
     }
-    concerns.extend(of_room(seen));
-    concerns.extend(seen.log_key_damaged.then_some(Concern::LogKey { node }));
-    let ending = seen
+    concerns.extend(disk_concern(report));
+    concerns.extend(report.log_key_damaged.then_some(Concern::LogKey { node }));
+    let ending = report
         .certificates
         .iter()
         .filter(|certificate| certificate.days < api_contract::advice::CERTIFICATE_DAYS_MIN);
@@ -193,13 +193,13 @@ fn of_member(survey: &Survey, node: NodeId, role: NodeRole) -> Vec<Concern> {
         name: certificate.name.clone(),
         days: certificate.days,
     }));
-    if !seen.levels.has(survey.level()) {
-        concerns.push(Concern::Level { node, level: survey.level(), levels: seen.levels });
+    if !report.levels.has(survey.level()) {
+        concerns.push(Concern::Level { node, level: survey.level(), levels: report.levels });
     }
     concerns
 }
 
 /// Number of committed entries that the node has not applied.
-pub(super) fn behind(survey: &Survey, seen: &NodeReport) -> u64 {
-    survey.committed().saturating_sub(seen.applied)
+pub(super) fn lag(survey: &Survey, report: &NodeReport) -> u64 {
+    survey.committed().saturating_sub(report.applied)
 }

@@ -9,12 +9,12 @@ use cluster::LAG_ENTRIES_MAX;
 use tally::ids::NodeId;
 use tokio::time::{self, Instant};
 
-use super::check::{Concern, against, behind};
+use super::check::{Concern, blockers, lag};
 use super::plan::Rollout;
 use super::survey::{NodeReport, Survey};
 
 /// Time limit for resuming the current node after the operator aborts a rollout.
-const GIVE_UP_MAX: Duration = Duration::from_secs(10);
+const ABORT_MAX: Duration = Duration::from_secs(10);
 
 /// The operations that a rollout needs from its environment.
 pub trait Fleet: Send {
@@ -90,7 +90,7 @@ pub enum RolloutOutcome {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RolloutError {
     /// The other nodes did not become healthy in time.
-    Unsound(NodeId, Vec<Concern>),
+    Unhealthy(NodeId, Vec<Concern>),
     /// No member answers.
     NoResponse,
     /// The next node does not answer, and this rollout did not cause that.
@@ -102,13 +102,13 @@ pub enum RolloutError {
     /// The node came back with the wrong release.
     Release(NodeId, String),
     /// The node did not reach the goal in time. Holds its last observed state.
-    NotBack(NodeId, String),
+    NotRecovered(NodeId, String),
     /// The node was drained and may still be drained.
-    OutOfUse(NodeId, String),
+    StillDrained(NodeId, String),
     /// Saving the rollout state failed.
     Save(String),
     /// The operator aborted the rollout. No node is left drained.
-    GivenUp,
+    Aborted,
 }
 
 /// Works through the nodes until all are done, the pause limit is reached, or a step fails.
@@ -132,57 +132,57 @@ pub async fn run<F: Fleet>(
             return Ok(RolloutOutcome::Paused);
         }
         let mut turn = Turn { fleet, rollout, pace, node: *node, rest, drained: false };
-        if let Err(doubt) = turn.take(&survey).await {
-            return halt(fleet, rollout, &waiting, doubt).await;
+        if let Err(error) = turn.take(&survey).await {
+            return halt(fleet, rollout, &waiting, error).await;
         }
         turns += 1;
     }
 }
 
 /// Cleans up after [`run`] was cancelled: resumes the current node unless it has restarted.
-pub async fn give_up<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutError {
-    let at_work = rollout.current.filter(|_| rollout.restarts());
-    let seeing_to_it = async {
-        let survey = match at_work {
+pub async fn abort<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutError {
+    let in_progress = rollout.current.filter(|_| rollout.restarts());
+    let cleanup = async {
+        let survey = match in_progress {
             Some(node) => poll(fleet, node).await,
             None => fleet.survey().await,
         };
-        let doubt = match at_work.and_then(|node| Some((node, survey.node(node)?))) {
-            Some((node, Ok(seen))) if rollout.runs_as_before(seen) => {
+        let error = match in_progress.and_then(|node| Some((node, survey.node(node)?))) {
+            Some((node, Ok(report))) if rollout.runs_as_before(report) => {
                 // The restart hook was cancelled with the run, so a later restart is not caused by this rollout.
                 rollout.restarting = false;
                 let kept = fleet.save(rollout).map_err(RolloutError::Save);
-                let used = fleet.resume(node).await.map_err(|why| RolloutError::OutOfUse(node, why));
-                used.and(kept).err().unwrap_or(RolloutError::GivenUp)
+                let used = fleet.resume(node).await.map_err(|why| RolloutError::StillDrained(node, why));
+                used.and(kept).err().unwrap_or(RolloutError::Aborted)
             }
-            Some((node, Err(why))) => RolloutError::OutOfUse(node, why.clone()),
-            Some((_, Ok(_))) | None => RolloutError::GivenUp,
+            Some((node, Err(why))) => RolloutError::StillDrained(node, why.clone()),
+            Some((_, Ok(_))) | None => RolloutError::Aborted,
         };
-        fleet.notify(rollout, &rollout.waiting(&survey), Event::Halted(&doubt)).await;
-        doubt
+        fleet.notify(rollout, &rollout.waiting(&survey), Event::Halted(&error)).await;
+        error
     };
     let late = |_: time::error::Elapsed| {
-        at_work.map_or(RolloutError::GivenUp, |node| {
-            RolloutError::OutOfUse(node, "the deadline passed".to_owned())
+        in_progress.map_or(RolloutError::Aborted, |node| {
+            RolloutError::StillDrained(node, "the deadline passed".to_owned())
         })
     };
-    time::timeout(GIVE_UP_MAX, seeing_to_it).await.unwrap_or_else(late)
+    time::timeout(ABORT_MAX, cleanup).await.unwrap_or_else(late)
 }
 
 /// Surveys the members, and retries once if `node` does not answer: a single answer can get lost.
 async fn poll<F: Fleet>(fleet: &mut F, node: NodeId) -> Survey {
     let survey = fleet.survey().await;
-    if survey.heard(node).is_some() { survey } else { fleet.survey().await }
+    if survey.report_of(node).is_some() { survey } else { fleet.survey().await }
 }
 
 async fn halt<F: Fleet>(
     fleet: &mut F,
     rollout: &Rollout,
     waiting: &[NodeId],
-    doubt: RolloutError,
+    error: RolloutError,
 ) -> Result<RolloutOutcome, RolloutError> {
-    fleet.notify(rollout, waiting, Event::Halted(&doubt)).await;
-    Err(doubt)
+    fleet.notify(rollout, waiting, Event::Halted(&error)).await;
+    Err(error)
 }
 
 /// The steps of a rollout for one node.
@@ -199,26 +199,26 @@ struct Turn<'a, F: Fleet> {
 impl<F: Fleet> Turn<'_, F> {
     async fn take(&mut self, survey: &Survey) -> Result<(), RolloutError> {
         let node = self.node;
-        let seen = survey.heard(node);
-        if seen.is_none() && !self.rollout.before.contains_key(&node) {
+        let report = survey.report_of(node);
+        if report.is_none() && !self.rollout.before.contains_key(&node) {
             let why = survey.node(node).and_then(|answer| answer.as_ref().err().cloned());
             return Err(RolloutError::Silent(node, why.unwrap_or_default()));
         }
         // A killed run may have left the node drained.
         let resumed = self.rollout.restarts() && self.rollout.current == Some(node);
-        self.rollout.begin(node, seen);
-        let attained = seen.is_some_and(|seen| self.rollout.attained(seen));
-        match self.prepare(attained).await {
+        self.rollout.begin(node, report);
+        let has_reached_goal = report.is_some_and(|report| self.rollout.has_reached_goal(report));
+        match self.prepare(has_reached_goal).await {
             Ok(true) => self.restart().await?,
             Ok(false) => {}
-            Err(doubt) => {
-                if self.drained || (resumed && self.is_out_of_use().await) {
-                    self.use_again().await?;
+            Err(error) => {
+                if self.drained || (resumed && self.is_drained().await) {
+                    self.resume().await?;
                 }
-                return Err(doubt);
+                return Err(error);
             }
         }
-        self.back().await?;
+        self.wait_until_done().await?;
         self.rollout.finish(node);
         self.save()?;
         self.notify(Event::Done(node)).await;
@@ -226,20 +226,20 @@ impl<F: Fleet> Turn<'_, F> {
     }
 
     /// Runs all steps before the restart. Returns whether the node still needs a restart.
-    async fn prepare(&mut self, attained: bool) -> Result<bool, RolloutError> {
+    async fn prepare(&mut self, has_reached_goal: bool) -> Result<bool, RolloutError> {
         self.save()?;
-        if attained {
+        if has_reached_goal {
             return Ok(false);
         }
-        self.sound().await?;
+        self.wait_until_safe().await?;
         // Survey again: the node may have restarted during the wait, or may have missed only the earlier survey.
         let survey = poll(self.fleet, self.node).await;
-        let seen = survey.heard(self.node);
-        self.rollout.begin(self.node, seen);
-        if seen.is_some_and(|seen| self.rollout.attained(seen)) {
+        let report = survey.report_of(self.node);
+        self.rollout.begin(self.node, report);
+        if report.is_some_and(|report| self.rollout.has_reached_goal(report)) {
             return Ok(false);
         }
-        if seen.is_some() && self.rollout.restarts() {
+        if report.is_some() && self.rollout.restarts() {
             self.drain().await?;
         }
         self.rollout.restarting = true;
@@ -247,8 +247,8 @@ impl<F: Fleet> Turn<'_, F> {
         Ok(true)
     }
 
-    async fn is_out_of_use(&mut self) -> bool {
-        poll(self.fleet, self.node).await.heard(self.node).is_some_and(|seen| seen.draining)
+    async fn is_drained(&mut self) -> bool {
+        poll(self.fleet, self.node).await.report_of(self.node).is_some_and(|report| report.draining)
     }
 
     fn save(&mut self) -> Result<(), RolloutError> {
@@ -264,17 +264,17 @@ impl<F: Fleet> Turn<'_, F> {
     }
 
     /// Waits until the cluster can do without the node.
-    async fn sound(&mut self) -> Result<(), RolloutError> {
+    async fn wait_until_safe(&mut self) -> Result<(), RolloutError> {
         let (node, deadline) = (self.node, self.deadline());
         self.notify(Event::Checking(node)).await;
         let mut reported = Vec::new();
         loop {
-            let concerns = against(self.rollout, &self.fleet.survey().await, node);
+            let concerns = blockers(self.rollout, &self.fleet.survey().await, node);
             if concerns.is_empty() {
                 return Ok(());
             }
             if Instant::now() >= deadline {
-                return Err(RolloutError::Unsound(node, concerns));
+                return Err(RolloutError::Unhealthy(node, concerns));
             }
             if concerns != reported {
                 self.notify(Event::Holding(node, &concerns)).await;
@@ -293,14 +293,14 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Settling(node)).await;
         time::sleep(self.pace.settle).await;
         // Another node may have failed meanwhile, and then the cluster needs this one.
-        let concerns = against(self.rollout, &self.fleet.survey().await, node);
-        if concerns.is_empty() { Ok(()) } else { Err(RolloutError::Unsound(node, concerns)) }
+        let concerns = blockers(self.rollout, &self.fleet.survey().await, node);
+        if concerns.is_empty() { Ok(()) } else { Err(RolloutError::Unhealthy(node, concerns)) }
     }
 
     /// Ends the drain of the node.
-    async fn use_again(&mut self) -> Result<(), RolloutError> {
+    async fn resume(&mut self) -> Result<(), RolloutError> {
         let used = self.fleet.resume(self.node).await;
-        used.map_err(|why| RolloutError::OutOfUse(self.node, why))
+        used.map_err(|why| RolloutError::StillDrained(self.node, why))
     }
 
     async fn restart(&mut self) -> Result<(), RolloutError> {
@@ -310,48 +310,52 @@ impl<F: Fleet> Turn<'_, F> {
         let Err(mut why) = self.fleet.restart(node, release.as_deref()).await else { return Ok(()) };
         // A later restart is not caused by this rollout.
         self.rollout.restarting = false;
-        if let Err(unkept) = self.fleet.save(self.rollout) {
-            why.extend(["; ", &unkept]);
+        if let Err(save_error) = self.fleet.save(self.rollout) {
+            why.extend(["; ", &save_error]);
         }
         let survey = poll(self.fleet, node).await;
-        let as_before = survey.heard(node).is_some_and(|seen| self.rollout.runs_as_before(seen));
-        let in_use = as_before && self.use_again().await.is_ok();
+        let as_before = survey.report_of(node).is_some_and(|report| self.rollout.runs_as_before(report));
+        let in_use = as_before && self.resume().await.is_ok();
         Err(RolloutError::Restart(node, why, in_use))
     }
 
     /// Waits until the node has reached the goal, has caught up and is ready.
-    async fn back(&mut self) -> Result<(), RolloutError> {
+    async fn wait_until_done(&mut self) -> Result<(), RolloutError> {
         let (node, deadline) = (self.node, self.deadline());
         self.notify(Event::Awaiting(node)).await;
         loop {
             let survey = self.fleet.survey().await;
             let answer = survey.node(node);
             let missing = match answer {
-                Some(Ok(seen)) => self.missing(&survey, seen).await?,
+                Some(Ok(report)) => self.pending_reason(&survey, report).await?,
                 Some(Err(why)) => Some(why.clone()),
                 None => Some("it is not a member".to_owned()),
             };
             let Some(missing) = missing else { return Ok(()) };
             if Instant::now() >= deadline {
-                return Err(RolloutError::NotBack(node, missing));
+                return Err(RolloutError::NotRecovered(node, missing));
             }
             time::sleep(self.pace.poll_interval).await;
         }
     }
 
     /// Returns why a responding node is not done yet, or `None` if it is done.
-    async fn missing(&mut self, survey: &Survey, seen: &NodeReport) -> Result<Option<String>, RolloutError> {
-        if seen.release.is_empty() {
+    async fn pending_reason(
+        &mut self,
+        survey: &Survey,
+        report: &NodeReport,
+    ) -> Result<Option<String>, RolloutError> {
+        if report.release.is_empty() {
             return Ok(Some("it is starting and does not report its release yet".to_owned()));
         }
-        let started = self.rollout.before.get(&seen.node).is_some_and(|before| before.run != seen.run);
-        if !self.rollout.attained(seen) {
-            if started && self.rollout.release_for(seen.node).is_some() {
-                return Err(RolloutError::Release(seen.node, seen.release.clone()));
+        let started = self.rollout.before.get(&report.node).is_some_and(|before| before.run != report.run);
+        if !self.rollout.has_reached_goal(report) {
+            if started && self.rollout.release_for(report.node).is_some() {
+                return Err(RolloutError::Release(report.node, report.release.clone()));
             }
             return Ok(Some("it has not changed".to_owned()));
         }
-        if self.rollout.mends(survey) {
+        if self.rollout.replaces_expired(survey) {
             // The node may be unable to reach its peers until they have new certificates too.
             return Ok(None);
         }
@@ -359,13 +363,13 @@ impl<F: Fleet> Turn<'_, F> {
             // It cannot become ready before the next node is started too.
             return Ok(None);
         }
-        if seen.draining && self.use_again().await.is_err() {
+        if report.draining && self.resume().await.is_err() {
             return Ok(Some("it is drained".to_owned()));
         }
-        let entries = behind(survey, seen);
+        let entries = lag(survey, report);
         if entries > LAG_ENTRIES_MAX {
             return Ok(Some(format!("{entries} entries behind")));
         }
-        Ok(seen.not_ready.first().cloned())
+        Ok(report.not_ready.first().cloned())
     }
 }

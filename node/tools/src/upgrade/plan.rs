@@ -37,18 +37,18 @@ pub struct NodeBaseline {
 }
 
 impl NodeBaseline {
-    fn of(seen: &NodeReport) -> Self {
+    fn of(report: &NodeReport) -> Self {
         Self {
-            run: seen.run.clone(),
-            release: seen.release.clone(),
-            levels: seen.levels,
-            certificates: certificates(seen),
+            run: report.run.clone(),
+            release: report.release.clone(),
+            levels: report.levels,
+            certificates: certificates(report),
         }
     }
 }
 
-fn certificates(seen: &NodeReport) -> Vec<String> {
-    seen.certificates.iter().map(|certificate| certificate.sha256.clone()).collect()
+fn certificates(report: &NodeReport) -> Vec<String> {
+    report.certificates.iter().map(|certificate| certificate.sha256.clone()).collect()
 }
 
 /// The saved state of a rollout.
@@ -124,9 +124,9 @@ impl Rollout {
 
     /// Whether this rollout replaces an expired certificate. Members may then be unable to reach each other, so no
     /// concern blocks the rollout. No node is drained for it.
-    pub fn mends(&self, survey: &Survey) -> bool {
-        let ended = |seen: &NodeReport| seen.certificates.iter().any(|certificate| certificate.days < 0);
-        self.goal == Goal::Certificates && survey.seen().any(|(_, seen)| ended(seen))
+    pub fn replaces_expired(&self, survey: &Survey) -> bool {
+        let ended = |report: &NodeReport| report.certificates.iter().any(|certificate| certificate.days < 0);
+        self.goal == Goal::Certificates && survey.reports().any(|(_, report)| ended(report))
     }
 
     /// The feature levels that `release` supports, if a node ran it before its turn.
@@ -135,23 +135,23 @@ impl Rollout {
     }
 
     /// Whether the node still runs the process to replace.
-    pub(super) fn runs_as_before(&self, seen: &NodeReport) -> bool {
-        self.before.get(&seen.node).is_some_and(|before| before.run == seen.run)
+    pub(super) fn runs_as_before(&self, report: &NodeReport) -> bool {
+        self.before.get(&report.node).is_some_and(|before| before.run == report.run)
     }
 
     /// Whether the node has reached the goal.
-    pub fn attained(&self, seen: &NodeReport) -> bool {
-        let before = self.before.get(&seen.node);
+    pub fn has_reached_goal(&self, report: &NodeReport) -> bool {
+        let before = self.before.get(&report.node);
         match &self.goal {
             Goal::Release(_) | Goal::Back => {
-                self.release_for(seen.node).is_some_and(|wanted| wanted == seen.release)
+                self.release_for(report.node).is_some_and(|wanted| wanted == report.release)
             }
             // A node that crashed or was restarted by hand may have read the old settings.
             Goal::Settings => {
-                let asked = self.restarting && self.current == Some(seen.node);
-                asked && before.is_some_and(|before| before.run != seen.run)
+                let asked = self.restarting && self.current == Some(report.node);
+                asked && before.is_some_and(|before| before.run != report.run)
             }
-            Goal::Certificates => before.is_some_and(|before| before.certificates != certificates(seen)),
+            Goal::Certificates => before.is_some_and(|before| before.certificates != certificates(report)),
         }
     }
 
@@ -162,7 +162,7 @@ impl Rollout {
         let place = |node: NodeId, role: NodeRole| match role {
             _ if self.goal == Goal::Back && survey.is_down(node) => 0_u8,
             _ if self.goal == Goal::Back
-                && survey.heard(node).is_some_and(|seen| !seen.not_ready.is_empty()) =>
+                && survey.report_of(node).is_some_and(|report| !report.not_ready.is_empty()) =>
             {
                 1
             }
@@ -187,28 +187,30 @@ impl Rollout {
         }
         if self.done.contains(&node) {
             // Its release may have been changed again since.
-            let running =
-                survey.heard(node).map(|seen| seen.release.as_str()).filter(|release| !release.is_empty());
+            let running = survey
+                .report_of(node)
+                .map(|report| report.release.as_str())
+                .filter(|release| !release.is_empty());
             return running.zip(self.release_for(node)).is_some_and(|(running, wanted)| running != wanted);
         }
         if self.goal == Goal::Back && !self.before.contains_key(&node) {
             return false;
         }
         // Skip a node that reached the goal outside this rollout, unless it is drained.
-        !matches!(survey.node(node), Some(Ok(seen)) if self.attained(seen) && !seen.draining)
+        !matches!(survey.node(node), Some(Ok(report)) if self.has_reached_goal(report) && !report.draining)
     }
 
     /// Begins or resumes a node's turn. The rollback target stays as recorded at its first turn. The process to replace
     /// is the one that runs now.
-    pub(super) fn begin(&mut self, node: NodeId, seen: Option<&NodeReport>) {
+    pub(super) fn begin(&mut self, node: NodeId, report: Option<&NodeReport>) {
         if self.current.replace(node) != Some(node) {
             self.restarting = false;
         }
-        let Some(seen) = seen else { return };
-        let attained = self.attained(seen);
-        let before = self.before.entry(node).or_insert_with(|| NodeBaseline::of(seen));
-        if !attained {
-            before.run.clone_from(&seen.run);
+        let Some(report) = report else { return };
+        let has_reached_goal = self.has_reached_goal(report);
+        let before = self.before.entry(node).or_insert_with(|| NodeBaseline::of(report));
+        if !has_reached_goal {
+            before.run.clone_from(&report.run);
         }
     }
 

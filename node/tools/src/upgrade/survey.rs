@@ -39,7 +39,7 @@ pub struct NodeReport {
     /// Whether its key for the transparency log is damaged.
     pub log_key_damaged: bool,
     /// Its disk space level.
-    pub room: DiskState,
+    pub disk: DiskState,
     /// Its certificates.
     pub certificates: Vec<Certificate>,
     /// Its view of the membership, including itself.
@@ -76,15 +76,19 @@ pub struct Survey {
 
 impl Survey {
     /// Builds a survey from the answers of all addresses. The node with the highest applied index defines the
-    /// membership. `silent` holds the error for each unreachable node whose id is known; `nameless` is the error for
+    /// membership. `silent` holds the error for each unreachable node whose id is known; `unknown_address_error` is the error for
     /// the other missing members.
-    pub fn new(answers: Vec<NodeReport>, silent: &BTreeMap<NodeId, String>, nameless: &str) -> Self {
-        let newest = answers.iter().max_by_key(|seen| (seen.applied, seen.node));
-        let members = newest.map(|seen| seen.members.clone()).unwrap_or_default();
+    pub fn new(
+        answers: Vec<NodeReport>,
+        silent: &BTreeMap<NodeId, String>,
+        unknown_address_error: &str,
+    ) -> Self {
+        let newest = answers.iter().max_by_key(|report| (report.applied, report.node));
+        let members = newest.map(|report| report.members.clone()).unwrap_or_default();
         let mut answered: BTreeMap<NodeId, NodeReport> =
-            answers.into_iter().map(|seen| (seen.node, seen)).collect();
+            answers.into_iter().map(|report| (report.node, report)).collect();
         let nodes = members.into_iter().map(|peer| {
-            let why = || silent.get(&peer.node).cloned().unwrap_or_else(|| nameless.to_owned());
+            let why = || silent.get(&peer.node).cloned().unwrap_or_else(|| unknown_address_error.to_owned());
             (peer.node, (peer.role, answered.remove(&peer.node).ok_or_else(why)))
         });
         Self { nodes: nodes.collect() }
@@ -101,7 +105,7 @@ impl Survey {
     }
 
     /// The members that answered.
-    pub fn seen(&self) -> impl Iterator<Item = (NodeRole, &NodeReport)> + '_ {
+    pub fn reports(&self) -> impl Iterator<Item = (NodeRole, &NodeReport)> + '_ {
         self.nodes.values().filter_map(|(role, answer)| Some((*role, answer.as_ref().ok()?)))
     }
 
@@ -111,34 +115,35 @@ impl Survey {
     }
 
     /// A member's report, if it answered.
-    pub fn heard(&self, node: NodeId) -> Option<&NodeReport> {
+    pub fn report_of(&self, node: NodeId) -> Option<&NodeReport> {
         self.node(node)?.as_ref().ok()
     }
 
     /// Whether neither this command nor any responding member reaches a node. A broken tunnel is not enough.
     pub fn is_down(&self, node: NodeId) -> bool {
-        let mut listed = self.seen().flat_map(|(_, seen)| &seen.members).filter(|peer| peer.node == node);
+        let mut listed =
+            self.reports().flat_map(|(_, report)| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)
     }
 
     /// The leader of the highest reported term, if a majority of the voters agrees on it.
     pub fn leader(&self) -> Option<NodeId> {
         let voters = || self.nodes.values().filter(|(role, _)| *role == NodeRole::Voter);
-        let term = self.seen().map(|(_, seen)| seen.term).max()?;
+        let term = self.reports().map(|(_, report)| report.term).max()?;
         let known =
-            || voters().filter_map(|(_, answer)| answer.as_ref().ok()).filter(|seen| seen.term == term);
-        let leader = known().find_map(|seen| seen.leader)?;
-        let agreeing = known().filter(|seen| seen.leader == Some(leader)).count();
+            || voters().filter_map(|(_, answer)| answer.as_ref().ok()).filter(|report| report.term == term);
+        let leader = known().find_map(|report| report.leader)?;
+        let agreeing = known().filter(|report| report.leader == Some(leader)).count();
         (agreeing * 2 > voters().count()).then_some(leader)
     }
 
     /// The last index that any member knows to be committed.
     pub fn committed(&self) -> u64 {
-        self.seen().map(|(_, seen)| seen.committed).max().unwrap_or_default()
+        self.reports().map(|(_, report)| report.committed).max().unwrap_or_default()
     }
 
     /// The highest feature level that any responding member has applied.
     pub fn level(&self) -> u32 {
-        self.seen().map(|(_, seen)| seen.level).max().unwrap_or_default()
+        self.reports().map(|(_, report)| report.level).max().unwrap_or_default()
     }
 }

@@ -129,7 +129,7 @@ impl Witness {
         let serving = sites.iter().zip(ballots).enumerate().filter(|(at, _)| heads.positions.contains(at));
         let selection = Selection::Sample(&sample);
         let mut checks: Vec<_> = serving.map(|(_, (site, of))| SiteCheck::new(site, of, selection)).collect();
-        let (fetched, silent) = match memory.resume(heads.best.origin(), &mut checks) {
+        let (fetched, unreachable) = match memory.resume(heads.best.origin(), &mut checks) {
             Some(fetched) => (fetched, Vec::new()),
             None => collect(&mut checks).await?,
         };
@@ -139,7 +139,7 @@ impl Witness {
             tokio::time::sleep(POLL_PAUSE).await;
             heads = heads::check(sites, state, *accept_new_log, report).await?;
         }
-        report.notices.extend(silent);
+        report.notices.extend(unreachable);
         report.trusted_keys = trusted_origin.as_deref() == Some(heads.best.origin());
         let repeated = memory.prepare(&heads, &mut checks);
         memory.replay.deadline = deadline;
@@ -309,15 +309,19 @@ impl Memory {
 
 /// Fetches the pages of each URL, and drops those that stop answering. Returns the time, and a notice for each.
 async fn collect(checks: &mut Vec<SiteCheck<'_>>) -> Result<(Instant, Vec<Finding>), AuditError> {
-    let (count, mut silent) = (checks.len(), Vec::new());
+    let (count, mut unreachable) = (checks.len(), Vec::new());
     for mut check in std::mem::take(checks) {
         match check.collect(&indicatif::ProgressBar::hidden()).await {
             Ok(()) => checks.push(check),
-            Err(AuditError::Incomplete(failure)) if silent.len() + 1 < count => {
-                silent.push(Finding::new(FindingKind::Unreachable, check.site.name(), failure.to_string()));
+            Err(AuditError::Incomplete(failure)) if unreachable.len() + 1 < count => {
+                unreachable.push(Finding::new(
+                    FindingKind::Unreachable,
+                    check.site.name(),
+                    failure.to_string(),
+                ));
             }
             Err(error) => return Err(error),
         }
     }
-    Ok((Instant::now(), silent))
+    Ok((Instant::now(), unreachable))
 }

@@ -53,7 +53,7 @@ pub struct State {
     _lock: File,
 }
 
-fn beside(path: &Path, ending: &str) -> PathBuf {
+fn with_suffix(path: &Path, ending: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(ending);
     name.into()
@@ -65,7 +65,7 @@ fn unusable(path: &Path, fault: &dyn std::fmt::Display) -> Failure {
 
 /// Locks a file of its own, because the state file is replaced on each write.
 fn lock(path: &Path) -> Result<File, Failure> {
-    let lock = beside(path, ".lock");
+    let lock = with_suffix(path, ".lock");
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(&lock);
     let file = file.map_err(|error| unusable(&lock, &error))?;
     file.try_lock().map_err(|_| {
@@ -210,7 +210,7 @@ impl State {
         });
         let bytes = format!("{evidence:#}\n").into_bytes();
         let name = hex(Sha256::digest(&bytes).get(..8).unwrap_or_default());
-        let path = beside(&self.path, &format!(".evidence-{name}.json"));
+        let path = with_suffix(&self.path, &format!(".evidence-{name}.json"));
         if !path.exists() {
             if self.evidence_files >= EVIDENCE_FILES_MAX {
                 return Ok(None);

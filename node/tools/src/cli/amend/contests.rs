@@ -30,13 +30,13 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Close a contest; it stays readable at its address
-    Retire(One),
+    Retire(OneContest),
     /// Open a retired contest again
-    Restore(One),
+    Restore(OneContest),
     /// Retire a contest and define a new one with other options
     Replace {
         #[command(flatten)]
-        one: One,
+        one: OneContest,
         /// File with the new contest, under a new identifier (JSON)
         #[arg(value_name = "FILE")]
         file: PathBuf,
@@ -51,7 +51,7 @@ enum Verb {
 }
 
 #[derive(Debug, Args)]
-struct One {
+struct OneContest {
     /// Identifier of the stored contest
     #[arg(value_name = "CONTEST")]
     contest: String,
@@ -86,7 +86,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 }
 
 /// Sends the amendment, and reports its effect on the seat estimate of the contest's council.
-async fn amend(one: &One, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
+async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
     let client = one.why.client()?;
     let amender = Amender::new(&client, &one.why.reason).await?;
     let council = council(&amender, &one.contest).await?;

@@ -9,7 +9,7 @@ use node_client::transfer::upload;
 use node_setup::failure::Failure;
 use node_setup::text;
 
-use crate::cli::recover::photos::is_hexadecimal;
+use crate::cli::recover::attachments::is_hexadecimal;
 
 /// The folder of the locks.
 pub(super) const LOCKS: &str = "locks";

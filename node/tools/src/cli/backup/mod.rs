@@ -2,9 +2,9 @@
 //!
 //! Invariant: a backup is reported as complete only after every byte was read back from disk.
 
+pub(crate) mod attachments;
 mod list;
 mod lock;
-pub(crate) mod photos;
 mod place;
 mod scratch;
 mod source;

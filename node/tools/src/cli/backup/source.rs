@@ -57,7 +57,7 @@ pub(super) struct Source {
 
 /// How current a backup is.
 #[derive(Clone, Copy, Eq, PartialEq)]
-pub(super) enum Currency {
+pub(super) enum Freshness {
     /// It has every write that was acknowledged before this run.
     Current,
     /// An earlier run began it.
@@ -69,7 +69,7 @@ pub(super) enum Currency {
 /// A backup that a node offers, or that is stored.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
-    pub(super) currency: Currency,
+    pub(super) freshness: Freshness,
 }
 
 fn is_confirmed(answer: &Response<Bytes>) -> bool {
@@ -83,7 +83,7 @@ fn confirmed_age(answer: &Response<Bytes>) -> Option<Duration> {
     answer.headers().get("rakit-confirmed-age-ms")?.to_str().ok()?.parse().ok().map(Duration::from_millis)
 }
 
-fn kept(error: &store::StoreError) -> Failure {
+fn disk_failure(error: &store::StoreError) -> Failure {
     if matches!(error, store::StoreError::File { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)
     {
         return Failure::failed(text!(
@@ -96,14 +96,17 @@ fn kept(error: &store::StoreError) -> Failure {
 
 impl Source {
     /// The backup to fetch: the unfinished one if the node still offers it, otherwise a new one.
-    pub(super) async fn offered(&self, directory: &BackupDirectory<RocksDisk>) -> Result<Backup, Failure> {
-        if let Some(manifest) = directory.begun().map_err(|error| kept(&error))? {
+    pub(super) async fn resume_or_offer(
+        &self,
+        directory: &BackupDirectory<RocksDisk>,
+    ) -> Result<Backup, Failure> {
+        if let Some(manifest) = directory.begun().map_err(|error| disk_failure(&error))? {
             let answer = self.get(&format!("/api/v1/backup/{}", manifest.id), None).await?;
             if answer.status() == StatusCode::OK
                 && *answer.body() == manifest.encode()
                 && is_confirmed(&answer)
             {
-                return Ok(Backup { manifest, currency: Currency::Resumed });
+                return Ok(Backup { manifest, freshness: Freshness::Resumed });
             }
         }
         self.offer().await
@@ -118,12 +121,15 @@ impl Source {
                 // An interrupted run left it, so it lacks the forms since then.
                 StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
                 StatusCode::OK if is_confirmed(&answer) => {
-                    return Ok(Backup { manifest: self.decode(answer.body())?, currency: Currency::Current });
+                    return Ok(Backup {
+                        manifest: self.decode(answer.body())?,
+                        freshness: Freshness::Current,
+                    });
                 }
                 StatusCode::OK if self.may_be_stale => {
                     return Ok(Backup {
                         manifest: self.decode(answer.body())?,
-                        currency: Currency::Unconfirmed,
+                        freshness: Freshness::Unconfirmed,
                     });
                 }
                 StatusCode::OK => {
@@ -153,7 +159,7 @@ impl Source {
     }
 
     /// Fetches what is missing, and completes the backup. Returns it with the number of fetched bytes.
-    pub(super) async fn bring(
+    pub(super) async fn fetch(
         &self,
         place: &mut Place,
         directory: &mut BackupDirectory<RocksDisk>,
@@ -163,10 +169,11 @@ impl Source {
         // A restarted node offers a new backup. Files already fetched are kept.
         for _ in 0..ATTEMPTS_MAX {
             place.fetch_objects(&backup.manifest, None).await?;
-            directory.begin(&backup.manifest).map_err(|error| kept(&error))?;
-            match self.bring_all(directory, &backup.manifest, &mut fetched).await {
+            directory.begin(&backup.manifest).map_err(|error| disk_failure(&error))?;
+            match self.fetch_objects(directory, &backup.manifest, &mut fetched).await {
                 Ok(()) => {
-                    let manifest = directory.finish(&backup.manifest).map_err(|error| kept(&error))?;
+                    let manifest =
+                        directory.finish(&backup.manifest).map_err(|error| disk_failure(&error))?;
                     place.store(&manifest).await?;
                     let url = format!("{}/api/v1/backup/{}/stored", self.base, backup.manifest.id);
                     // Only the alert `BackupOld` needs this, and older releases answer 404.
@@ -177,10 +184,13 @@ impl Source {
                 Err(ChunkError::Gone) => backup = self.offer().await?,
             }
         }
-        Err(self.cut(&text!("cadangan ditarik berulang kali", "its backups were withdrawn again and again")))
+        Err(self.interrupted(&text!(
+            "cadangan ditarik berulang kali",
+            "its backups were withdrawn again and again"
+        )))
     }
 
-    async fn bring_all(
+    async fn fetch_objects(
         &self,
         directory: &mut BackupDirectory<RocksDisk>,
         manifest: &BackupManifest,
@@ -188,16 +198,16 @@ impl Source {
     ) -> Result<(), ChunkError> {
         let bar = output::progress(Some(manifest.size()));
         for object in &manifest.objects {
-            let placed = directory.placed(object).map_err(|error| kept(&error))?;
+            let placed = directory.placed(object).map_err(|error| disk_failure(&error))?;
             if let ObjectProgress::Partly(mut offset) = placed {
                 while offset < object.size {
-                    let piece = self.piece(manifest, object, offset).await?;
-                    directory.write(object, offset, &piece).map_err(|error| kept(&error))?;
+                    let piece = self.fetch_chunk(manifest, object, offset).await?;
+                    directory.write(object, offset, &piece).map_err(|error| disk_failure(&error))?;
                     let length = units::to_u64(piece.len());
                     offset += length;
                     *fetched += length;
                 }
-                directory.finish_object(object).map_err(|error| kept(&error))?;
+                directory.finish_object(object).map_err(|error| disk_failure(&error))?;
             }
             bar.inc(object.size);
         }
@@ -205,7 +215,7 @@ impl Source {
         Ok(())
     }
 
-    async fn piece(
+    async fn fetch_chunk(
         &self,
         manifest: &BackupManifest,
         object: &BackupObject,
@@ -235,10 +245,10 @@ impl Source {
             }
             last = self.refused(&answer).text;
         }
-        Err(ChunkError::Failed(self.cut(&last)))
+        Err(ChunkError::Failed(self.interrupted(&last)))
     }
 
-    fn cut(&self, why: &str) -> Failure {
+    fn interrupted(&self, why: &str) -> Failure {
         let base = &self.base;
         Failure::unavailable(text!(
             "{base}: terputus ({why}); jalankan lagi, cadangan dilanjutkan dari sini",

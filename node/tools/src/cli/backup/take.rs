@@ -16,7 +16,7 @@ use store::backup::BackupDirectory;
 use tally::ids::{NodeId, hex};
 
 use super::place::Place;
-use super::source::{Backup, Currency, Source};
+use super::source::{Backup, Freshness, Source};
 use crate::rollout::NodePoller;
 
 /// Runs the command.
@@ -44,30 +44,30 @@ pub(super) fn run(
     let mut directory = opened.map_err(|error| data::refused(&error))?;
     let newest = super::intact(&directory)?.pop().map(|id| directory.manifest(&id)).transpose();
     let cluster = newest.map_err(|error| data::refused(&error))?.map(|newest| newest.meta.cluster);
-    let (Backup { manifest, currency }, fetched) = block_on(async {
+    let (Backup { manifest, freshness }, fetched) = block_on(async {
         let (source, backup) = choose(&directory, operator, may_be_stale, output).await?;
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
-        source.bring(place, &mut directory, backup).await
+        source.fetch(place, &mut directory, backup).await
     })?;
-    // Copy photos after the state, so that every photo it references is on disk.
-    let photos = photos.map(|data| super::photos::back_up(data, place, output)).transpose()?;
+    // Copy attachments after the state, so that every attachment it references is on disk.
+    let photos = photos.map(|data| super::attachments::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));
     let index = manifest.meta.applied.unwrap_or_default().index;
     let value = json!({
         "backup": id, "dir": place.name, "cluster": hex(&manifest.meta.cluster),
         "epoch": manifest.meta.epoch, "index": index, "bytes": size, "fetched_bytes": fetched,
-        "sha256": hex(&manifest.sha256()), "photos": photos, "log_time": time, "current": currency == Currency::Current,
+        "sha256": hex(&manifest.sha256()), "photos": photos, "log_time": time, "current": freshness == Freshness::Current,
     });
     if let Some(photos) = photos {
         output.note(&text!("foto baru yang disalin: {photos}", "new photos copied: {photos}"));
     }
-    match currency {
-        Currency::Current => {}
-        Currency::Resumed => complain(&text!(
+    match freshness {
+        Freshness::Current => {}
+        Freshness::Resumed => complain(&text!(
             "peringatan: ini lanjutan cadangan dari {time}; jalankan lagi untuk keadaan sekarang",
             "warning: this completes a backup from {time}; run it again for the current state"
         )),
-        Currency::Unconfirmed => complain(&text!(
+        Freshness::Unconfirmed => complain(&text!(
             "peringatan: tidak ada pemimpin yang memastikan cadangan ini; formulir sesudah {time} mungkin tidak ada",
             "warning: no leader confirmed this backup; it may lack the forms after {time}"
         )),
@@ -96,20 +96,20 @@ async fn choose(
         if let Some(failure) = &last {
             output.note(&text!("mencoba simpul berikutnya: {failure}", "trying the next node: {failure}"));
         }
-        match source.offered(directory).await {
+        match source.resume_or_offer(directory).await {
             Ok(backup) => return Ok((source, backup)),
             Err(failure) => last = Some(failure),
         }
     }
     let failure = last.unwrap_or_else(|| Failure::unavailable(String::new()));
     let mut poller = NodePoller::new(operator)?;
-    let answers = poller.ask().await;
+    let answers = poller.poll().await;
     let sound = answers.nodes.values().filter(|node| node.equality.quarantine.is_none());
-    let newest = sound.max_by_key(|node| node.index).and_then(|node| poller.found(NodeId(node.node)));
+    let newest = sound.max_by_key(|node| node.index).and_then(|node| poller.address_of(NodeId(node.node)));
     match newest {
         Some(newest) if may_be_stale => {
             let source = source(newest.ops, true);
-            source.offered(directory).await.map(|backup| (source, backup))
+            source.resume_or_offer(directory).await.map(|backup| (source, backup))
         }
         Some(_) if failure.exit == Exit::Unavailable => {
             let text = text!(

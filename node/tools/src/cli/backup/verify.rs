@@ -12,9 +12,10 @@ use super::{Place, check};
 /// Runs the command. Exits 1 and names the file or row if one is damaged.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
     let checked = check(place, id)?;
-    let photos = super::photos::for_all(place, super::photos::verify)?;
+    let photos = super::attachments::for_all(place, super::attachments::verify)?;
     let value = describe(&checked.verified, photos);
-    output.answer(&value, || shown(&checked.verified) + &text!(", {photos} foto", ", {photos} photos"));
+    output
+        .answer(&value, || summary_line(&checked.verified) + &text!(", {photos} foto", ", {photos} photos"));
     Ok(())
 }
 
@@ -42,7 +43,7 @@ fn describe(verified: &VerifiedBackup, photos: u64) -> Value {
     })
 }
 
-fn shown(verified: &VerifiedBackup) -> String {
+fn summary_line(verified: &VerifiedBackup) -> String {
     let manifest = &verified.manifest;
     let (id, name, cluster) = (&manifest.id, &manifest.name, hex(&manifest.meta.cluster));
     let (epoch, index) = (manifest.meta.epoch, manifest.meta.applied.unwrap_or_default().index);

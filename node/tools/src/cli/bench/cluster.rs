@@ -173,7 +173,7 @@ async fn measure(arguments: &Arguments, clients: &[Arc<Client>], kind: Kind) -> 
             let mut measured = BenchMeasurement::default();
             while began.elapsed() < lasts {
                 let each = Instant::now();
-                match ask(&client, &kind).await {
+                match send(&client, &kind).await {
                     Ok(()) => measured.times.add(each.elapsed()),
                     Err(failure) => {
                         measured.failed += 1;
@@ -195,7 +195,7 @@ async fn measure(arguments: &Arguments, clients: &[Arc<Client>], kind: Kind) -> 
     all
 }
 
-async fn ask(client: &Client, kind: &Kind) -> Result<(), Failure> {
+async fn send(client: &Client, kind: &Kind) -> Result<(), Failure> {
     let (path, body) = match kind {
         Kind::Read { path } => {
             client.get::<Value>(path).await?;

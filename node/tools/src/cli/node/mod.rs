@@ -23,11 +23,11 @@ enum Verb {
     /// Invite one new node and wait until it has joined
     Invite(invite::Arguments),
     /// Let a learner vote once it has caught up
-    Promote(One),
+    Promote(OneNode),
     /// Remove a node from the cluster permanently
     Remove {
         #[command(flatten)]
-        one: One,
+        one: OneNode,
         /// Remove it even if fewer than three voters remain; needs --name
         #[arg(long, requires = "name")]
         force: bool,
@@ -52,7 +52,7 @@ enum Verb {
     #[command(mut_arg("public_urls", |arg| arg.long("public-listener").hide(true)))]
     Move {
         #[command(flatten)]
-        one: One,
+        one: OneNode,
         #[command(flatten)]
         addresses: members::Addresses,
     },
@@ -68,7 +68,7 @@ enum Verb {
 
 /// A node id and the connection flags.
 #[derive(Debug, Args)]
-struct One {
+struct OneNode {
     /// Number of the node
     #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
     id: u64,
@@ -91,12 +91,12 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::List(operator) => list::run(operator, output),
         Verb::Invite(arguments) => invite::run(arguments, output),
-        Verb::Promote(One { id, operator }) => members::promote(*id, operator, output),
-        Verb::Remove { one: One { id, operator }, name, force: _ } => {
+        Verb::Promote(OneNode { id, operator }) => members::promote(*id, operator, output),
+        Verb::Remove { one: OneNode { id, operator }, name, force: _ } => {
             members::remove(*id, name.as_deref(), operator, output)
         }
         Verb::Replace { old, new, operator } => members::replace(*old, *new, operator, output),
-        Verb::Move { one: One { id, operator }, addresses } => {
+        Verb::Move { one: OneNode { id, operator }, addresses } => {
             members::move_to(*id, addresses, operator, output)
         }
         Verb::Drain(OptionalNode { id, operator }) => members::drain(*id, operator, output),

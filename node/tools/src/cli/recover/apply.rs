@@ -21,10 +21,10 @@ use store::restore::{EpochPlan, NODE_LEAP, Survivor, SurvivorReport};
 use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{NodeId, hex};
 
-use super::photos::take_along;
+use super::attachments::carry_over;
 use super::plan::{cost, majority_lives, none_is_sound};
-use super::{RecoveryAssessment, judge, known, shown};
-use crate::cli::restore::{count_lost_photos, lost_photos_line, member, sessions_line};
+use super::{RecoveryAssessment, assess, known, shown};
+use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 
 /// Arguments of `rakit recover apply`.
 #[derive(Debug, Args)]
@@ -53,35 +53,35 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let directories: Vec<PathBuf> =
         std::iter::once(&arguments.from).chain(&arguments.survivor).cloned().collect();
-    let judged = judge(&directories)?;
-    let survivor = chosen(arguments, &directories, &judged)?;
+    let assessment = assess(&directories)?;
+    let survivor = choose_survivor(arguments, &directories, &assessment)?;
     let report = survivor.report();
-    confirmed(arguments, report, &judged)?;
+    check_confirmation(arguments, report, &assessment)?;
     let settings = settings::load(&arguments.config, &[])?;
     let name = NodeTls::load(&settings.tls)?.name;
-    fitting(&name, report)?;
-    let succession = succession(&settings, name, report, &judged, arguments.end_sessions)?;
+    check_certificate(&name, report)?;
+    let succession = succession(&settings, name, report, &assessment, arguments.end_sessions)?;
     let made = store::restore::recover(&RocksDisk::new(&settings.node.data), survivor, &succession);
     let made = made.map_err(|error| data::refused(&error))?;
-    let photos = photos_of(&directories, &settings.node.data)?;
-    let photos_lost = count_lost_photos(&settings.node.data)?;
+    let photos = carry_over_all(&directories, &settings.node.data)?;
+    let attachments_lost = count_lost_attachments(&settings.node.data)?;
     let rejoin: BTreeSet<u64> =
-        judged.reports().map(|report| report.identity.node).filter(|node| *node != name.node.0).collect();
+        assessment.reports().map(|report| report.identity.node).filter(|node| *node != name.node.0).collect();
     let (epoch, index) = (succession.identity.epoch, made.position.index);
     let value = json!({
         "cluster": hex(&name.cluster), "name": succession.name, "epoch": epoch, "node": name.node.0,
         "index": index, "term": made.position.term, "forms": made.sums.forms,
         "content_hash": hex(&made.sums.content.to_be_bytes()), "photos": photos,
-        "photos_lost": photos_lost,
-        "kept_through": judged.plan.kept.index,
-        "may_be_lost_after": judged.plan.acknowledged_may_be_lost.then_some(judged.plan.kept.index),
-        "given_up": judged.plan.missing, "must_rejoin": rejoin,
+        "photos_lost": attachments_lost,
+        "kept_through": assessment.plan.kept.index,
+        "may_be_lost_after": assessment.plan.acknowledged_may_be_lost.then_some(assessment.plan.kept.index),
+        "given_up": assessment.plan.missing, "must_rejoin": rejoin,
     });
     output.answer(&value, || {
         let config = shown(&arguments.config);
-        let mut lines = cost(&judged);
+        let mut lines = cost(&assessment);
         lines.push('\n');
-        lines += &lost_photos_line(photos_lost);
+        lines += &lost_attachments_line(attachments_lost);
         lines += &sessions_line(arguments.end_sessions);
         lines.push_str(&text!(
             "klaster dengan satu simpul, epoch {epoch}, mulai dari indeks {index}; sekarang jalankan: rakit serve --config {config}",
@@ -99,11 +99,11 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     Ok(())
 }
 
-/// Carries the photos over. They are in neither the state nor the log.
-fn photos_of(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> {
+/// Carries the attachments over. They are in neither the state nor the log.
+fn carry_over_all(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> {
     let mut photos = 0_u64;
     for old in directories {
-        let taken = take_along(old, data).map_err(|error| {
+        let taken = carry_over(old, data).map_err(|error| {
             let (old, data) = (shown(old), shown(data));
             Failure::failed(text!(
                 "datanya jadi, tetapi foto dari {old} belum ikut semua ({error}); salin {old}/blobs ke {data}/blobs sebelum simpul dijalankan",
@@ -116,16 +116,17 @@ fn photos_of(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> {
 }
 
 /// The survivor to recover from. Fails unless it is the best one.
-fn chosen<'a>(
+fn choose_survivor<'a>(
     arguments: &Arguments,
     directories: &[PathBuf],
-    judged: &'a RecoveryAssessment,
+    assessment: &'a RecoveryAssessment,
 ) -> Result<&'a Survivor<RocksDisk>, Failure> {
-    if judged.plan.majority_lives {
+    if assessment.plan.majority_lives {
         return Err(majority_lives());
     }
-    let best = judged.plan.best.and_then(|place| directories.get(place).zip(judged.survivors.get(place)));
-    let (directory, survivor) = best.ok_or_else(|| none_is_sound(judged))?;
+    let best =
+        assessment.plan.best.and_then(|place| directories.get(place).zip(assessment.survivors.get(place)));
+    let (directory, survivor) = best.ok_or_else(|| none_is_sound(assessment))?;
     if *directory != arguments.from {
         let (from, best) = (shown(&arguments.from), shown(directory));
         return Err(Failure::precondition(text!(
@@ -137,10 +138,10 @@ fn chosen<'a>(
 }
 
 /// Checks that the operator named the cluster and every voter that is given up.
-fn confirmed(
+fn check_confirmation(
     arguments: &Arguments,
     report: &SurvivorReport,
-    judged: &RecoveryAssessment,
+    assessment: &RecoveryAssessment,
 ) -> Result<(), Failure> {
     if arguments.name != report.name {
         let name = &report.name;
@@ -150,8 +151,8 @@ fn confirmed(
         )));
     }
     let typed: BTreeSet<u64> = arguments.unreachable.iter().copied().collect();
-    if typed != judged.plan.missing {
-        let missing = judged.plan.missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    if typed != assessment.plan.missing {
+        let missing = assessment.plan.missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         return Err(Failure::usage(text!(
             "--unreachable harus menyebut semua pemilih yang hilang, dan hanya itu: {missing}",
             "--unreachable must name all voters that are gone, and only these: {missing}"
@@ -161,7 +162,7 @@ fn confirmed(
 }
 
 /// Checks that the certificates match the data.
-fn fitting(name: &NodeName, report: &SurvivorReport) -> Result<(), Failure> {
+fn check_certificate(name: &NodeName, report: &SurvivorReport) -> Result<(), Failure> {
     let node = report.identity.node;
     if name.edge {
         return Err(Failure::precondition(text!(
@@ -183,7 +184,7 @@ fn succession(
     settings: &Settings,
     name: NodeName,
     report: &SurvivorReport,
-    judged: &RecoveryAssessment,
+    assessment: &RecoveryAssessment,
     end_sessions: bool,
 ) -> Result<EpochPlan, Failure> {
     let identity = data::identity(name, report.identity.epoch.saturating_add(1))?;
@@ -204,9 +205,9 @@ fn succession(
             node: NodeId(report.identity.node),
             index: report.last.index,
             term: report.last.term,
-            committed: judged.plan.committed.index,
+            committed: assessment.plan.committed.index,
             hash: report.hash,
-            given_up: judged.plan.missing.iter().copied().map(NodeId).collect(),
+            given_up: assessment.plan.missing.iter().copied().map(NodeId).collect(),
         },
     })
 }

@@ -4,7 +4,7 @@
 //! has named the voters that are given up.
 
 mod apply;
-pub(crate) mod photos;
+pub(crate) mod attachments;
 mod plan;
 
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ impl RecoveryAssessment {
 }
 
 /// Inspects the data directories and ranks the survivors.
-fn judge(directories: &[PathBuf]) -> Result<RecoveryAssessment, Failure> {
+fn assess(directories: &[PathBuf]) -> Result<RecoveryAssessment, Failure> {
     let examine = |directory: &PathBuf| {
         Survivor::examine(RocksDisk::new(directory)).map_err(|error| {
             let shown = directory.display();

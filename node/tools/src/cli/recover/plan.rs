@@ -10,22 +10,22 @@ use store::RocksDisk;
 use store::restore::SurvivorReport;
 use tally::ids::hex;
 
-use super::{RecoveryAssessment, judge, known, shown};
-use crate::cli::restore::lost_photos_line;
+use super::{RecoveryAssessment, assess, known, shown};
+use crate::cli::restore::lost_attachments_line;
 
 /// Runs the command. Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
 pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {
-    let judged = judge(directories)?;
+    let assessment = assess(directories)?;
     let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();
-    let photos_lost = judged.best().map(|best| best.lost_attachments(&disks)).transpose();
-    let photos_lost = photos_lost.map_err(|error| data::refused(&error))?.flatten();
-    let value = describe(directories, &judged, photos_lost)?;
-    output.answer(&value, || assessment_text(directories, &judged, photos_lost));
-    if judged.plan.majority_lives {
+    let attachments_lost = assessment.best().map(|best| best.lost_attachments(&disks)).transpose();
+    let attachments_lost = attachments_lost.map_err(|error| data::refused(&error))?.flatten();
+    let value = describe(directories, &assessment, attachments_lost)?;
+    output.answer(&value, || assessment_text(directories, &assessment, attachments_lost));
+    if assessment.plan.majority_lives {
         return Err(majority_lives());
     }
-    if judged.plan.best.is_none() {
-        return Err(none_is_sound(&judged));
+    if assessment.plan.best.is_none() {
+        return Err(none_is_sound(&assessment));
     }
     Ok(())
 }
@@ -37,8 +37,9 @@ pub(super) fn majority_lives() -> Failure {
     ))
 }
 
-pub(super) fn none_is_sound(judged: &RecoveryAssessment) -> Failure {
-    let faults: Vec<&str> = judged.reports().flat_map(|report| &report.faults).map(String::as_str).collect();
+pub(super) fn none_is_sound(assessment: &RecoveryAssessment) -> Failure {
+    let faults: Vec<&str> =
+        assessment.reports().flat_map(|report| &report.faults).map(String::as_str).collect();
     let faults = faults.join("; ");
     Failure::precondition(text!(
         "tidak ada data yang utuh ({faults}); pulihkan dari cadangan dengan rakit restore",
@@ -64,15 +65,15 @@ fn survivor(directory: &PathBuf, report: &SurvivorReport) -> Value {
 
 fn describe(
     directories: &[PathBuf],
-    judged: &RecoveryAssessment,
-    photos_lost: Option<u64>,
+    assessment: &RecoveryAssessment,
+    attachments_lost: Option<u64>,
 ) -> Result<Value, Failure> {
-    let plan = &judged.plan;
-    let best = judged.best().map(store::restore::Survivor::report);
+    let plan = &assessment.plan;
+    let best = assessment.best().map(store::restore::Survivor::report);
     let voters = best.map(known).transpose()?.map(|known| known.voters());
     let survivors: Vec<Value> = directories
         .iter()
-        .zip(judged.reports())
+        .zip(assessment.reports())
         .map(|(directory, report)| survivor(directory, report))
         .collect();
     Ok(json!({
@@ -84,7 +85,7 @@ fn describe(
         "unreachable": plan.missing,
         "best": plan.best.and_then(|place| directories.get(place)),
         "majority_lives": plan.majority_lives,
-        "photos_lost": photos_lost,
+        "photos_lost": attachments_lost,
         "kept_through": plan.kept.index,
         "committed_through": plan.committed.index,
         "may_be_lost_after": plan.acknowledged_may_be_lost.then_some(plan.kept.index),
@@ -92,8 +93,8 @@ fn describe(
 }
 
 /// Describes what the recovery keeps and what it may lose.
-pub(super) fn cost(judged: &RecoveryAssessment) -> String {
-    let plan = &judged.plan;
+pub(super) fn cost(assessment: &RecoveryAssessment) -> String {
+    let plan = &assessment.plan;
     let (kept, committed) = (plan.kept.index, plan.committed.index);
     let mut lines = text!(
         "disimpan: semua sampai indeks {kept}; sampai {committed} diketahui telah disepakati",
@@ -121,9 +122,13 @@ pub(super) fn cost(judged: &RecoveryAssessment) -> String {
     lines
 }
 
-fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_lost: Option<u64>) -> String {
+fn assessment_text(
+    directories: &[PathBuf],
+    assessment: &RecoveryAssessment,
+    attachments_lost: Option<u64>,
+) -> String {
     let mut lines = String::new();
-    for (directory, report) in directories.iter().zip(judged.reports()) {
+    for (directory, report) in directories.iter().zip(assessment.reports()) {
         let (directory, node, last) = (shown(directory), report.identity.node, report.last);
         let (index, term, committed, applied) =
             (last.index, last.term, report.committed.index, report.applied.index);
@@ -141,16 +146,21 @@ fn assessment_text(directories: &[PathBuf], judged: &RecoveryAssessment, photos_
             );
         }
     }
-    let Some(best) = judged.plan.best.and_then(|place| directories.get(place)) else { return lines };
-    let Some(report) = judged.best().map(store::restore::Survivor::report) else { return lines };
+    let Some(best) = assessment.plan.best.and_then(|place| directories.get(place)) else { return lines };
+    let Some(report) = assessment.best().map(store::restore::Survivor::report) else { return lines };
     let (best, name) = (shown(best), &report.name);
     lines.push_str(&text!("terbaik: {best}\n", "best: {best}\n"));
-    lines.push_str(&cost(judged));
-    lines.extend(["\n", &lost_photos_line(photos_lost), "rakit recover apply --from ", best.as_str()]);
+    lines.push_str(&cost(assessment));
+    lines.extend([
+        "\n",
+        &lost_attachments_line(attachments_lost),
+        "rakit recover apply --from ",
+        best.as_str(),
+    ]);
     for other in directories.iter().map(|directory| shown(directory)).filter(|other| *other != best) {
         lines.extend([" --survivor ", other.as_str()]);
     }
-    for node in &judged.plan.missing {
+    for node in &assessment.plan.missing {
         lines.extend([" --unreachable ", node.to_string().as_str()]);
     }
     lines.extend([" --name \"", name.as_str(), "\" --config FILE"]);

@@ -52,7 +52,7 @@ struct CheckedProof {
     lines: Vec<String>,
 }
 
-fn event_words(kind: EventKind) -> String {
+fn event_name(kind: EventKind) -> String {
     match kind {
         EventKind::Report => text!("laporan", "report"),
         EventKind::Correction => text!("koreksi", "correction"),
@@ -73,7 +73,7 @@ fn check_receipt(text: &str) -> Result<CheckedProof, ProofError> {
     let proof = ReceiptProof::parse(text)?;
     let statement = proof.verify()?;
     let Entry { kind, state, contest, station, revision, leaf_index, index, .. } = proof.entry;
-    let (at, digest, event) = (time(proof.entry.at), hex(&proof.entry.digest.0), event_words(kind));
+    let (at, digest, event) = (time(proof.entry.at), hex(&proof.entry.digest.0), event_name(kind));
     let (position, photos) = (proof.position, proof.entry.photos.map(|hash| hex(&hash)));
     let mut lines = vec![
         text!(
@@ -154,7 +154,7 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
     Ok(CheckedProof { note: proof.note, statement, details, lines })
 }
 
-fn explained(error: &ProofError) -> String {
+fn explain(error: &ProofError) -> String {
     match error {
         ProofError::Note(_) | ProofError::Malformed(_) => text!(
             "berkasnya terpotong atau sudah diubah; unduh lagi",
@@ -264,7 +264,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         Failure::unhealthy(text!("{shown}: TIDAK terbukti: {cause}", "{shown}: NOT proven: {cause}"))
     };
     let (CheckedProof { note, statement, details, mut lines }, signers) =
-        checked.and_then(signed).map_err(|error| not_proven(explained(&error)))?;
+        checked.and_then(signed).map_err(|error| not_proven(explain(&error)))?;
     let witnesses = cosigners(&witnesses, &note).map_err(not_proven)?;
     lines.extend(
         witnesses

@@ -1,82 +1,82 @@
 //! Rollouts on an in-memory fleet, interrupted at every point: at most one node is ever unavailable, and the run
 //! resumes.
 
-mod again;
-mod trouble;
-mod world;
+mod failures;
+mod fleet;
+mod retries;
 
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use tally::ids::NodeId;
 
-use self::world::{NEW, PACE, World, attempt, to_new};
+use self::fleet::{NEW, PACE, SimulatedFleet, attempt, to_new};
 use super::*;
 
 #[tokio::test(start_paused = true)]
 async fn rollout_upgrades_edges_first_and_leader_last() {
-    let mut world = World::new(5, 2);
-    world.leader = 2;
-    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-    assert_eq!(world.restarted, [6, 7, 1, 3, 4, 5, 2]);
-    assert!(world.nodes.values().all(|node| node.release == NEW && node.ready && !node.draining));
+    let mut fleet = SimulatedFleet::new(5, 2);
+    fleet.leader = 2;
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(fleet.restarted, [6, 7, 1, 3, 4, 5, 2]);
+    assert!(fleet.nodes.values().all(|node| node.release == NEW && node.ready && !node.draining));
     // A second run has nothing to do.
-    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-    assert_eq!(world.restarted.len(), 7);
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(fleet.restarted.len(), 7);
 }
 
 #[tokio::test(start_paused = true)]
 async fn rollout_pauses_after_limit_and_resumes() {
-    let mut world = World::new(3, 0);
+    let mut fleet = SimulatedFleet::new(3, 0);
     let pace = RolloutTiming { pause_after: Some(1), ..PACE };
     let mut rollout = to_new();
-    assert_eq!(run(&mut world, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
-    assert_eq!(world.restarted, [2]);
-    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-    assert_eq!(world.restarted, [2, 3, 1]);
+    assert_eq!(run(&mut fleet, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
+    assert_eq!(fleet.restarted, [2]);
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(fleet.restarted, [2, 3, 1]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn settings_restart_each_node_but_certificates_drain_none() {
-    let mut world = World::new(3, 0);
-    world.saved = Some(Rollout::new("c".into(), Goal::Settings));
-    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-    assert_eq!(world.restarted, [2, 3, 1]);
+    let mut fleet = SimulatedFleet::new(3, 0);
+    fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(fleet.restarted, [2, 3, 1]);
     // The hook does not change the certificates, so the rollout waits for new ones.
-    world.saved = Some(Rollout::new("c".into(), Goal::Certificates));
-    world.reported.clear();
-    let doubt = attempt(&mut world, None).await.unwrap().unwrap_err();
-    assert!(matches!(doubt, RolloutError::NotBack(..)), "{doubt:?}");
+    fleet.saved = Some(Rollout::new("c".into(), Goal::Certificates));
+    fleet.reported.clear();
+    let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
+    assert!(matches!(error, RolloutError::NotRecovered(..)), "{error:?}");
     // The hook installs new certificates, and the same rollout continues.
-    world.renews = true;
-    assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-    assert!(world.nodes.values().all(|node| node.certificate == 2 && node.up));
-    assert!(!world.reported.iter().any(|event| event.starts_with("Draining")));
+    fleet.renews = true;
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert!(fleet.nodes.values().all(|node| node.certificate == 2 && node.up));
+    assert!(!fleet.reported.iter().any(|event| event.starts_with("Draining")));
 }
 
 #[test]
 fn check_reports_what_losing_a_node_would_break() {
-    let survey = |world: &mut World| {
-        let up: Vec<_> = world.nodes.iter().filter(|(_, node)| node.up).collect();
+    let survey = |fleet: &mut SimulatedFleet| {
+        let up: Vec<_> = fleet.nodes.iter().filter(|(_, node)| node.up).collect();
         Survey::new(
-            up.into_iter().map(|(id, node)| world.seen(*id, node)).collect(),
+            up.into_iter().map(|(id, node)| fleet.node_report(*id, node)).collect(),
             &BTreeMap::new(),
             "silent",
         )
     };
-    let mut world = World::new(3, 1);
-    assert!(without(&survey(&mut world), NodeId(1)).is_empty());
-    world.nodes.get_mut(&4).unwrap().up = false;
-    let found = without(&survey(&mut world), NodeId(1));
+    let mut fleet = SimulatedFleet::new(3, 1);
+    assert!(concerns_without(&survey(&mut fleet), NodeId(1)).is_empty());
+    fleet.nodes.get_mut(&4).unwrap().up = false;
+    let found = concerns_without(&survey(&mut fleet), NodeId(1));
     assert!(matches!(found.as_slice(), [Concern::Silent { node: NodeId(4), votes: false, .. }]));
     assert!(!found.iter().any(Concern::stops));
-    world.nodes.get_mut(&2).unwrap().ready = false;
-    let found = without(&survey(&mut world), NodeId(3));
+    fleet.nodes.get_mut(&2).unwrap().ready = false;
+    let found = concerns_without(&survey(&mut fleet), NodeId(3));
     assert!(found.contains(&Concern::NoMajority { sound: 1, needed: 2 }), "{found:?}");
     // The unhealthy node itself may stop: the others are healthy.
-    assert!(!without(&survey(&mut world), NodeId(2)).iter().any(Concern::stops));
-    world.leader = 0;
-    assert!(about(&survey(&mut world)).contains(&Concern::NoLeader));
+    assert!(!concerns_without(&survey(&mut fleet), NodeId(2)).iter().any(Concern::stops));
+    fleet.leader = 0;
+    assert!(current_concerns(&survey(&mut fleet)).contains(&Concern::NoLeader));
 }
 
 proptest! {
@@ -90,15 +90,15 @@ proptest! {
     ) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.expect("a runtime").block_on(async {
-            let mut world = World::new(voters, edges);
-            world.leader = leader;
+            let mut fleet = SimulatedFleet::new(voters, edges);
+            fleet.leader = leader;
             for cut in cuts {
-                if let Some(ended) = attempt(&mut world, Some(cut)).await {
+                if let Some(ended) = attempt(&mut fleet, Some(cut)).await {
                     assert_eq!(ended, Ok(RolloutOutcome::Finished));
                 }
             }
-            assert_eq!(attempt(&mut world, None).await, Some(Ok(RolloutOutcome::Finished)));
-            assert!(world.nodes.values().all(|node| node.release == NEW && node.up && node.ready && !node.draining));
+            assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+            assert!(fleet.nodes.values().all(|node| node.release == NEW && node.up && node.ready && !node.draining));
         });
     }
 }

@@ -28,7 +28,7 @@ impl Packing {
     pub const ALL: [Self; 2] = [Self::Gzip, Self::Brotli];
 
     /// The file extension.
-    pub const fn ending(self) -> &'static str {
+    pub const fn extension(self) -> &'static str {
         match self {
             Self::Gzip => ".gz",
             Self::Brotli => ".br",

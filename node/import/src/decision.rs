@@ -5,7 +5,7 @@
 use api_contract::dto::batch::BatchResult;
 use api_contract::dto::flags::Flag;
 
-use super::summary::Ending;
+use super::summary::RowStatus;
 
 /// The next step for a row after a response.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -13,7 +13,7 @@ pub(super) enum RowDecision {
     /// The row has ended.
     Ended {
         /// Its outcome.
-        ending: Ending,
+        ending: RowStatus,
         /// The code, when refused.
         code: Option<String>,
         /// Rules that it broke.
@@ -28,7 +28,7 @@ pub(super) enum RowDecision {
 /// Interprets a response. `confirmed` says whether the item carried confirmations. `before` is the applied index when
 /// this import began: a receipt at or below it belongs to an earlier run with the same key. `digest` is that of the
 /// row's form.
-pub(super) fn judge(result: &BatchResult, confirmed: bool, before: u64, digest: &str) -> RowDecision {
+pub(super) fn decide(result: &BatchResult, confirmed: bool, before: u64, digest: &str) -> RowDecision {
     let ended = |ending, code: Option<&str>, rules| RowDecision::Ended {
         ending,
         code: code.map(str::to_owned),
@@ -36,14 +36,14 @@ pub(super) fn judge(result: &BatchResult, confirmed: bool, before: u64, digest: 
     };
     if let Some(receipt) = &result.receipt {
         if receipt.index <= before {
-            return ended(Ending::Unchanged, None, Vec::new());
+            return ended(RowStatus::Unchanged, None, Vec::new());
         }
         let rules = rules(result.flags.as_deref().unwrap_or_default(), |_| true);
         let held = result.state.as_deref() == Some("held");
         let ending = match (held, confirmed) {
-            (true, _) => Ending::Held,
-            (false, true) => Ending::Confirmed,
-            (false, false) => Ending::Accepted,
+            (true, _) => RowStatus::Held,
+            (false, true) => RowStatus::Confirmed,
+            (false, false) => RowStatus::Accepted,
         };
         return ended(ending, None, rules);
     }
@@ -59,15 +59,15 @@ pub(super) fn judge(result: &BatchResult, confirmed: bool, before: u64, digest: 
         "confirmation-required" if !confirmed => {
             RowDecision::Confirm(rules(flags, |flag| flag.severity == "confirm"))
         }
-        "confirmation-required" => ended(Ending::Refused, Some(code), rules(flags, |_| true)),
+        "confirmation-required" => ended(RowStatus::Refused, Some(code), rules(flags, |_| true)),
         "stale-revision" if problem.extra.digest.as_ref().and_then(Option::as_deref) == Some(digest) => {
-            ended(Ending::Unchanged, None, Vec::new())
+            ended(RowStatus::Unchanged, None, Vec::new())
         }
-        "stale-revision" => ended(Ending::Refused, Some(code), vec!["R04".to_owned()]),
-        "not-found" => ended(Ending::Refused, Some(code), vec!["R01".to_owned()]),
-        "forbidden" => ended(Ending::Refused, Some(code), vec!["R02".to_owned()]),
-        "invalid-form" => ended(Ending::Refused, Some(code), vec!["R03".to_owned()]),
-        _ => ended(Ending::Refused, Some(code), Vec::new()),
+        "stale-revision" => ended(RowStatus::Refused, Some(code), vec!["R04".to_owned()]),
+        "not-found" => ended(RowStatus::Refused, Some(code), vec!["R01".to_owned()]),
+        "forbidden" => ended(RowStatus::Refused, Some(code), vec!["R02".to_owned()]),
+        "invalid-form" => ended(RowStatus::Refused, Some(code), vec!["R03".to_owned()]),
+        _ => ended(RowStatus::Refused, Some(code), Vec::new()),
     }
 }
 
@@ -83,9 +83,9 @@ mod tests {
 
     const DIGEST: &str = "aa";
 
-    fn judged(result: serde_json::Value, confirmed: bool) -> RowDecision {
+    fn decision(result: serde_json::Value, confirmed: bool) -> RowDecision {
         let result = serde_json::from_value(result).expect("a result");
-        judge(&result, confirmed, 100, DIGEST)
+        decide(&result, confirmed, 100, DIGEST)
     }
 
     fn accepted(index: u64, state: &str) -> serde_json::Value {
@@ -104,25 +104,25 @@ mod tests {
         json!({"key": "k", "status": status, "problem": problem})
     }
 
-    fn ended(ending: Ending, code: Option<&str>, rules: &[&str]) -> RowDecision {
+    fn ended(ending: RowStatus, code: Option<&str>, rules: &[&str]) -> RowDecision {
         let rules = rules.iter().map(|rule| (*rule).to_owned()).collect();
         RowDecision::Ended { ending, code: code.map(str::to_owned), rules }
     }
 
     #[test]
     fn receipt_determines_the_row_outcome() {
-        assert_eq!(judged(accepted(101, "reported"), false), ended(Ending::Accepted, None, &["R16"]));
-        assert_eq!(judged(accepted(101, "reported"), true), ended(Ending::Confirmed, None, &["R16"]));
-        assert_eq!(judged(accepted(101, "held"), true), ended(Ending::Held, None, &["R16"]));
-        assert_eq!(judged(accepted(100, "held"), false), ended(Ending::Unchanged, None, &[]));
+        assert_eq!(decision(accepted(101, "reported"), false), ended(RowStatus::Accepted, None, &["R16"]));
+        assert_eq!(decision(accepted(101, "reported"), true), ended(RowStatus::Confirmed, None, &["R16"]));
+        assert_eq!(decision(accepted(101, "held"), true), ended(RowStatus::Held, None, &["R16"]));
+        assert_eq!(decision(accepted(100, "held"), false), ended(RowStatus::Unchanged, None, &[]));
     }
 
     #[test]
     fn stale_revision_with_equal_digest_is_unchanged() {
         let equal = refused(412, "stale-revision", &json!({"digest": DIGEST, "current_revision": 1}));
-        assert_eq!(judged(equal, false), ended(Ending::Unchanged, None, &[]));
+        assert_eq!(decision(equal, false), ended(RowStatus::Unchanged, None, &[]));
         let other = refused(412, "stale-revision", &json!({"digest": "bb", "current_revision": 1}));
-        assert_eq!(judged(other, false), ended(Ending::Refused, Some("stale-revision"), &["R04"]));
+        assert_eq!(decision(other, false), ended(RowStatus::Refused, Some("stale-revision"), &["R04"]));
     }
 
     #[test]
@@ -131,19 +131,19 @@ mod tests {
             {"rule": "R07", "severity": "hold", "message": "", "fields": []},
             {"rule": "R08", "severity": "confirm", "message": "", "fields": []}]});
         let result = refused(422, "confirmation-required", &flags);
-        assert_eq!(judged(result.clone(), false), RowDecision::Confirm(vec!["R08".to_owned()]));
-        let again = ended(Ending::Refused, Some("confirmation-required"), &["R07", "R08"]);
-        assert_eq!(judged(result, true), again);
+        assert_eq!(decision(result.clone(), false), RowDecision::Confirm(vec!["R08".to_owned()]));
+        let again = ended(RowStatus::Refused, Some("confirmation-required"), &["R07", "R08"]);
+        assert_eq!(decision(result, true), again);
     }
 
     #[test]
     fn only_retryable_errors_are_resent() {
         for (status, code) in [(503, "no-leader"), (503, "overloaded"), (429, "x")] {
-            assert_eq!(judged(refused(status, code, &json!({})), false), RowDecision::Unknown);
+            assert_eq!(decision(refused(status, code, &json!({})), false), RowDecision::Unknown);
         }
-        let missing = ended(Ending::Refused, Some("not-found"), &["R01"]);
-        assert_eq!(judged(refused(404, "not-found", &json!({})), false), missing);
-        let state = ended(Ending::Refused, Some("invalid-state"), &[]);
-        assert_eq!(judged(refused(409, "invalid-state", &json!({})), false), state);
+        let missing = ended(RowStatus::Refused, Some("not-found"), &["R01"]);
+        assert_eq!(decision(refused(404, "not-found", &json!({})), false), missing);
+        let state = ended(RowStatus::Refused, Some("invalid-state"), &[]);
+        assert_eq!(decision(refused(409, "invalid-state", &json!({})), false), state);
     }
 }

@@ -18,7 +18,7 @@ pub const fn code(concern: &Concern) -> &'static str {
         Concern::NoSuccessor => "no-successor",
         Concern::NotReady { .. } => "not-ready",
         Concern::Behind { .. } => "behind",
-        Concern::Room { .. } => "disk",
+        Concern::Disk { .. } => "disk",
         Concern::Certificate { .. } => "certificate",
         Concern::Level { .. } => "level",
         Concern::LogKey { .. } => "log-key",
@@ -32,7 +32,7 @@ pub const fn node(concern: &Concern) -> Option<u64> {
         Concern::Silent { node, .. }
         | Concern::NotReady { node, .. }
         | Concern::Behind { node, .. }
-        | Concern::Room { node, .. }
+        | Concern::Disk { node, .. }
         | Concern::Certificate { node, .. }
         | Concern::LogKey { node }
         | Concern::Level { node, .. } => Some(node.0),
@@ -63,7 +63,7 @@ pub fn concern(concern: &Concern) -> String {
             text!("simpul {id} belum siap: {why}", "node {id} is not ready: {why}")
         }
         Concern::Behind { entries, .. } => texts::node_behind(id, entries).text(language()),
-        Concern::Room { room, .. } => advice::disk(id, *room).text(language()),
+        Concern::Disk { disk, .. } => advice::disk(id, *disk).text(language()),
         Concern::Certificate { name, days, .. } => advice::certificate(id, name, *days).text(language()),
         Concern::Level { level, levels, .. } => {
             let (oldest, newest) = (levels.oldest, levels.newest);
@@ -139,7 +139,7 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
             let (id, done) = (node.0, rollout.done.len());
             text!("simpul {id}: selesai ({done} simpul)", "node {id}: done ({done} so far)")
         }
-        Event::Halted(doubt) => self::doubt(doubt),
+        Event::Halted(error) => halt_reason(error),
         Event::Finished => {
             let goal = goal(rollout);
             text!("semua simpul selesai: {goal}", "all nodes are done: {goal}")
@@ -148,9 +148,9 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
 }
 
 /// Why a rollout stopped and what to do.
-pub fn doubt(doubt: &RolloutError) -> String {
-    match doubt {
-        RolloutError::Unsound(node, concerns) => {
+pub fn halt_reason(error: &RolloutError) -> String {
+    match error {
+        RolloutError::Unhealthy(node, concerns) => {
             let (id, why) = (node.0, concerns.iter().map(concern).collect::<Vec<_>>().join("; "));
             text!(
                 "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama",
@@ -196,14 +196,14 @@ pub fn doubt(doubt: &RolloutError) -> String {
                 "node {id} came up with release {found}; check what --restart starts, then run again or return with --back"
             )
         }
-        RolloutError::NotBack(node, why) => {
+        RolloutError::NotRecovered(node, why) => {
             let id = node.0;
             text!(
                 "simpul {id} tidak kembali: {why}; lihat catatannya (rilis yang tidak mengenal tingkat yang berlaku berakhir dengan 5), lalu jalankan lagi atau kembali dengan --back; simpul lain tidak disentuh",
                 "node {id} did not come back: {why}; see its log (a release that does not know the level in force ends with 5), then run again or return with --back; no other node is touched"
             )
         }
-        RolloutError::OutOfUse(node, why) => {
+        RolloutError::StillDrained(node, why) => {
             let id = node.0;
             text!(
                 "simpul {id} tidak dipakai: {why}; pakai lagi dengan rakit node resume {id}, atau jalankan perintah yang sama",
@@ -211,7 +211,7 @@ pub fn doubt(doubt: &RolloutError) -> String {
             )
         }
         RolloutError::Save(why) => why.clone(),
-        RolloutError::GivenUp => text!(
+        RolloutError::Aborted => text!(
             "dihentikan, tidak ada simpul yang masih diistirahatkan; perintah yang sama meneruskan, --back mengembalikan",
             "interrupted, no node is left drained; the same command goes on, --back returns"
         ),

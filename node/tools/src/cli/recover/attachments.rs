@@ -1,6 +1,6 @@
-//! Carries photos over from the surviving nodes. Photos are stored outside the state, and no other node has them.
+//! Carries attachments over from the surviving nodes. Attachments are stored outside the state, and no other node has them.
 //!
-//! Invariant: the old directories keep every photo, and a name has the same bytes in both places. Linked files never
+//! Invariant: the old directories keep every attachment, and a name has the same bytes in both places. Linked files never
 //! change, except for their scan verdicts.
 
 use std::fs::{self, File};
@@ -10,12 +10,12 @@ use std::path::Path;
 use node_setup::durable::{create_directory, link};
 use rustix::fs::syncfs;
 
-/// Photo directory inside a data directory; see `docs/developing/data-format.md`.
-pub(crate) const PHOTOS: &str = "blobs";
+/// Attachment directory inside a data directory; see `docs/developing/data-format.md`.
+pub(crate) const ATTACHMENTS: &str = "blobs";
 
-/// Links or copies the photos of an old data directory into a new one. Returns how many were added.
-pub(super) fn take_along(old: &Path, new: &Path) -> io::Result<u64> {
-    let (old, new) = (old.join(PHOTOS), new.join(PHOTOS));
+/// Links or copies the attachments of an old data directory into a new one. Returns how many were added.
+pub(super) fn carry_over(old: &Path, new: &Path) -> io::Result<u64> {
+    let (old, new) = (old.join(ATTACHMENTS), new.join(ATTACHMENTS));
     let mut taken = 0_u64;
     for shard in &shards(&old)? {
         let (from, to) = (old.join(shard), new.join(shard));
@@ -29,18 +29,18 @@ pub(super) fn take_along(old: &Path, new: &Path) -> io::Result<u64> {
         }
     }
     if taken > 0 {
-        // One flush of the file system instead of one for each photo.
+        // One flush of the file system instead of one for each attachment.
         syncfs(File::open(&new)?)?;
     }
     Ok(taken)
 }
 
-/// The directories that hold photos, below [`PHOTOS`].
-pub(crate) fn shards(photos: &Path) -> io::Result<Vec<String>> {
-    Ok(entries(photos)?.into_iter().filter(|name| is_hexadecimal(name, 3)).collect())
+/// The directories that hold attachments, below [`ATTACHMENTS`].
+pub(crate) fn shards(attachments: &Path) -> io::Result<Vec<String>> {
+    Ok(entries(attachments)?.into_iter().filter(|name| is_hexadecimal(name, 3)).collect())
 }
 
-/// The photos in one of them.
+/// The attachments in one of them.
 pub(crate) fn names(shard: &Path) -> io::Result<Vec<String>> {
     Ok(entries(shard)?.into_iter().filter(|name| is_hexadecimal(name, 64)).collect())
 }
@@ -67,23 +67,23 @@ mod tests {
     fn attachments_of_all_survivors_are_carried_over() {
         let folder = tempfile::tempdir().expect("a folder");
         let [one, other, new] = ["one", "other", "new"].map(|name| folder.path().join(name));
-        let photo = |data: &Path, digit: &str| {
-            let shard = data.join(PHOTOS).join(digit.repeat(3));
+        let attachment = |data: &Path, digit: &str| {
+            let shard = data.join(ATTACHMENTS).join(digit.repeat(3));
             fs::create_dir_all(&shard).expect("a directory");
             let place = shard.join(digit.repeat(64));
             fs::write(&place, digit).expect("a file");
             place
         };
-        let (both, _) = (photo(&one, "a"), photo(&other, "a"));
-        photo(&other, "b");
+        let (both, _) = (attachment(&one, "a"), attachment(&other, "a"));
+        attachment(&other, "b");
         fs::create_dir_all(one.join("blobs/staging")).expect("a directory");
         fs::write(one.join("blobs/TOTALS"), "1").expect("a file");
         let taken =
-            [&one, &other, &folder.path().join("none")].map(|old| take_along(old, &new).expect("linked"));
+            [&one, &other, &folder.path().join("none")].map(|old| carry_over(old, &new).expect("linked"));
         assert_eq!(taken, [1, 1, 0]);
-        assert_eq!(entries(&new.join(PHOTOS)).expect("there").len(), 2, "nothing but photos");
+        assert_eq!(entries(&new.join(ATTACHMENTS)).expect("there").len(), 2, "nothing but photos");
         for digit in ["a", "b"] {
-            let place = new.join(PHOTOS).join(digit.repeat(3)).join(digit.repeat(64));
+            let place = new.join(ATTACHMENTS).join(digit.repeat(3)).join(digit.repeat(64));
             assert_eq!(fs::read_to_string(place).expect("a photo"), digit);
         }
         assert!(both.exists());

@@ -46,7 +46,7 @@ pub(super) struct Model {
     pub(super) ready: bool,
     pub(super) certificate: u32,
     pub(super) certificate_days: i64,
-    pub(super) room: DiskState,
+    pub(super) disk: DiskState,
 }
 
 /// Feature levels that a release supports.
@@ -55,7 +55,7 @@ pub(super) fn levels(release: &str) -> Levels {
 }
 
 /// Simulated nodes. They change only when the driver calls them.
-pub(super) struct World {
+pub(super) struct SimulatedFleet {
     pub(super) nodes: BTreeMap<u64, Model>,
     pub(super) leader: u64,
     pub(super) starts: BTreeMap<u64, Start>,
@@ -73,18 +73,18 @@ pub(super) struct World {
     /// Nodes that have crashed by themselves.
     pub(super) crashed: Vec<u64>,
     /// Whether resume requests fail.
-    pub(super) deaf: bool,
+    pub(super) resume_fails: bool,
     /// Number of saves that succeed before the disk is full.
     pub(super) saves_left: u32,
     /// The node whose next answer gets lost.
-    pub(super) unheard: Option<u64>,
+    pub(super) lost_reply: Option<u64>,
     /// The node whose next answer lacks its release.
     unaware: Option<u64>,
     /// The node that restarts after its next answer, and its new release.
     late: Option<(u64, Option<String>)>,
 }
 
-impl World {
+impl SimulatedFleet {
     pub(super) fn new(voters: u64, edges: u64) -> Self {
         let model = |role| Model {
             role,
@@ -95,7 +95,7 @@ impl World {
             ready: true,
             certificate: 1,
             certificate_days: 100,
-            room: DiskState::Plenty,
+            disk: DiskState::Plenty,
         };
         let voting = (1..=voters).map(|id| (id, model(NodeRole::Voter)));
         let reading = (1..=edges).map(|edge| (voters + edge, model(NodeRole::Edge)));
@@ -111,9 +111,9 @@ impl World {
             renews: false,
             dies: None,
             crashed: Vec::new(),
-            deaf: false,
+            resume_fails: false,
             saves_left: u32::MAX,
-            unheard: None,
+            lost_reply: None,
             unaware: None,
             late: None,
         }
@@ -170,7 +170,7 @@ impl World {
         model.up &= levels(&model.release).has(level);
     }
 
-    pub(super) fn seen(&self, id: u64, node: &Model) -> NodeReport {
+    pub(super) fn node_report(&self, id: u64, node: &Model) -> NodeReport {
         let members = self.nodes.iter().map(|(id, node)| Peer {
             node: NodeId(*id),
             role: node.role,
@@ -191,7 +191,7 @@ impl World {
             draining: node.draining,
             not_ready: (!ready).then(|| "not ready".to_owned()).into_iter().collect(),
             log_key_damaged: false,
-            room: node.room,
+            disk: node.disk,
             certificates: vec![Certificate {
                 name: "peer".into(),
                 sha256: format!("{id} {}", node.certificate),
@@ -202,15 +202,15 @@ impl World {
     }
 }
 
-impl Fleet for World {
+impl Fleet for SimulatedFleet {
     async fn survey(&mut self) -> Survey {
         self.step().await;
         self.elect();
-        let (unheard, unaware) = (self.unheard.take(), self.unaware.take());
-        let up = self.nodes.iter().filter(|(id, node)| node.up && unheard != Some(**id));
-        let mut answers: Vec<NodeReport> = up.map(|(id, node)| self.seen(*id, node)).collect();
-        for seen in answers.iter_mut().filter(|seen| unaware == Some(seen.node.0)) {
-            seen.release.clear();
+        let (lost_reply, unaware) = (self.lost_reply.take(), self.unaware.take());
+        let up = self.nodes.iter().filter(|(id, node)| node.up && lost_reply != Some(**id));
+        let mut answers: Vec<NodeReport> = up.map(|(id, node)| self.node_report(*id, node)).collect();
+        for report in answers.iter_mut().filter(|report| unaware == Some(report.node.0)) {
+            report.release.clear();
         }
         if let Some((id, release)) = self.late.take() {
             self.start(id, release.as_deref(), Start::Late);
@@ -231,7 +231,7 @@ impl Fleet for World {
 
     async fn resume(&mut self, node: NodeId) -> Result<(), String> {
         self.step().await;
-        if self.deaf {
+        if self.resume_fails {
             return Err("no answer".into());
         }
         self.change(node.0, |node| node.draining = false);
@@ -283,13 +283,13 @@ pub(super) fn to_new() -> Rollout {
 
 /// Resumes the saved rollout and runs it until it ends or is interrupted.
 pub(super) async fn attempt(
-    world: &mut World,
+    fleet: &mut SimulatedFleet,
     calls: Option<u32>,
 ) -> Option<Result<RolloutOutcome, RolloutError>> {
-    let mut rollout = world.saved.clone().unwrap_or_else(to_new);
-    world.left = calls;
+    let mut rollout = fleet.saved.clone().unwrap_or_else(to_new);
+    fleet.left = calls;
     // The clock is paused: an hour passes only when nothing else can happen.
-    let ended = tokio::time::timeout(Duration::from_hours(1), run(world, &mut rollout, &PACE)).await;
-    world.left = None;
+    let ended = tokio::time::timeout(Duration::from_hours(1), run(fleet, &mut rollout, &PACE)).await;
+    fleet.left = None;
     ended.ok()
 }

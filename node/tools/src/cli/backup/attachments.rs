@@ -1,4 +1,4 @@
-//! Photos in a backup directory. `DIR/blobs` has the layout of a node's `data/blobs` and is shared by all backups of
+//! Attachments in a backup directory. `DIR/blobs` has the layout of a node's `data/blobs` and is shared by all backups of
 //! `DIR`.
 //!
 //! Invariant: a copy gets its name only after its bytes were checked against that name and flushed.
@@ -19,7 +19,7 @@ use store::blobs::TRAILER_BYTES;
 use tally::ids::hex;
 
 use super::place::Place;
-use crate::cli::recover::photos::{PHOTOS, is_hexadecimal, names, shards};
+use crate::cli::recover::attachments::{ATTACHMENTS, is_hexadecimal, names, shards};
 
 /// Subdirectory for copies that are not flushed yet. A node empties it at startup.
 const STAGING: &str = "staging";
@@ -29,14 +29,14 @@ const BATCH_FILES: usize = 1_000;
 const TRANSFERS_MAX: usize = 8;
 const FILE_BYTES_MAX: u64 = cluster::settings::ATTACHMENT_BYTES_MAX + TRAILER_BYTES;
 
-/// The bytes of a photo, if their hash matches the file name.
+/// The bytes of an attachment, if their hash matches the file name.
 fn read_checked(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
-    let photo = usize::try_from(TRAILER_BYTES)
+    let attachment = usize::try_from(TRAILER_BYTES)
         .ok()
         .and_then(|trailer| bytes.get(..bytes.len().checked_sub(trailer)?));
-    let whole = photo.is_some_and(|photo| path.ends_with(hex(&Sha256::digest(photo))));
+    let whole = attachment.is_some_and(|attachment| path.ends_with(hex(&Sha256::digest(attachment))));
     Ok(whole.then_some(bytes))
 }
 
@@ -48,20 +48,20 @@ fn read_to_copy(source: &Path, output: &Output) -> io::Result<Option<Vec<u8>>> {
             output.note(&text!("{shown}: rusak, tidak disalin", "{shown}: is damaged and is not copied"));
             Ok(None)
         }
-        // The node removes photos that no form references.
+        // The node removes attachments that no form references.
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         read => read,
     }
 }
 
-/// Copies the photos of a node that the backups lack, and returns how many.
+/// Copies the attachments of a node that the backups lack, and returns how many.
 pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64, Failure> {
     let failed = |error: io::Error| Failure::failed(format!("{}: {error}", data.display()));
     block_on(async {
         let Some(bucket) = &place.bucket()? else { return copy(data, place.dir(), output) };
         let mut copied = 0;
-        for shard in shards(&data.join(PHOTOS)).map_err(failed)? {
-            let folder = format!("{PHOTOS}/{shard}/");
+        for shard in shards(&data.join(ATTACHMENTS)).map_err(failed)? {
+            let folder = format!("{ATTACHMENTS}/{shard}/");
             let stored: BTreeSet<String> =
                 bucket.entries(&folder).await?.files.into_iter().map(|file| file.name).collect();
             let names = names(&data.join(&folder)).map_err(failed)?;
@@ -80,15 +80,15 @@ pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64
     })
 }
 
-/// Runs `work` on a directory with the photos of the backups, and sums its results. Those of a bucket come in batches.
+/// Runs `work` on a directory with the attachments of the backups, and sums its results. Those of a bucket come in batches.
 pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure>) -> Result<u64, Failure> {
     let dir = place.dir();
     block_on(async {
         let Some(bucket) = &place.bucket()? else { return work(dir) };
         let (mut count, mut waiting) = (0, 0);
-        let shards = bucket.entries(&format!("{PHOTOS}/")).await?.folders;
+        let shards = bucket.entries(&format!("{ATTACHMENTS}/")).await?.folders;
         for shard in shards.into_iter().filter(|name| is_hexadecimal(name, 3)) {
-            let folder = &format!("{PHOTOS}/{shard}/");
+            let folder = &format!("{ATTACHMENTS}/{shard}/");
             let mut files = bucket.entries(folder).await?.files;
             files.retain(|file| is_hexadecimal(&file.name, 64));
             waiting += files.len();
@@ -100,16 +100,16 @@ pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure
             copies.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
             if waiting >= BATCH_FILES {
                 (count, waiting) = (count + work(dir)?, 0);
-                fs::remove_dir_all(dir.join(PHOTOS)).map_err(|error| on_disk(&error))?;
+                fs::remove_dir_all(dir.join(ATTACHMENTS)).map_err(|error| on_disk(&error))?;
             }
         }
         Ok(count + work(dir)?)
     })
 }
 
-/// Copies the photos below `from` that `to` lacks, and returns how many. A damaged one is left out with a note.
+/// Copies the attachments below `from` that `to` lacks, and returns how many. A damaged one is left out with a note.
 pub(crate) fn copy(from: &Path, to: &Path, output: &Output) -> Result<u64, Failure> {
-    copy_missing(&from.join(PHOTOS), &to.join(PHOTOS), output).map_err(|error| {
+    copy_missing(&from.join(ATTACHMENTS), &to.join(ATTACHMENTS), output).map_err(|error| {
         let (from, to) = (from.display(), to.display());
         Failure::failed(text!(
             "foto tidak tersalin dari {from} ke {to}: {error}; perbaiki, lalu jalankan lagi",
@@ -142,7 +142,7 @@ fn copy_missing(from: &Path, to: &Path, output: &Output) -> io::Result<u64> {
     Ok(copied)
 }
 
-/// One flush of the file system instead of one for each photo.
+/// One flush of the file system instead of one for each attachment.
 fn publish(staging: &Path, staged: &mut Vec<(PathBuf, PathBuf)>) -> io::Result<()> {
     if staged.is_empty() {
         return Ok(());
@@ -156,13 +156,15 @@ fn publish(staging: &Path, staged: &mut Vec<(PathBuf, PathBuf)>) -> io::Result<(
     Ok(rustix::fs::syncfs(&directory)?)
 }
 
-/// Reads every photo of a directory of backups, and returns how many there are. Fails at the first damaged one.
+/// Reads every attachment of a directory of backups, and returns how many there are. Fails at the first damaged one.
 pub(super) fn verify(dir: &Path) -> Result<u64, Failure> {
-    let (photos, mut count) = (dir.join(PHOTOS), 0_u64);
-    let failed = |error: io::Error| Failure::failed(format!("{}: {error}", photos.display()));
-    for shard in shards(&photos).map_err(failed)? {
-        for path in
-            names(&photos.join(&shard)).map_err(failed)?.iter().map(|name| photos.join(&shard).join(name))
+    let (attachments, mut count) = (dir.join(ATTACHMENTS), 0_u64);
+    let failed = |error: io::Error| Failure::failed(format!("{}: {error}", attachments.display()));
+    for shard in shards(&attachments).map_err(failed)? {
+        for path in names(&attachments.join(&shard))
+            .map_err(failed)?
+            .iter()
+            .map(|name| attachments.join(&shard).join(name))
         {
             if read_checked(&path).map_err(failed)?.is_none() {
                 let shown = path.display();
@@ -187,7 +189,7 @@ mod tests {
         let (data, backups) = (folder.path().join("data"), folder.path().join("backups"));
         let store = |below: &Path, named: &[u8], bytes: &[u8]| {
             let name = hex(&Sha256::digest(named));
-            let shard = below.join(PHOTOS).join(&name[..3]);
+            let shard = below.join(ATTACHMENTS).join(&name[..3]);
             fs::create_dir_all(&shard).unwrap();
             durable::write(&shard.join(name), &[bytes, &[0; 512]].concat(), durable::Access::Owner).unwrap();
         };
