@@ -3,6 +3,7 @@
 //! Exit codes: 0 all promises kept; 1 a promise was broken; 2 usage error, or too little happened to prove anything; 3
 //! the harness failed; 4 promises kept, but this machine could not run some faults or the comparison.
 
+mod output;
 mod verbs;
 
 use std::io::Write as _;
@@ -10,11 +11,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-const BROKEN: u8 = 1;
-const TOO_LITTLE: u8 = 2;
-const HARNESS: u8 = 3;
-/// Some faults could not be injected.
-const SKIPPED: u8 = 4;
+use output::{complain, print};
 
 /// Fault injection for Rakit.
 #[derive(Parser)]
@@ -81,16 +78,6 @@ fn main() -> ExitCode {
         Verb::Flood(arguments) => verbs::flood::run(&arguments),
         Verb::Gaps(arguments) => verbs::gaps::run(&arguments),
     }
-}
-
-/// Prints to standard error, ignoring a closed stream.
-fn complain(text: &str) {
-    drop(writeln!(std::io::stderr(), "{text}"));
-}
-
-/// Prints to standard output, ignoring a closed stream.
-fn print(text: &str) {
-    drop(writeln!(std::io::stdout(), "{text}"));
 }
 
 fn list(json: bool) -> ExitCode {

@@ -1,7 +1,7 @@
 //! Probes clock skew for a single process.
 
 use super::command::run;
-use super::{Probe, ProbeResult, Scratch};
+use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "faketime", purpose: "a node whose wall clock is wrong or runs fast", run: wall },

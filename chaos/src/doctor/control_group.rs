@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::command::finish;
+use super::probe::{Probe, ProbeResult, Scratch, write_control};
 use super::process::Sleeper;
-use super::{Probe, ProbeResult, Scratch, write_control};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "cgroup freezer", purpose: "a node that stops without a signal", run: freezer },

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::command::{finish, run};
-use super::{Probe, ProbeResult, Scratch, shutdown};
+use super::probe::{Probe, ProbeResult, Scratch};
+use super::shutdown;
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "tmpfs full", purpose: "no space left", run: full },

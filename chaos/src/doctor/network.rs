@@ -1,7 +1,7 @@
 //! Probes partitions, delay and packet loss between two temporary network namespaces.
 
 use super::command::run;
-use super::{Probe, ProbeResult, Scratch, Undo};
+use super::probe::{Probe, ProbeResult, Scratch, Undo};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "network namespaces", purpose: "several hosts on one machine", run: namespaces },

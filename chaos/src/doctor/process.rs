@@ -5,7 +5,7 @@ use std::process::{Child, Command, Stdio};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use super::command::{self, run};
-use super::{Probe, ProbeResult, Scratch};
+use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "SIGSTOP", purpose: "a node that hangs with its sockets open", run: stop },

@@ -1,7 +1,7 @@
 //! Probes the diagnostic tools that a run needs. These are not faults.
 
 use super::command::run;
-use super::{Probe, ProbeResult, Scratch};
+use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "perf sampling", purpose: "where the time goes", run: sampling },

@@ -9,8 +9,8 @@ use api_contract::client::{Client, ClientError};
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
 use uuid::Uuid;
 
-use super::officers::PATIENCE;
 use super::record::{Call, Fate, Record};
+use super::transport::PATIENCE;
 use crate::chance::Chance;
 use crate::live::transport::HttpTransport;
 use crate::live::{Trouble, country};

@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::batches;
 use super::record::{Call, Fate, Record};
+use super::transport::PATIENCE;
 use crate::chance::Chance;
 use crate::live::transport::HttpTransport;
 use crate::live::{Trouble, country, violation};
@@ -28,8 +29,6 @@ pub(super) const PHOTOGRAPHED: u64 = 18;
 /// All stations that are written to.
 pub(super) const STATIONS: u64 = PHOTOGRAPHED_FIRST + PHOTOGRAPHED;
 const _: () = assert!(STATIONS <= country::STATIONS);
-/// Tries per write, each with the client's full deadline.
-pub(super) const PATIENCE: u32 = 4;
 /// Percentage of submissions that are batches.
 const BATCH_PERCENT: u64 = 6;
 /// Percentage of writes before which an officer returns to their original node. Clients stay where they failed over to,

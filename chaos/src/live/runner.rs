@@ -11,6 +11,7 @@ use futures_util::future::{Either, select, try_join_all};
 use super::fleet::{Blueprint, Fleet};
 use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
+use super::transport::PATIENCE;
 use super::{Officers, Trouble, checks, harness, log_checks, log_files};
 use crate::chance::Chance;
 
@@ -80,7 +81,7 @@ impl Stage<'_> {
             let chance = Chance::of(seed, officer + 1);
             let tries = match load {
                 Load::Contended => return officers::contend(client, record, officer, chance, stop).await,
-                Load::Steady | Load::Paced | Load::Narrow | Load::Abandoned => officers::PATIENCE,
+                Load::Steady | Load::Paced | Load::Narrow | Load::Abandoned => PATIENCE,
                 Load::Strict => 1,
             };
             let stations = if load == Load::Narrow { 1 } else { OWN };

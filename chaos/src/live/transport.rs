@@ -145,3 +145,6 @@ impl Transport for HttpTransport {
         u64::from(self.began.elapsed().subsec_nanos())
     }
 }
+
+/// Tries per write, each with the client's full deadline.
+pub(super) const PATIENCE: u32 = 4;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Operation, OperationOutcome};
+use super::operation::{Operation, OperationOutcome};
 
 /// A wait up to this long does not count as unavailability.
 const WAIT_US: u64 = 100_000;

@@ -2,7 +2,8 @@
 //!
 //! Invariant: all lanes share one time scale. Coordinates are integers.
 
-use super::{Operation, OperationOutcome, Role, RunReport};
+use super::operation::{Operation, OperationOutcome};
+use super::run::{Role, RunReport};
 
 /// Width of the time axis.
 pub(super) const WIDTH: u64 = 1_080;

@@ -7,7 +7,8 @@ use std::io;
 use askama::Template;
 
 use super::drawing::Drawing;
-use super::{OperationOutcome, RunReport};
+use super::operation::OperationOutcome;
+use super::run::RunReport;
 
 #[derive(Template)]
 #[template(path = "report.html")]

@@ -9,10 +9,11 @@ use clap::{Args, ValueEnum as _};
 
 use super::complaints::Complaints;
 use super::moment::reached_ms;
+use super::nemesis::Plan;
+use super::plant::Plant;
 use super::report::{self, BROKEN, KEPT};
-use super::run::run;
+use super::run::{Summary, run};
 use super::sweep::{Child, Sweep, shrink};
-use super::{Plan, Plant, Summary};
 
 /// A run whose virtual time stands still for this long is in a livelock.
 const STUCK: Duration = Duration::from_secs(20);

@@ -1,167 +1,22 @@
 //! Continuously inspects every node and passes the observations to the judges.
-//!
-//! Invariant: observing changes nothing. It reads a node's memory and disk from outside its process.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use store::{LogEntry, MemoryEngine, Payload, View};
 use tally::query::StateQueries as _;
-use tally::region::StationCode;
 
-use super::country;
 use super::moment::{now_us, sleep_ms};
-use super::node::Node;
 use super::plant::Plant;
-use super::trace::{Kind, number_of};
+use super::trace::Kind;
+use super::watch::judged;
 use super::world::World;
-use crate::judges::agreement::{Agreement, EntryDigest};
-use crate::judges::equality::States;
-use crate::judges::level::Levels;
-use crate::judges::sums::{self, Count};
-use crate::judges::{Complaint, age};
+use crate::judges::age;
 
 const ROUND_MS: u64 = 20;
 /// Sums, levels and ages are checked once in this number of rounds.
 const SLOW_ROUNDS: u64 = 25;
 
-/// The observations so far.
-#[derive(Debug, Default)]
-pub(super) struct Watch {
-    agreement: Agreement,
-    states: States,
-    levels: Levels,
-    /// The index up to which each node's log was compared.
-    compared: BTreeMap<u64, u64>,
-    led: BTreeSet<(u64, u64)>,
-    applied: BTreeMap<u64, u64>,
-    pub(super) installs: u64,
-}
-
 /// Tolerance between two clocks with millisecond resolution.
 const GRAIN_MS: u64 = 2;
-
-type CheckResult = Result<(), (&'static str, Complaint)>;
-
-/// A complaint as an error of its judge.
-fn judged(judge: &'static str, complaint: Option<Complaint>) -> CheckResult {
-    complaint.map_or(Ok(()), |complaint| Err((judge, complaint)))
-}
-
-fn seen(entry: &LogEntry) -> EntryDigest {
-    let hash = match &entry.payload {
-        Payload::Blank => 0,
-        Payload::Membership(bytes) | Payload::Proposal(bytes) => number_of(bytes),
-    };
-    EntryDigest { term: entry.id.term, hash }
-}
-
-impl Watch {
-    /// Records a restart, so that the node's whole log is compared again.
-    pub(super) fn restarted(&mut self, id: u64) {
-        self.compared.remove(&id);
-        self.applied.remove(&id);
-    }
-
-    /// Terms with a leader, entries committed, states compared.
-    pub(super) fn seen(&self) -> (usize, usize, usize) {
-        let (terms, entries) = self.agreement.seen();
-        (terms, entries, self.states.len())
-    }
-
-    fn look(&mut self, id: u64, node: &Node) -> CheckResult {
-        let (log, machine) = (node.cluster.log(), node.cluster.machine());
-        let applied = machine.state_hash();
-        judged("equality", self.states.saw(id, applied.index, applied.hash))?;
-        if let Some(why) = machine.quarantine() {
-            return Err(("equality", format!("node {id} has set its state apart: {why}")));
-        }
-        let ends = log.state();
-        let purged = ends.purged.map_or(0, |purged| purged.index);
-        let last = ends.last.map_or(0, |last| last.index);
-        if self.applied.insert(id, applied.index).is_some_and(|before| before < purged) {
-            self.installs += 1;
-        }
-        let compared = self.compared.get(&id).copied().unwrap_or_default().max(purged);
-        let entries = log.read(compared + 1, last + 1, usize::MAX);
-        let entries = entries.map_err(|error| ("agreement", format!("the log of node {id}: {error}")))?;
-        for entry in &entries {
-            let index = entry.id.index;
-            judged("agreement", self.agreement.entry(id, index, seen(entry)))?;
-            if index <= applied.index {
-                judged("agreement", self.agreement.committed(id, index, seen(entry)))?;
-            }
-        }
-        self.look_at_vote(id, node, &entries, compared)?;
-        self.compared.insert(id, applied.index.min(last).max(purged));
-        Ok(())
-    }
-
-    fn look_at_vote(&mut self, id: u64, node: &Node, entries: &[LogEntry], compared: u64) -> CheckResult {
-        let Ok(Some(vote)) = node.cluster.log().vote() else { return Ok(()) };
-        if !vote.committed {
-            return Ok(());
-        }
-        judged("agreement", self.agreement.elected(id, vote.term, vote.node))?;
-        if vote.node == id && self.led.insert((id, vote.term)) {
-            let known = self.agreement.last_committed().map(|(_, seen)| seen.term);
-            let has = |index: u64| {
-                let found = entries.iter().find(|entry| entry.id.index == index);
-                // Entries compared earlier are known to equal the committed ones.
-                found.map(|entry| entry.id.term).or_else(|| known.filter(|_| index <= compared))
-            };
-            judged("agreement", self.agreement.leads(id, vote.term, has))?;
-        }
-        Ok(())
-    }
-
-    fn look_slowly(&mut self, id: u64, node: &Node) -> CheckResult {
-        let view = node.cluster.view();
-        let ledger = view.ledger().map_err(|error| ("level", error.to_string()))?;
-        judged("level", self.levels.saw(id, view.index(), ledger.level, ledger.log_time.0))?;
-        let newest = node.cluster.machine().levels().newest;
-        let beyond = || format!("node {id} is at level {}, its release knows {newest}", ledger.level);
-        judged("level", (ledger.level > newest).then(beyond))?;
-        judged("sums", judge_sums(id, &view))?;
-        for point in node.cluster.machine().hash_points().iter() {
-            let point = point.hash_point();
-            judged("equality", self.states.saw(id, point.index, point.hash))?;
-        }
-        Ok(())
-    }
-}
-
-/// Compares the sums that a view shows with its forms.
-pub(super) fn judge_sums(id: u64, view: &View<MemoryEngine>) -> Option<Complaint> {
-    let contest = country::contest()?;
-    let mut kept = BTreeMap::new();
-    for region in country::regions() {
-        match view.aggregate(&contest, region) {
-            Ok(found) => {
-                let found = found.filter(|found| found.reported > 0);
-                kept.extend(
-                    found.map(|sums| (region, Count { reported: sums.reported, totals: sums.totals })),
-                );
-            }
-            Err(error) => return Some(format!("the sums of {region} on node {id}: {error}")),
-        }
-    }
-    let mut stations: BTreeMap<StationCode, Count> = BTreeMap::new();
-    for code in (0..country::ALL_STATIONS).filter_map(country::station) {
-        match view.tally(&contest, code) {
-            Ok(Some(tally)) => {
-                let counted = tally.state.counted();
-                let form = if counted { tally.form.clone() } else { tally::form::Form::default() };
-                let mut totals = tally::aggregate::Totals::of(&form);
-                totals.votes.resize(tally.form.votes.len(), 0);
-                stations.insert(code, Count { reported: 1, totals });
-            }
-            Ok(None) => {}
-            Err(error) => return Some(format!("the form of {code} on node {id}: {error}")),
-        }
-    }
-    sums::judge(id, view.index(), &kept, &stations)
-}
 
 /// Observes until the run ends.
 pub(super) async fn observe(world: Arc<World>) {
@@ -190,7 +45,7 @@ pub(super) fn look_around(world: &World, thoroughly: bool) {
         let asked_us = now_us().saturating_sub(GRAIN_MS * 1_000);
         let young = world.history.lock().by_time.judge(id, index, said_ms, asked_us);
         found = found.and_then(|()| judged("age", young));
-        let silent_ms = world.network.silent_ms(id).unwrap_or_default().saturating_sub(GRAIN_MS);
+        let silent_ms = world.network.links.silent_ms(id).unwrap_or_default().saturating_sub(GRAIN_MS);
         found = found.and_then(|()| judged("age", age::judge(id, said_ms, silent_ms)));
         if let Err((judge, complaint)) = found {
             world.complain(judge, &complaint);

@@ -11,7 +11,7 @@ use tally::query::StateQueries as _;
 use super::moment::{now_ms, sleep_ms};
 use super::nemesis::FaultTarget;
 use super::node::{LEVEL_NEW, LEVEL_OLD};
-use super::strike::{OPERATOR_MS, asked, target};
+use super::operator::{OPERATOR_MS, asked, target};
 use super::world::World;
 
 /// How long a rollout waits for a node to return before it moves on.

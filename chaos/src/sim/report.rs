@@ -7,7 +7,7 @@ use std::io::Write as _;
 
 use serde_json::{Value, json};
 
-use super::Summary;
+use super::run::Summary;
 
 /// Every promise was kept.
 pub(super) const KEPT: u8 = 0;

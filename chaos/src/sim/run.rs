@@ -72,7 +72,7 @@ pub(super) fn run(plan: &Plan, plant: Option<Plant>, complaints: &Complaints) ->
 async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summary {
     moment::begin();
     let world = World::new(plan.seed, plant, complaints);
-    world.network.set_quality(plan.latency_ms, plan.loss_percent);
+    world.network.links.set_quality(plan.latency_ms, plan.loss_percent);
     if let Err(error) = found(&world, &plan).await {
         let complaints = world.complaints.list();
         return Summary { harness: Some(error), complaints, ..Summary::default() };
@@ -80,7 +80,8 @@ async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summa
     drop(tokio::spawn(observe::observe(Arc::clone(&world))));
     drop(tokio::spawn(Arc::clone(&world).look_after()));
     drop(tokio::spawn(log::backfill(Arc::clone(&world))));
-    let clients = workload::start(&world);
+    let staff = readings::start(&world);
+    let clients = workload::start(&world).into_iter().chain(staff);
     let struck = carry_out(Arc::clone(&world), plan).await;
     let healed_ms = heal(&world).await;
     world.finish();

@@ -13,8 +13,8 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
+use super::links::Links;
 use super::moment::{now_ms, sleep_ms};
-use super::network::Network;
 use super::trace::{Kind, number_of};
 
 /// Socket buffer size: bytes in flight in one direction before the writer blocks.
@@ -92,11 +92,11 @@ impl Connection {
     }
 
     /// Handles a node's death. Its kernel notifies the peer, unless the machine died too (`silently`).
-    pub(super) fn lose(&mut self, node: u64, silently: bool, network: &Network) {
+    pub(super) fn lose(&mut self, node: u64, silently: bool, links: &Links) {
         for side in [0, 1] {
             if self.end(side) == node && !self.is_broken(side) {
                 if !silently {
-                    self.send(side, Bytes::new(), network);
+                    self.send(side, Bytes::new(), links);
                 }
                 self.break_side(side);
             }
@@ -104,10 +104,10 @@ impl Connection {
     }
 
     /// Delivers stalled data, with a delay, after links are healed.
-    pub(super) fn reopen(&mut self, network: &Network) {
+    pub(super) fn reopen(&mut self, links: &Links) {
         for side in [0, 1] {
             let (from, to) = (self.end(side), self.end(other(side)));
-            if network.is_cut(from, to) {
+            if links.is_cut(from, to) {
                 continue;
             }
             let gone = self.is_broken(other(side));
@@ -119,7 +119,7 @@ impl Connection {
                 continue;
             }
             if pipe.parts.iter().any(|part| part.due_ms.is_none()) {
-                let due_ms = (now_ms() + network.retransmit_ms()).max(pipe.last_due_ms);
+                let due_ms = (now_ms() + links.retransmit_ms()).max(pipe.last_due_ms);
                 pipe.parts.iter_mut().for_each(|part| part.due_ms = part.due_ms.or(Some(due_ms)));
                 pipe.last_due_ms = due_ms;
             }
@@ -127,24 +127,24 @@ impl Connection {
         }
     }
 
-    fn send(&mut self, side: usize, bytes: Bytes, network: &Network) {
+    fn send(&mut self, side: usize, bytes: Bytes, links: &Links) {
         let (from, to) = (self.end(side), self.end(other(side)));
-        let due_ms = network.due_ms(from, to);
+        let due_ms = links.due_ms(from, to);
         let pipe = self.pipe(side);
         // Data behind stalled data stalls too.
         let held = pipe.parts.back().is_some_and(|part| part.due_ms.is_none());
         let due_ms = due_ms.filter(|_| !held).map(|due_ms| due_ms.max(pipe.last_due_ms));
         pipe.last_due_ms = due_ms.unwrap_or(pipe.last_due_ms);
         pipe.bytes += bytes.len();
-        network.trace.add(Kind::Sent, &[from, to, due_ms.unwrap_or_default(), number_of(&bytes)]);
+        links.trace.add(Kind::Sent, &[from, to, due_ms.unwrap_or_default(), number_of(&bytes)]);
         pipe.parts.push_back(Part { due_ms, bytes });
         pipe.reader.take().into_iter().for_each(Waker::wake);
     }
 
     /// Starts the sender's timeout if data or acknowledgements cannot get through.
-    fn stalls(&mut self, side: usize, network: &Network) -> Option<u64> {
+    fn stalls(&mut self, side: usize, links: &Links) -> Option<u64> {
         let (from, to) = (self.end(side), self.end(other(side)));
-        if !network.is_cut(from, to) && !network.is_cut(to, from) {
+        if !links.is_cut(from, to) && !links.is_cut(to, from) {
             return None;
         }
         let pipe = self.pipe(side);
@@ -162,16 +162,16 @@ type SharedConnection = Arc<Mutex<Connection>>;
 pub(super) struct Stream {
     shared: SharedConnection,
     side: usize,
-    network: Network,
+    links: Links,
     wait: Option<Pin<Box<Sleep>>>,
 }
 
 /// Creates a connection. Returns both ends and the network's handle.
-pub(super) fn connect(from: u64, to: u64, network: &Network) -> (Stream, Stream, SharedConnection) {
+pub(super) fn connect(from: u64, to: u64, links: &Links) -> (Stream, Stream, SharedConnection) {
     let connection =
         Connection { ends: [from, to], pipes: [Pipe::default(), Pipe::default()], broken: [false; 2] };
     let shared = Arc::new(Mutex::new(connection));
-    let stream = |side| Stream { shared: Arc::clone(&shared), side, network: network.clone(), wait: None };
+    let stream = |side| Stream { shared: Arc::clone(&shared), side, links: links.clone(), wait: None };
     (stream(0), stream(1), shared)
 }
 
@@ -222,7 +222,7 @@ impl AsyncRead for Stream {
                     pipe.parts.clear();
                     return Poll::Ready(Ok(()));
                 }
-                self.network.note_arrival(here);
+                self.links.note_arrival(here);
                 let count = part.bytes.len().min(buffer.remaining());
                 buffer.put_slice(part.bytes.get(..count).unwrap_or_default());
                 part.bytes.advance(count);
@@ -246,10 +246,10 @@ impl AsyncRead for Stream {
 
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let (side, network) = (self.side, &self.network);
+        let (side, links) = (self.side, &self.links);
         let mut connection = self.shared.lock();
         let (from, to) = (connection.end(side), connection.end(other(side)));
-        let reachable = !network.is_cut(from, to) && !network.is_cut(to, from);
+        let reachable = !links.is_cut(from, to) && !links.is_cut(to, from);
         if connection.is_broken(side) || (connection.is_broken(other(side)) && reachable) {
             connection.break_side(side);
             return Poll::Ready(Err(reset()));
@@ -262,8 +262,8 @@ impl AsyncWrite for Stream {
         if bytes.is_empty() {
             return Poll::Ready(Ok(0));
         }
-        connection.send(side, Bytes::copy_from_slice(bytes), network);
-        if let Some(since_ms) = connection.stalls(side, network) {
+        connection.send(side, Bytes::copy_from_slice(bytes), links);
+        if let Some(since_ms) = connection.stalls(side, links) {
             run_out_of_patience(&self.shared, side, since_ms);
         }
         Poll::Ready(Ok(bytes.len()))
@@ -276,7 +276,7 @@ impl AsyncWrite for Stream {
     fn poll_shutdown(self: Pin<&mut Self>, _context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let mut connection = self.shared.lock();
         if !connection.is_broken(self.side) {
-            connection.send(self.side, Bytes::new(), &self.network);
+            connection.send(self.side, Bytes::new(), &self.links);
         }
         Poll::Ready(Ok(()))
     }
@@ -286,7 +286,7 @@ impl Drop for Stream {
     fn drop(&mut self) {
         let mut connection = self.shared.lock();
         if !connection.is_broken(self.side) {
-            connection.send(self.side, Bytes::new(), &self.network);
+            connection.send(self.side, Bytes::new(), &self.links);
             connection.break_side(self.side);
         }
     }

@@ -12,7 +12,8 @@ use tally::outcome::Outcome;
 
 use super::moment::{now_ms, sleep_ms, until_ms};
 use super::nemesis::{Fault, FaultTarget, Plan, Step};
-use super::node::{Node, Site, member};
+use super::node::{Site, member};
+use super::operator::{OPERATOR_MS, asked, target};
 use super::releases;
 use super::trace::Kind;
 use super::workload::insist;
@@ -28,8 +29,6 @@ pub(super) type FaultCounts = BTreeMap<&'static str, u64>;
 const STUMBLE_PERCENT: u64 = 40;
 /// More nodes would add no new case.
 const NODES_MAX: usize = 6;
-/// How long an operator retries a membership change.
-pub(super) const OPERATOR_MS: u64 = 8_000;
 
 /// Injects the planned faults. Returns when the last one has ended.
 pub(super) async fn carry_out(world: Arc<World>, plan: Plan) -> FaultCounts {
@@ -53,18 +52,6 @@ pub(super) async fn carry_out(world: Arc<World>, plan: Plan) -> FaultCounts {
     struck
 }
 
-pub(super) fn target(world: &World, who: FaultTarget) -> Option<u64> {
-    let leader = world.leader();
-    match who {
-        FaultTarget::Leader => leader,
-        FaultTarget::Follower(place) => {
-            let others: Vec<u64> =
-                world.nodes().into_iter().map(|(id, _)| id).filter(|id| Some(*id) != leader).collect();
-            others.get(usize::try_from(place).ok()?.checked_rem(others.len())?).copied()
-        }
-    }
-}
-
 #[expect(clippy::cognitive_complexity, reason = "one arm for each fault")]
 async fn strike(world: &Arc<World>, fault: Fault, chance: Chance, operator: &tokio::sync::Mutex<()>) {
     match fault {
@@ -80,9 +67,9 @@ async fn strike(world: &Arc<World>, fault: Fault, chance: Chance, operator: &tok
         Fault::Ring(during_ms) => cut(world, ring(world, chance), during_ms).await,
         Fault::Flap(who, during_ms) => flap(world, who, during_ms).await,
         Fault::Weather(latency_ms, loss_percent, during_ms) => {
-            world.network.set_quality(latency_ms, loss_percent);
+            world.network.links.set_quality(latency_ms, loss_percent);
             sleep_ms(during_ms).await;
-            world.network.set_quality(2, 0);
+            world.network.links.set_quality(2, 0);
         }
         Fault::Reset => world.network.reset_all(),
         Fault::HandOver => hand_over(world, chance).await,
@@ -203,7 +190,7 @@ fn around(world: &World, id: u64, out: bool, into: bool) -> Ways {
 }
 
 async fn cut(world: &World, ways: Ways, during_ms: u64) {
-    world.network.cut(&ways);
+    world.network.links.cut(&ways);
     sleep_ms(during_ms).await;
     world.network.heal(&ways);
 }
@@ -253,18 +240,6 @@ async fn flap(world: &World, who: FaultTarget, during_ms: u64) {
         cut(world, ways.clone(), 200).await;
         sleep_ms(200).await;
     }
-}
-
-/// Runs a slow request on a node.
-pub(super) async fn asked<T, F>(
-    node: &Node,
-    work: impl FnOnce(cluster::Cluster<store::MemoryEngine>) -> F,
-) -> Option<T>
-where
-    T: Send + 'static,
-    F: Future<Output = T> + Send + 'static,
-{
-    tokio::time::timeout(Duration::from_millis(OPERATOR_MS), node.call(work)).await.ok().flatten()
 }
 
 async fn hand_over(world: &World, mut chance: Chance) {

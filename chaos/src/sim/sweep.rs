@@ -10,9 +10,9 @@ use std::sync::mpsc;
 use serde_json::{Value, json};
 use tally::units::millis;
 
-use super::nemesis::kinds;
+use super::nemesis::{Plan, kinds};
+use super::plant::Plant;
 use super::report::{BROKEN, HARNESS, KEPT, TOO_LITTLE};
-use super::{Plan, Plant};
 
 /// A sweep of at least this number of seeds must cover every kind of fault.
 const ALL_KINDS_SEEDS: u64 = 20;

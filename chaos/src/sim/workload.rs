@@ -18,7 +18,6 @@ use super::history::{ClientOutcome, Write};
 use super::moment::{now_ms, now_us, sleep_ms};
 use super::node::Node;
 use super::plant::Plant;
-use super::readings;
 use super::trace::Kind;
 use super::world::World;
 use crate::chance::Chance;
@@ -72,7 +71,7 @@ pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let readers = (first..first + READERS).map(|number| tokio::spawn(client(number).read_on()));
     let first = first + READERS;
     let followers = (first..first + FOLLOWERS).map(|number| tokio::spawn(client(number).follow_on()));
-    officers.chain(readers).chain(followers).chain(readings::start(world)).collect()
+    officers.chain(readers).chain(followers).collect()
 }
 
 impl Client {

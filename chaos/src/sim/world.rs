@@ -19,9 +19,9 @@ use super::history::History;
 use super::moment::sleep_ms;
 use super::network::Network;
 use super::node::{LEVEL_NEW, Node, Site};
-use super::observe::Watch;
 use super::plant::Plant;
 use super::trace::{Kind, Trace};
+use super::watch::Watch;
 use crate::chance::Chance;
 
 /// Interval for polling for exited nodes.
@@ -252,7 +252,7 @@ impl World {
 
     /// Ends all faults: partitions, downtime, pauses, slowness and clock skew.
     pub(super) async fn heal(&self) {
-        self.network.set_quality(2, 0);
+        self.network.links.set_quality(2, 0);
         self.network.heal_all();
         self.kept_down.lock().clear();
         for site in self.sites() {

@@ -6,7 +6,7 @@ use chaos::live::backup::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::complain;
+use crate::output::complain;
 
 /// The arguments of `backup`.
 #[derive(Args)]

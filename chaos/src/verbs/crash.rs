@@ -7,7 +7,7 @@ use chaos::live::{Fault, Plant};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::{SKIPPED, complain};
+use crate::output::{SKIPPED, complain};
 
 /// The arguments of `crash`.
 #[derive(Args)]

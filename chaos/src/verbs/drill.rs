@@ -6,7 +6,7 @@ use chaos::live::drill::{self, Plan};
 use clap::{Args, value_parser};
 
 use super::{CommonArguments, code_of};
-use crate::complain;
+use crate::output::complain;
 
 /// The arguments of `drill`.
 #[derive(Args)]

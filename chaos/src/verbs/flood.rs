@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::{CommonArguments, code_of};
-use crate::complain;
+use crate::output::complain;
 
 /// The arguments of `flood`.
 #[derive(Args)]

@@ -6,7 +6,7 @@ use chaos::live::gaps::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::{SKIPPED, complain};
+use crate::output::{SKIPPED, complain};
 
 /// The arguments of `gaps`.
 #[derive(Args)]

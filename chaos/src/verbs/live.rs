@@ -8,7 +8,7 @@ use chaos::live::storm::{self, Plan, Scenario, StormPlant};
 use clap::Args;
 
 use super::{CommonArguments, code_of};
-use crate::{HARNESS, SKIPPED, complain};
+use crate::output::{HARNESS, SKIPPED, complain};
 
 /// The arguments of `live`.
 #[derive(Args)]

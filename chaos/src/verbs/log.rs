@@ -6,7 +6,7 @@ use chaos::live::log::{self, LogPlant, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::complain;
+use crate::output::complain;
 
 /// The arguments of `log`.
 #[derive(Args)]

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use chaos::live::Trouble;
 use clap::Args;
 
-use crate::{BROKEN, HARNESS, TOO_LITTLE, complain};
+use crate::output::{BROKEN, HARNESS, TOO_LITTLE, complain};
 
 pub(crate) mod backup;
 pub(crate) mod crash;

@@ -7,7 +7,7 @@ use clap::Args;
 use clap::builder::RangedU64ValueParser;
 
 use super::{CommonArguments, code_of, play};
-use crate::complain;
+use crate::output::complain;
 
 /// The arguments of `sms`.
 #[derive(Args)]

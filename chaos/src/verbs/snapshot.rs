@@ -6,7 +6,7 @@ use chaos::live::snapshot::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::complain;
+use crate::output::complain;
 
 const MEBIBYTE: u64 = 1024 * 1024;
 

@@ -10,7 +10,7 @@ use clap::Args;
 
 use super::CommonArguments;
 use super::live::three_or_five;
-use crate::{HARNESS, print};
+use crate::output::{HARNESS, print};
 
 /// The arguments of `soak`.
 #[derive(Args)]

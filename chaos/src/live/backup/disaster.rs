@@ -5,7 +5,8 @@
 
 use serde_json::Value;
 
-use super::{Report, judge};
+use super::epoch::judge;
+use super::report::Report;
 use crate::live::fleet::{Fleet, NAME};
 use crate::live::operator;
 use crate::live::record::Record;

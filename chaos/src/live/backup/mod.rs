@@ -4,20 +4,17 @@
 //! Invariant: the expected state comes only from acknowledged writes and their indexes.
 
 pub(super) mod disaster;
+mod epoch;
 mod report;
 mod restored;
 
 use std::path::PathBuf;
 
-use super::fleet::{Blueprint, Fleet, sign_in};
-use super::record::Record;
+use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Trouble, checks, country, log_checks, on_one_thread, violation};
+use super::{Trouble, checks, log_checks, on_one_thread};
 pub use report::Report;
-
-/// Distance between the first indexes of consecutive epochs.
-const LEAP: u64 = 1_000_000_000;
 
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -59,24 +56,4 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
     disaster::recover(&mut stage.fleet, survivor, stage.record, report, stage.say).await?;
     restored::restore(&stage.fleet, &backup, stage.record, report, stage.say).await?;
     checks::outcome(stage.record)
-}
-
-/// Checks that a cluster of a later epoch has exactly the writes up to `index`, and gives new writes much higher
-/// indexes. Returns the number of those writes.
-async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, Trouble> {
-    let officers = fleet.officers(0);
-    sign_in(&officers).await?;
-    let kept = checks::exact_writes(fleet, record, 0, index).await?;
-    // No officer has written to this station.
-    let (station, body) = (country::station(0), country::body(record.next_form())?);
-    let answer = officers.put_tally((country::CONTEST, &station), 0, uuid::Uuid::new_v4(), &body).await;
-    let answer =
-        answer.map_err(|error| violation(format!("the resulting cluster accepts no forms: {error}")))?;
-    let at = answer.value.receipt.index;
-    if at < LEAP {
-        return Err(violation(format!("a new receipt has index {at}, which an old one may have")));
-    }
-    log_checks::succeeds(fleet, record, index).await?;
-    checks::equal_states(fleet).await?;
-    Ok(kept)
 }

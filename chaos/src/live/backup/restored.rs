@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use super::{Report, judge};
+use super::epoch::judge;
+use super::report::Report;
 use crate::live::fleet::Fleet;
 use crate::live::operator;
 use crate::live::record::Record;

@@ -4,32 +4,18 @@
 //! keys that they had before it. A new feature joins `users`.
 
 mod phone;
+mod plan;
 mod runbooks;
 mod users;
 
-use std::path::PathBuf;
-
 use kit::clamd::Clamd;
 
+pub use self::plan::Plan;
 use self::runbooks::Runbook;
 use self::users::Users;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
 use super::{Trouble, harness, on_one_thread, violation};
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    /// Number of voters.
-    pub nodes: usize,
-    /// The cluster's feature level.
-    pub level: u32,
-    /// Forms that are acknowledged before and after each step.
-    pub writes: u64,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
-}
 
 /// Runs the drill and reports each runbook to `say`.
 ///
@@ -53,7 +39,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), Trouble> {
-    let mut users = Users::prepare(stage).await?;
+    let mut users = Users::prepare(stage, Runbook::ALL.len()).await?;
     if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
         users.decide(&stage.fleet).await?;
     }

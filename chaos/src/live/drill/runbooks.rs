@@ -7,7 +7,7 @@ use kit::node::Guest;
 use kit::wait::{PATIENCE, poll};
 use serde_json::Value;
 
-use super::Plan;
+use super::plan::Plan;
 use super::users::Users;
 use crate::live::backup::disaster;
 use crate::live::fleet::{Fleet, sign_in};

@@ -19,7 +19,6 @@ use tally::ids::{LogTime, hex};
 use uuid::Uuid;
 
 use super::phone::{Phone, Sheet, call};
-use super::runbooks::Runbook;
 use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::sms::gateway::Gateway;
@@ -109,12 +108,12 @@ async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, Trou
 
 impl Users {
     /// Hands out the sheets, rehearses, amends the contest, and registers the witness.
-    pub(super) async fn prepare(stage: &mut Stage<'_>) -> Result<Self, Trouble> {
+    pub(super) async fn prepare(stage: &mut Stage<'_>, runbooks: usize) -> Result<Self, Trouble> {
         let Stage { fleet, officers: admin, record, .. } = stage;
         let gateway = json!({"username": GATEWAY, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
         call(admin, Method::POST, "/api/v1/master/accounts", Some(&json!({"accounts": [gateway]}))).await?;
         let mut unused = Vec::new();
-        for number in 0..=Runbook::ALL.len() {
+        for number in 0..=runbooks {
             unused.push(Sheet::issue(admin, format!("kpps.{number}")).await?);
         }
         let sheet = Sheet::issue(admin, "kpps".to_owned()).await?;

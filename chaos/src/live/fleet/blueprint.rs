@@ -4,7 +4,6 @@
 
 use std::path::{Path, PathBuf};
 
-use super::NODES;
 use crate::live::country;
 use crate::live::plant::Plant;
 
@@ -72,3 +71,6 @@ impl Blueprint {
         turn.and_then(|turn| self.founders.get(turn)).unwrap_or(&self.rakit)
     }
 }
+
+/// Default number of initial nodes.
+pub(in crate::live) const NODES: usize = 3;

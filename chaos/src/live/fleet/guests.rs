@@ -9,7 +9,8 @@ use kit::invitation::Invitation;
 use kit::node::{Guest, Node};
 use kit::ports;
 
-use super::{Fleet, NODES};
+use super::Fleet;
+use super::blueprint::NODES;
 use crate::live::{Trouble, harness, operator, violation};
 
 impl Fleet {

@@ -33,11 +33,9 @@ use super::operator;
 use super::transport::HttpTransport;
 use super::{Trouble, country, harness, plant, violation};
 
-pub(super) use self::blueprint::{Blueprint, Ports};
+pub(super) use self::blueprint::{Blueprint, NODES, Ports};
 pub(super) use self::node::settings_of;
 
-/// Default number of initial nodes.
-pub(super) const NODES: usize = 3;
 pub(super) const NAME: &str = "chaos";
 
 /// Owns the nodes and their resources. Field order is drop order.

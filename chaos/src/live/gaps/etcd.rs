@@ -11,7 +11,6 @@ use http::Method;
 use kit::etcd::{Etcd, MEMBERS, Timers};
 use serde_json::json;
 
-use super::AROUND;
 use crate::live::fleet::settings_of;
 use crate::live::officers::OFFICERS;
 use crate::live::record::{self, Fate, Record};
@@ -83,3 +82,6 @@ async fn write(
     }
     Ok(())
 }
+
+/// Writes acknowledged before and after each event.
+pub(super) const AROUND: u64 = 30;

@@ -11,13 +11,12 @@ use std::time::Duration;
 
 use kit::etcd::Timers;
 
+use self::etcd::AROUND;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::{Window, percentile, progress};
 use super::{Trouble, on_one_thread, violation};
 
-/// Writes acknowledged before and after each event.
-const AROUND: u64 = 30;
 /// Limit for the gap of a leadership transfer.
 const HANDOVER_MUST: Duration = Duration::from_millis(250);
 /// Limits for the median and the longest gap after a leader kill, with profile `lan`.

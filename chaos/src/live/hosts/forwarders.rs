@@ -2,14 +2,15 @@
 //!
 //! Invariant: a forwarder carries no peer traffic, so partitions never affect it.
 
+use std::fs::File;
 use std::net::Ipv4Addr;
+use std::os::fd::AsFd as _;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
-
-use super::Hosts;
 
 /// Pause after a connection that could not be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
@@ -33,7 +34,7 @@ impl PortForwarders {
             let stopped = stopped.clone();
             let serve = move || {
                 // If this fails, the port refuses connections, which the caller notices at once.
-                if Hosts::enter(&space).is_ok() {
+                if enter(&space).is_ok() {
                     runtime.block_on(serve(listener, port, stopped));
                 }
             };
@@ -74,4 +75,12 @@ async fn carry(mut inside: TcpStream, port: u16) {
         // Either side may close at any time.
         drop(tokio::io::copy_bidirectional(&mut inside, &mut outside).await);
     }
+}
+
+/// Moves this thread into a network namespace.
+pub(super) fn enter(name: &str) -> Result<(), String> {
+    let path = format!("/run/netns/{name}");
+    let space = File::open(&path).map_err(|error| format!("{path}: {error}"))?;
+    let moved = move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network));
+    moved.map_err(|error| format!("setns: {error}"))
 }

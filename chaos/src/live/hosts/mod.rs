@@ -11,7 +11,7 @@ use std::os::fd::AsFd as _;
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-use self::forwarders::PortForwarders;
+use self::forwarders::{PortForwarders, enter};
 use super::links::Pair;
 use crate::doctor::run;
 
@@ -54,7 +54,7 @@ impl Hosts {
         for place in 0..count {
             hosts.add(place)?;
         }
-        Self::enter(&hub)?;
+        enter(&hub)?;
         Ok(hosts)
     }
 
@@ -72,13 +72,6 @@ impl Hosts {
         run("ip", &["-n", &space, "link", "set", "eth0", "up"])?;
         run("ip", &["-n", &space, "link", "set", "lo", "up"])?;
         RULES.lines().try_for_each(|rule| self.rule(place, rule))
-    }
-
-    fn enter(name: &str) -> Result<(), String> {
-        let path = format!("/run/netns/{name}");
-        let space = File::open(&path).map_err(|error| format!("{path}: {error}"))?;
-        let moved = move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network));
-        moved.map_err(|error| format!("setns: {error}"))
     }
 
     /// Changes a host's packet filter.

@@ -5,7 +5,7 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use super::Processes;
+use super::controls::Processes;
 
 /// The position of the node that connected from `address`.
 pub(super) fn of(address: SocketAddr, processes: &Processes) -> Option<usize> {

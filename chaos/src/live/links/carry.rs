@@ -8,7 +8,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Duration, Instant};
 
-use super::{LinkControls, Pair};
+use super::controls::{LinkControls, Pair};
 
 const PIECE_BYTES: usize = 32 * 1024;
 /// Maximum number of chunks in flight.

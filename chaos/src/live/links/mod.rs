@@ -6,58 +6,22 @@
 
 mod caller;
 mod carry;
+mod controls;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+pub(super) use self::controls::{LinkCondition, Pair};
+use self::controls::{LinkControls, Processes};
 use super::{Trouble, harness};
 
 /// Pause after a connection that could not be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
-
-/// The condition of one direction of a link.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(super) struct LinkCondition {
-    /// Nothing passes.
-    pub(super) cut: bool,
-    /// Added latency.
-    pub(super) delay: Duration,
-    /// Bandwidth limit; `None` for unlimited.
-    pub(super) bytes_per_second: Option<u32>,
-}
-
-/// Positions of sender and receiver.
-pub(super) type Pair = (usize, usize);
-
-/// The condition of all links.
-#[derive(Clone, Debug, Default)]
-struct LinkControls {
-    ways: BTreeMap<Pair, LinkCondition>,
-    /// How often the connections of each link were reset.
-    resets: BTreeMap<Pair, u64>,
-}
-
-impl LinkControls {
-    fn way(&self, pair: Pair) -> LinkCondition {
-        self.ways.get(&pair).copied().unwrap_or_default()
-    }
-
-    /// Resets of a link, counting both directions.
-    fn resets(&self, pair: Pair) -> u64 {
-        let of = |pair: Pair| self.resets.get(&pair).copied().unwrap_or_default();
-        of(pair) + of((pair.1, pair.0))
-    }
-}
-
-/// The current PID of each node, by position.
-pub(super) type Processes = Arc<Mutex<BTreeMap<usize, u32>>>;
 
 /// Controls the proxies, which stop on drop.
 pub(super) struct Links {

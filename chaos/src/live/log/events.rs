@@ -9,9 +9,9 @@ use serde_json::Value;
 use tally::command::LOG_TIME_STEP_MS_MAX;
 
 use super::forgery::key_of;
+use super::history::{History, WRITES_LATER, copy, first, grow};
 use super::lies::{Verdicts, both_notice};
 use super::outsiders::kinds;
-use super::{History, WRITES_LATER, copy, first, grow};
 use crate::judges::log::SignedCheckpoint;
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::log_files::{KEYS, PACE, TOTALS, file};

@@ -7,9 +7,9 @@ use tlog::key::SigningKey;
 use tlog::tile::TileKind;
 
 use super::forgery::{LogCopy, key_of};
+use super::history::{History, first};
 use super::mirror::{Files, Mirror};
 use super::outsiders::rejected;
-use super::{History, first};
 use crate::live::fleet::Fleet;
 use crate::live::log_files::{self, file};
 use crate::live::{Trouble, country, harness, violation};

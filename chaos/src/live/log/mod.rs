@@ -4,6 +4,7 @@
 
 mod events;
 mod forgery;
+mod history;
 mod lies;
 mod mirror;
 mod outsiders;
@@ -13,16 +14,12 @@ use std::path::PathBuf;
 use clap::ValueEnum;
 use tokio::time::Instant;
 
-use self::forgery::LogCopy;
+use self::history::{History, WRITES_LATER, grow};
 use self::outsiders::Witness;
-use super::fleet::{Blueprint, Fleet};
-use super::log_files::{self, CHECKPOINT, TOTALS};
+use super::fleet::Blueprint;
 use super::plant::Plant;
-use super::record::Record;
-use super::runner::{self, Load, Stage};
-use super::visitor::Visitor;
-use super::window::progress;
-use super::{Trouble, harness, on_one_thread, operator, violation};
+use super::runner::{self, Stage};
+use super::{Trouble, on_one_thread, operator};
 
 /// A planted fault. They are planted in this order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -59,20 +56,6 @@ pub struct Plan {
 
 /// Writes before the first cosignature: more than one tile.
 const WRITES_EARLY: u64 = 260;
-/// Writes between two cosignatures.
-const WRITES_LATER: u64 = 20;
-
-/// A log at two sizes, and a witness of each.
-struct History {
-    early: LogCopy,
-    late: LogCopy,
-    /// A witness that has cosigned `early`.
-    behind: Witness,
-    /// A witness that has cosigned `late`.
-    current: Witness,
-    /// A backup with the entries of `early`, and its log index.
-    backup: (String, u64),
-}
 
 /// Runs the plan. Reports each step to `say`, and returns one line for each verdict of an outsider.
 ///
@@ -126,23 +109,4 @@ async fn prepare(stage: &mut Stage<'_>) -> Result<History, Trouble> {
     outsiders::verified(&stage.fleet, &mirror.url).await?;
     (stage.say)(&format!("witnesses cosigned {} and {} entries", early.entries.len(), late.entries.len()));
     Ok(History { early, late, behind, current, backup })
-}
-
-/// Lets the officers write, and copies the log once its totals are signed.
-async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, Trouble> {
-    stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
-    copy(&stage.fleet, stage.record).await
-}
-
-/// Copies the first node's log once both checkpoints cover all writes and name the current key list.
-async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, Trouble> {
-    let node = first(fleet)?;
-    log_files::covering(&node, CHECKPOINT, record, record.index()).await.map_err(violation)?;
-    let signed = log_files::covering(&node, TOTALS, record, record.index()).await.map_err(violation)?;
-    let entries = log_files::entries(&node, signed.statement.head.size).await.map_err(violation)?;
-    Ok(LogCopy { statement: signed.statement, entries })
-}
-
-fn first(fleet: &Fleet) -> Result<Visitor, Trouble> {
-    fleet.visitors().into_iter().next().ok_or_else(|| harness("no nodes"))
 }

@@ -8,8 +8,7 @@ use futures_util::future::{Either, select, try_join};
 use kit::node::Guest;
 use tokio::time::{Instant, sleep};
 
-use super::sequence::{remove, voter};
-use super::{MembersRun, Plan};
+use super::run::{MembersRun, Plan, remove, voter};
 use crate::live::{Trouble, violation};
 
 /// When the leader is killed, in percent of a command's duration. Most of that duration is the command's start-up.

@@ -4,9 +4,10 @@
 
 use kit::node::Guest;
 
-use super::{MembersRun, Plan, interrupted, strangers, wrong};
+use super::run::{MembersRun, Plan, remove, unchanged, voter};
+use super::{interrupted, strangers, wrong};
 use crate::doctor::run as run_tool;
-use crate::live::{Trouble, harness, operator, violation};
+use crate::live::{Trouble, harness, operator};
 
 pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), Trouble> {
     grow(stage).await?;
@@ -41,26 +42,6 @@ async fn grow(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
     Ok(())
 }
 
-pub(super) async fn unchanged(
-    what: &str,
-    stage: &MembersRun<'_>,
-    before: &super::Roster,
-) -> Result<(), Trouble> {
-    let after = stage.roster().await?;
-    if after == *before {
-        return Ok(());
-    }
-    Err(violation(format!("{what}: the members were {before:?}, are {after:?}")))
-}
-
-pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), Trouble> {
-    let roster = stage.roster().await?;
-    match roster.get(&id).map(String::as_str) {
-        Some("voter") => Ok(()),
-        role => Err(violation(format!("node {id} was promoted and is {role:?}: {roster:?}"))),
-    }
-}
-
 /// Shrinks from five nodes to three, leader first. Both removed nodes are restarted and must not disturb the cluster.
 async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
     for (what, leads) in [("five to four, the leader goes", true), ("four to three", false)] {
@@ -79,20 +60,6 @@ async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
             .await?;
     }
     Ok(())
-}
-
-/// Removes a node from the cluster and leaves its process running.
-pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(), Trouble> {
-    let id = stage.fleet.id(place);
-    stage.order(&["node", "remove", &id.to_string()]).await?;
-    stage.fleet.set_member(place, false);
-    // Repeating the command changes nothing.
-    let before = stage.roster().await?;
-    stage.order(&["node", "remove", &id.to_string()]).await?;
-    if before.contains_key(&id) {
-        return Err(violation(format!("node {id} was removed and is a member: {before:?}")));
-    }
-    unchanged("a removal said twice", stage, &before).await
 }
 
 /// Replaces a dead voter by a guest in one change, then restarts the dead node.

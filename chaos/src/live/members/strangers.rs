@@ -10,7 +10,7 @@ use kit::wait::poll;
 use kit::write_file;
 use serde_json::Value;
 
-use super::MembersRun;
+use super::run::{MembersRun, unchanged, voter};
 use crate::doctor::run as run_tool;
 use crate::live::operator;
 use crate::live::window::progress;
@@ -39,7 +39,7 @@ pub(super) async fn comes_back(stage: &mut MembersRun<'_>, place: usize) -> Resu
         return Err(violation("a removed node that came back caused an election"));
     }
     (stage.say)(&format!("a removed node came back and said: {last_line}"));
-    super::sequence::unchanged("a removed node came back", stage, &before).await
+    unchanged("a removed node came back", stage, &before).await
 }
 
 /// Starts a node that must exit by itself.
@@ -147,5 +147,5 @@ pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
     stage.fleet.set_id(place, id);
     stage.fleet.start(&[place]).await?;
     stage.order(&["node", "replace", &old, &id.to_string()]).await?;
-    super::sequence::voter(stage, id).await
+    voter(stage, id).await
 }

@@ -6,7 +6,7 @@ use futures_util::future::try_join_all;
 use kit::node::Guest;
 use kit::wait::{PATIENCE, poll};
 
-use super::MembersRun;
+use super::run::MembersRun;
 use crate::live::{Trouble, harness, violation};
 
 /// A node ID that was never assigned.

@@ -10,6 +10,7 @@ mod nemesis;
 mod network;
 mod outcome;
 mod paper;
+mod plant;
 mod register;
 mod rounds;
 mod traffic;
@@ -19,7 +20,6 @@ use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::ValueEnum;
 use futures_util::future::{Either, select, try_join};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -28,6 +28,7 @@ use self::channels::{Provider, Spool};
 use self::gateway::Gateway;
 use self::nemesis::Nemesis;
 use self::network::NetworkFaults;
+pub use self::plant::SmsPlant;
 use self::register::{GATEWAYS, Register};
 use self::rounds::Courier;
 use self::traffic::{Event, Traffic};
@@ -40,21 +41,6 @@ use crate::judges::words;
 
 /// The pause of the modem between two scans of its directories.
 const MODEM_PAUSE: Duration = Duration::from_millis(20);
-
-/// A planted fault.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum SmsPlant {
-    /// A gateway loses its directory at each kill.
-    WipedDirectory,
-    /// A phone repeats a stored form online under a new key, as a correction.
-    NewKey,
-    /// Typed messages have their votes in reverse order, which the check number cannot find.
-    SwappedNumbers,
-    /// The modem does not remove the first answers that it sends, and sends them again.
-    KeptOutbox,
-    /// The forgers have the officers' secrets and codes.
-    StolenSecret,
-}
 
 #[derive(Clone, Debug)]
 pub struct Plan {

@@ -9,10 +9,10 @@ use api_contract::dto::submission::TallyBody;
 use jiff::Timestamp;
 use uuid::Uuid;
 
-use super::SmsPlant;
 use super::encoder::{AppKey, AppWrite, printed_code};
 use super::network::{Arrival, DELAY_S_MAX, HOUR_S, MINUTE_S, NetworkFaults};
 use super::paper::{Ballot, Paper, digest};
+use super::plant::SmsPlant;
 use super::register::{Register, Station};
 use super::typing::{Message, one_of, typed};
 use crate::chance::Chance;

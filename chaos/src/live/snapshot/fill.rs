@@ -12,7 +12,8 @@ use futures_util::future::{try_join, try_join_all};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-use super::{FILLED, Report, mebibytes, mebibytes_a_second};
+use super::plan::FILLED;
+use super::report::{Report, mebibytes, mebibytes_a_second};
 use crate::chance::Chance;
 use crate::live::fleet::Fleet;
 use crate::live::transport::HttpTransport;

@@ -4,39 +4,21 @@
 //! writes barely slow down. A proxy counts the bytes, not the receiver.
 
 mod fill;
+mod plan;
 mod proxy;
 mod report;
 mod transfer;
 
-use std::path::PathBuf;
-use std::time::Duration;
-
-use tally::units::millis;
-
+use self::plan::FILLED;
+pub use self::plan::Plan;
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::{Trouble, country, on_one_thread};
 pub use report::Report;
 
-/// Extra stations that are filled with history, in addition to those of the writers.
-const FILLED: u64 = 4_000;
 /// From this snapshot size on, the nodes use their default log retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    /// Minimum snapshot size.
-    pub bytes: u64,
-    /// Number of interruptions. They cycle through: kill the receiver, close its connections, kill the leader.
-    pub cuts: u32,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
-    /// Whether slower writes and leader changes are violations. Otherwise they are only reported.
-    pub judged: bool,
-}
 
 /// Runs the plan and reports each step to `say`.
 ///
@@ -68,12 +50,4 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
     (stage.say)("checking every acknowledged write on every node");
     stage.judge().await?;
     report.judge(plan.judged)
-}
-
-fn mebibytes(bytes: u64) -> u64 {
-    bytes / (1024 * 1024)
-}
-
-fn mebibytes_a_second(bytes: u64, took: Duration) -> u64 {
-    mebibytes(bytes * 1_000 / millis(took).max(1))
 }

@@ -5,7 +5,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::{mebibytes, mebibytes_a_second};
+use tally::units::millis;
+
 use crate::live::window::WriteFigures;
 use crate::live::{Trouble, violation};
 
@@ -122,6 +123,14 @@ impl fmt::Display for Report {
             self.acknowledged
         )
     }
+}
+
+pub(super) fn mebibytes(bytes: u64) -> u64 {
+    bytes / (1024 * 1024)
+}
+
+pub(super) fn mebibytes_a_second(bytes: u64, took: Duration) -> u64 {
+    mebibytes(bytes * 1_000 / millis(took).max(1))
 }
 
 #[cfg(test)]

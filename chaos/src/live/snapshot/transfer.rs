@@ -14,8 +14,9 @@ use kit::wait::poll_every;
 use tally::units::millis;
 use tokio::time::{Instant, interval};
 
+use super::plan::Plan;
 use super::proxy::Proxy;
-use super::{Plan, Report, mebibytes};
+use super::report::{Report, mebibytes};
 use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::transport::HttpTransport;

@@ -13,9 +13,8 @@ use uuid::Uuid;
 
 use crate::judges::audit::LineContent;
 use crate::judges::revocation::Answer;
-use crate::live::officers::PATIENCE;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpTransport, PATIENCE};
 use crate::report::OperationOutcome;
 
 #[derive(Clone, Copy)]

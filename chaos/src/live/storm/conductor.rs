@@ -9,8 +9,8 @@ use std::time::Duration;
 use tally::units::millis;
 use tokio::time::{Instant, sleep};
 
-use super::Plan;
 use super::disturbances::{Backup, Disturbance, Flood};
+use super::plan::Plan;
 use super::scenarios::{HOUR_FORMS, Scenario};
 use super::strikes::{self, Kind, Releases, Strike};
 use super::watch::Silence;

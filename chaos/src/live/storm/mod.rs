@@ -14,6 +14,7 @@ mod followers;
 mod pages;
 mod people;
 mod photographers;
+mod plan;
 mod plant;
 mod readers;
 mod readings;
@@ -27,7 +28,6 @@ mod watch;
 
 use std::cell::Cell;
 use std::io::ErrorKind;
-use std::path::PathBuf;
 
 use futures_util::future::join_all;
 use kit::clamd::Clamd;
@@ -37,6 +37,7 @@ use tokio::time::Instant;
 use self::audience::{AudienceClients, AudienceContext, AudienceObservations};
 use self::conductor::Conductor;
 pub(super) use self::photographers::photo;
+pub use self::plan::Plan;
 use self::plant::PlantSet;
 use self::readers::ReaderContext;
 use self::strikes::{Kind, Needs, Releases};
@@ -52,29 +53,6 @@ use crate::report::{Operation, OperationOutcome, RunReport, Stretch};
 pub use self::plant::StormPlant;
 pub use self::scenarios::Scenario;
 pub(in crate::live) use self::watch::NodeProbe;
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    pub scenario: Scenario,
-    /// Nodes: three or five.
-    pub nodes: usize,
-    pub seconds: u64,
-    pub seed: u64,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// The binary of another release, for upgrades from and to it.
-    pub other: Option<PathBuf>,
-    /// The feature level to start at, if not the default.
-    pub level: Option<u32>,
-    /// Names of the faults to use. Empty means all of the scenario's.
-    pub faults: Vec<String>,
-    /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
-    /// Planted faults, to test that the judges detect them.
-    pub plants: Vec<StormPlant>,
-    /// Whether a wait above its limit is a violation. Otherwise it is only reported.
-    pub judged: bool,
-}
 
 /// Runs the plan and reports each fault to `say`. Returns the observations even if the run fails.
 ///
@@ -232,7 +210,7 @@ async fn storm(
     );
     let faults = async {
         let conducting = stage.under_load(Load::Contended, plan.seed, async |stage| {
-            let releases = Releases::new(plan, record).await?;
+            let releases = Releases::new(&plan.rakit, plan.other.as_deref(), planted, record).await?;
             let conductor = Conductor { plan, kinds, record, silence: &silence, releases };
             conductor.conduct(&mut stage.fleet, report, stage.say).await
         });

@@ -7,8 +7,7 @@ use uuid::Uuid;
 
 use super::accounts::{self, AdminClient};
 use crate::judges::readings::life::{Person as Number, Role};
-use crate::live::officers::PATIENCE;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpTransport, PATIENCE};
 
 /// The auditor's name and role.
 pub(super) const AUDITOR: (&str, &str) = ("pengawas", "auditor");

@@ -20,9 +20,9 @@ use super::readers::ReaderContext;
 use crate::chance::Chance;
 use crate::judges::photos::{PhotoAnswer, Photos};
 use crate::live::fleet::Fleet;
-use crate::live::officers::{PATIENCE, PHOTOGRAPHED, PHOTOGRAPHED_FIRST};
+use crate::live::officers::{PHOTOGRAPHED, PHOTOGRAPHED_FIRST};
 use crate::live::record::{Call, Fate, Record};
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpTransport, PATIENCE};
 use crate::live::{Trouble, country, harness};
 
 /// The text that the scanner of a storm detects.

@@ -23,9 +23,9 @@ use crate::chance::Chance;
 use crate::judges::readings::life::{FormAction, FormStepRequest, Role, may_take};
 use crate::judges::readings::{Entry, NodeForm, Step, StepOutcome, judge};
 use crate::live::country;
-use crate::live::officers::{PATIENCE, STATIONS};
+use crate::live::officers::STATIONS;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpTransport, PATIENCE};
 use crate::report::OperationOutcome;
 use crate::steps::FormSnapshot;
 

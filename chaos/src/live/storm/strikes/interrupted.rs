@@ -7,10 +7,10 @@ use std::time::Duration;
 use rustix::process::Signal;
 
 use super::super::plant::StormPlant;
+use super::kind::{Kind, Strike};
 use super::mishaps::{Mishap, MishapAction, Moment, Start};
 use super::releases::Releases;
 use super::rollouts::{ROLL_OUT_MAX, RolloutDriver, SETTINGS};
-use super::{Kind, Strike};
 use crate::chance::Chance;
 use crate::judges::rounds::Round;
 use crate::live::fleet::Fleet;

@@ -9,7 +9,7 @@ use rustix::process::Signal;
 use tokio::time::{Instant, sleep};
 
 use super::super::watch::Silence;
-use super::{Kind, Strike};
+use super::kind::{Kind, Strike};
 use crate::live::fleet::Fleet;
 use crate::live::{Fault, Trouble, harness, violation};
 

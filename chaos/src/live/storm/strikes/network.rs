@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::super::watch::Silence;
-use super::Strike;
+use super::kind::Strike;
 use crate::live::fleet::Fleet;
 use crate::live::hosts::Drops;
 use crate::live::links::{LinkCondition, Links, Pair};

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 
 use tokio::time::Instant;
 
-use super::super::Plan;
 use super::super::plant::PlantSet;
 use crate::judges::{Complaint, rounds};
 use crate::live::fleet::Fleet;
@@ -32,15 +31,19 @@ pub(in crate::live::storm) struct Releases<'r> {
 
 impl<'r> Releases<'r> {
     /// Asks each binary for its version.
-    pub(in crate::live::storm) async fn new(plan: &'r Plan, record: &'r Record) -> Result<Self, Trouble> {
+    pub(in crate::live::storm) async fn new(
+        rakit: &Path,
+        other: Option<&Path>,
+        planted: PlantSet<'r>,
+        record: &'r Record,
+    ) -> Result<Self, Trouble> {
         let mut programs = Vec::new();
-        for program in [Some(&plan.rakit), plan.other.as_ref()].into_iter().flatten() {
+        for program in std::iter::once(rakit).chain(other) {
             let output = operator::run(&mut kit::command::rakit(program, ["--version"])).await?;
             let release = output.stdout.split_whitespace().last().unwrap_or_default().to_owned();
-            programs.push((release, program.clone()));
+            programs.push((release, program.to_owned()));
         }
-        let (planted, steps, ran) = (PlantSet(&plan.plants), RefCell::default(), RefCell::default());
-        Ok(Self { programs, planted, record, steps, ran })
+        Ok(Self { programs, planted, ..Self::unchanged(record) })
     }
 
     /// For rollouts that change no program.

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
+use super::context::{VisitorContext, some_region, stations};
 use super::table::{self, Table};
-use super::{VisitorContext, some_region, stations};
 use crate::chance::Chance;
 use crate::count_history::Row;
 use crate::judges::files::File;

@@ -8,7 +8,7 @@ use api_contract::dto::results::{AsOf, Progress, Totals};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{PATIENCE, VisitorContext};
+use super::context::{PATIENCE, VisitorContext};
 use crate::chance::Chance;
 use crate::count_history::{CountHistory, Sums};
 use crate::judges::events::{EventNumbers, Stream};

@@ -5,6 +5,7 @@
 //! recomputed from the change feed.
 
 mod collectors;
+mod context;
 mod listeners;
 mod scrapers;
 mod searchers;
@@ -12,47 +13,21 @@ mod survivor_check;
 mod table;
 mod walkers;
 
-use std::cell::Cell;
-use std::collections::BTreeSet;
-use std::time::Duration;
-
 use api_contract::client::Client;
 use api_contract::dto::changes::Changes;
 use futures_util::future::join_all;
 
-use super::flagged::{FLAGGED, FlaggedStations};
-use super::plant::PlantSet;
-use super::watch::Silence;
+pub(super) use self::context::VisitorContext;
 use crate::chance::Chance;
 use crate::count_history::{CountHistory, FeedChange};
 use crate::judges::pages::Pages;
 use crate::judges::{files, sirekap};
 use crate::live::country;
-use crate::live::record::Record;
 use crate::live::transport::HttpTransport;
-use crate::live::visitor::Visitor;
 
-/// How long a visitor waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(3);
 /// Changes per request, and the number of failovers to another node.
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
-
-#[derive(Clone, Copy)]
-pub(super) struct VisitorContext<'r> {
-    pub(super) visitors: &'r [Visitor],
-    pub(super) record: &'r Record,
-    pub(super) stop: &'r Cell<bool>,
-    pub(super) planted: PlantSet<'r>,
-    pub(super) silence: &'r Silence,
-    pub(super) flagged: &'r FlaggedStations,
-}
-
-impl<'r> VisitorContext<'r> {
-    fn pick(&self, chance: &mut Chance) -> Option<&'r Visitor> {
-        self.visitors.get(chance.place(self.visitors.len()))
-    }
-}
 
 /// The observations that are checked against the final count.
 #[derive(Default)]
@@ -60,14 +35,6 @@ pub(super) struct VisitorObservations {
     streams: Vec<listeners::EventListener>,
     files: Vec<files::File>,
     sheets: Vec<sirekap::File>,
-}
-
-fn some_region(regions: &[String], chance: &mut Chance) -> String {
-    regions.get(chance.place(regions.len())).cloned().unwrap_or_else(|| "0".to_owned())
-}
-
-fn stations() -> BTreeSet<String> {
-    (0..country::STATIONS + FLAGGED).map(country::station).collect()
 }
 
 /// Runs all visitors until stopped.

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
-use super::{PATIENCE, VisitorContext, some_region, stations};
+use super::context::{PATIENCE, VisitorContext, some_region, stations};
 use crate::chance::Chance;
 use crate::count_history::{CountHistory, Sums};
 use crate::judges::sirekap::{File, SirekapContent};

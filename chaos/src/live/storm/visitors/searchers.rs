@@ -9,7 +9,7 @@ use api_contract::dto::search::SearchPage;
 use api_contract::error::ProblemBody;
 use tokio::time::{Instant, sleep};
 
-use super::{PATIENCE, VisitorContext};
+use super::context::{PATIENCE, VisitorContext};
 use crate::chance::Chance;
 use crate::judges::search::{Answer, Search};
 use crate::live::country;

@@ -9,7 +9,8 @@ use tally::units::millis;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::collectors::CollectorRequest;
-use super::{VisitorContext, listeners, scrapers, searchers, stations, walkers};
+use super::context::{VisitorContext, stations};
+use super::{listeners, scrapers, searchers, walkers};
 use crate::chance::Chance;
 use crate::judges::files::File;
 use crate::judges::search::{Answer as Found, Search};

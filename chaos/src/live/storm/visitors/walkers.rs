@@ -8,7 +8,7 @@ use std::time::Duration;
 use api_contract::dto::anomalies::AnomaliesPage;
 use tokio::time::sleep;
 
-use super::{PATIENCE, VisitorContext, some_region};
+use super::context::{PATIENCE, VisitorContext, some_region};
 use crate::chance::Chance;
 use crate::judges::walks::Walk;
 use crate::live::country;

@@ -1,0 +1,58 @@
+//! The shape of a probe, and the scratch resources that probes share.
+
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+/// A scratch directory for probes, and a tag for the names of their resources.
+pub(super) struct Scratch {
+    pub(super) folder: tempfile::TempDir,
+    /// Short, unique among running processes; at most 9 bytes, so that interface names fit with it.
+    pub(super) tag: String,
+}
+
+impl Scratch {
+    pub(super) fn new() -> io::Result<Self> {
+        let folder = tempfile::Builder::new().prefix("rakit-doctor-").tempdir()?;
+        Ok(Self { folder, tag: format!("rd{}", std::process::id()) })
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub(super) fn folder(&self, name: &str) -> Result<PathBuf, String> {
+        let path = self.path(name);
+        std::fs::create_dir_all(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        Ok(path)
+    }
+}
+
+/// A probe's result: evidence that the fault works, or the reason why it does not.
+pub(super) type ProbeResult = Result<String, String>;
+
+/// One capability.
+pub(super) struct Probe {
+    pub(super) fault: &'static str,
+    /// How tests use it.
+    pub(super) purpose: &'static str,
+    pub(super) run: fn(&Scratch) -> ProbeResult,
+}
+
+/// Runs a clean-up closure on drop.
+pub(super) struct Undo<F: FnMut()>(pub(super) F);
+
+impl<F: FnMut()> Drop for Undo<F> {
+    fn drop(&mut self) {
+        (self.0)();
+    }
+}
+
+/// Writes a kernel control file. The error names the file.
+pub(super) fn write_control(path: &Path, text: &str) -> Result<(), String> {
+    use std::io::Write as _;
+    std::fs::OpenOptions::new()
+        .write(true)
+        .open(path)
+        .and_then(|mut file| file.write_all(text.as_bytes()))
+        .map_err(|error| format!("{}: {error}", path.display()))
+}

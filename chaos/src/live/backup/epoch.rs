@@ -1,0 +1,28 @@
+//! Checks a cluster after a restore or a recovery.
+
+use crate::live::fleet::{Fleet, sign_in};
+use crate::live::record::Record;
+use crate::live::{Trouble, checks, country, log_checks, violation};
+
+/// Distance between the first indexes of consecutive epochs.
+const LEAP: u64 = 1_000_000_000;
+
+/// Checks that a cluster of a later epoch has exactly the writes up to `index`, and gives new writes much higher
+/// indexes. Returns the number of those writes.
+pub(super) async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, Trouble> {
+    let officers = fleet.officers(0);
+    sign_in(&officers).await?;
+    let kept = checks::exact_writes(fleet, record, 0, index).await?;
+    // No officer has written to this station.
+    let (station, body) = (country::station(0), country::body(record.next_form())?);
+    let answer = officers.put_tally((country::CONTEST, &station), 0, uuid::Uuid::new_v4(), &body).await;
+    let answer =
+        answer.map_err(|error| violation(format!("the resulting cluster accepts no forms: {error}")))?;
+    let at = answer.value.receipt.index;
+    if at < LEAP {
+        return Err(violation(format!("a new receipt has index {at}, which an old one may have")));
+    }
+    log_checks::succeeds(fleet, record, index).await?;
+    checks::equal_states(fleet).await?;
+    Ok(kept)
+}

@@ -1,0 +1,44 @@
+//! The condition of each link, which the proxies watch.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+/// The condition of one direction of a link.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub(in crate::live) struct LinkCondition {
+    /// Nothing passes.
+    pub(in crate::live) cut: bool,
+    /// Added latency.
+    pub(in crate::live) delay: Duration,
+    /// Bandwidth limit; `None` for unlimited.
+    pub(in crate::live) bytes_per_second: Option<u32>,
+}
+
+/// Positions of sender and receiver.
+pub(in crate::live) type Pair = (usize, usize);
+
+/// The condition of all links.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LinkControls {
+    pub(super) ways: BTreeMap<Pair, LinkCondition>,
+    /// How often the connections of each link were reset.
+    pub(super) resets: BTreeMap<Pair, u64>,
+}
+
+impl LinkControls {
+    pub(super) fn way(&self, pair: Pair) -> LinkCondition {
+        self.ways.get(&pair).copied().unwrap_or_default()
+    }
+
+    /// Resets of a link, counting both directions.
+    pub(super) fn resets(&self, pair: Pair) -> u64 {
+        let of = |pair: Pair| self.resets.get(&pair).copied().unwrap_or_default();
+        of(pair) + of((pair.1, pair.0))
+    }
+}
+
+/// The current PID of each node, by position.
+pub(in crate::live) type Processes = Arc<Mutex<BTreeMap<usize, u32>>>;

@@ -1,0 +1,45 @@
+//! Builds the honest log that the injected bugs start from.
+
+use super::forgery::LogCopy;
+use super::outsiders::Witness;
+use crate::live::fleet::Fleet;
+use crate::live::log_files::{self, CHECKPOINT, TOTALS};
+use crate::live::record::Record;
+use crate::live::runner::{Load, Stage};
+use crate::live::visitor::Visitor;
+use crate::live::window::progress;
+use crate::live::{Trouble, harness, violation};
+
+/// Writes between two cosignatures.
+pub(super) const WRITES_LATER: u64 = 20;
+
+/// A log at two sizes, and a witness of each.
+pub(super) struct History {
+    pub(super) early: LogCopy,
+    pub(super) late: LogCopy,
+    /// A witness that has cosigned `early`.
+    pub(super) behind: Witness,
+    /// A witness that has cosigned `late`.
+    pub(super) current: Witness,
+    /// A backup with the entries of `early`, and its log index.
+    pub(super) backup: (String, u64),
+}
+
+/// Lets the officers write, and copies the log once its totals are signed.
+pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, Trouble> {
+    stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
+    copy(&stage.fleet, stage.record).await
+}
+
+/// Copies the first node's log once both checkpoints cover all writes and name the current key list.
+pub(super) async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, Trouble> {
+    let node = first(fleet)?;
+    log_files::covering(&node, CHECKPOINT, record, record.index()).await.map_err(violation)?;
+    let signed = log_files::covering(&node, TOTALS, record, record.index()).await.map_err(violation)?;
+    let entries = log_files::entries(&node, signed.statement.head.size).await.map_err(violation)?;
+    Ok(LogCopy { statement: signed.statement, entries })
+}
+
+pub(super) fn first(fleet: &Fleet) -> Result<Visitor, Trouble> {
+    fleet.visitors().into_iter().next().ok_or_else(|| harness("no nodes"))
+}

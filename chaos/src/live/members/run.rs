@@ -1,0 +1,168 @@
+//! The state of a `members` run, and the commands and checks that its steps share.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use api_contract::dto::cluster::Cluster;
+use kit::command::CommandOutput;
+use kit::wait::{PATIENCE, poll};
+use tokio::time::Instant;
+
+use super::report::Report;
+use crate::live::fleet::Fleet;
+use crate::live::record::Record;
+use crate::live::window::{Window, progress};
+use crate::live::{Trouble, operator, violation};
+
+/// Writes acknowledged before and after each change.
+const AROUND: u64 = 20;
+
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// Changes during which the leader is killed.
+    pub interruptions: u32,
+    /// Whether to skip the slow parts: commands refused only after a deadline, and cases that other tests cover.
+    pub short: bool,
+    /// The program under test.
+    pub rakit: PathBuf,
+    /// Parent directory for the run's files.
+    pub below: Option<PathBuf>,
+}
+
+/// Each member's role, by node ID.
+pub(super) type Roster = BTreeMap<u64, String>;
+
+/// The shared state of a run.
+pub(super) struct MembersRun<'a> {
+    pub(super) fleet: &'a mut Fleet,
+    pub(super) record: &'a Record,
+    pub(super) report: &'a mut Report,
+    pub(super) say: &'a mut dyn FnMut(&str),
+}
+
+impl MembersRun<'_> {
+    /// Runs one step and measures the writes from before it until after it.
+    pub(super) async fn measured<T>(
+        &mut self,
+        what: &str,
+        step: impl AsyncFnOnce(&mut Self) -> Result<T, Trouble>,
+    ) -> Result<T, Trouble> {
+        progress(self.record, AROUND).await?;
+        let window = Window::open(self.record);
+        let done = step(self).await?;
+        progress(self.record, AROUND).await?;
+        let line = self.report.step(what, window.close());
+        (self.say)(&line);
+        Ok(done)
+    }
+
+    /// The cluster as the leader describes it, if a leader answers.
+    pub(super) async fn cluster(&self) -> Option<Cluster> {
+        let leader = self.fleet.leader().await?;
+        let cluster = self.fleet.operator(leader).ok()?.cluster().await.ok()?.value;
+        (cluster.leader == Some(self.fleet.id(leader))).then_some(cluster)
+    }
+
+    /// Like `cluster`, waiting for a leader.
+    pub(super) async fn led_cluster(&self) -> Result<Cluster, Trouble> {
+        poll(PATIENCE, async || self.cluster().await).await.ok_or_else(|| violation("there is no leader"))
+    }
+
+    /// The members as the leader knows them.
+    pub(super) async fn roster(&self) -> Result<Roster, Trouble> {
+        let nodes = self.led_cluster().await?.nodes;
+        Ok(nodes.into_iter().map(|node| (node.id, node.role.name().to_owned())).collect())
+    }
+
+    /// Runs a command that must succeed.
+    pub(super) async fn order(&self, words: &[&str]) -> Result<(), Trouble> {
+        operator::succeed(&mut self.fleet.order(words), &format!("`rakit {}`", words.join(" ")))
+            .await
+            .map(drop)
+    }
+
+    /// Repeats a command until it succeeds, as an operator does after an interruption. Returns the number of tries.
+    pub(super) async fn insist(&self, words: &[&str]) -> Result<u32, Trouble> {
+        let began = Instant::now();
+        let mut times: u32 = 0;
+        loop {
+            let ended = self.fleet.ordered(words).await?;
+            times += 1;
+            if ended.done() {
+                return Ok(times);
+            }
+            // Retry only on exit code 4 (try again later).
+            if ended.code != 4 || began.elapsed() > PATIENCE {
+                return Err(violation(format!(
+                    "`rakit {}`, interrupted and repeated {times} times: exit {}: {}",
+                    words.join(" "),
+                    ended.code,
+                    ended.reason()
+                )));
+            }
+        }
+    }
+
+    /// Checks that a command was refused: an exit code, a line with the reason, and unchanged membership.
+    pub(super) async fn refused(
+        &mut self,
+        what: &str,
+        ended: &CommandOutput,
+        why: &str,
+        before: &Roster,
+    ) -> Result<(), Trouble> {
+        let line = ended.reason().lines().last().unwrap_or_default().to_owned();
+        if ended.done() {
+            return Err(violation(format!("{what}: it was carried out")));
+        }
+        if !line.contains(why) {
+            return Err(violation(format!("{what}: refused without \"{why}\": {}", ended.reason())));
+        }
+        let after = self.roster().await?;
+        if after != *before {
+            return Err(violation(format!(
+                "{what}: refused, but the members were {before:?}, are {after:?}"
+            )));
+        }
+        (self.say)(&format!("refused, {what}: {line}"));
+        self.report.refused += 1;
+        Ok(())
+    }
+
+    /// Runs a command that must be refused.
+    pub(super) async fn refuses(&mut self, words: &[&str], why: &str) -> Result<(), Trouble> {
+        let before = self.roster().await?;
+        let ended = self.fleet.ordered(words).await?;
+        self.refused(&words.join(" "), &ended, why, &before).await
+    }
+}
+
+pub(super) async fn unchanged(what: &str, stage: &MembersRun<'_>, before: &Roster) -> Result<(), Trouble> {
+    let after = stage.roster().await?;
+    if after == *before {
+        return Ok(());
+    }
+    Err(violation(format!("{what}: the members were {before:?}, are {after:?}")))
+}
+
+pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), Trouble> {
+    let roster = stage.roster().await?;
+    match roster.get(&id).map(String::as_str) {
+        Some("voter") => Ok(()),
+        role => Err(violation(format!("node {id} was promoted and is {role:?}: {roster:?}"))),
+    }
+}
+
+/// Removes a node from the cluster and leaves its process running.
+pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(), Trouble> {
+    let id = stage.fleet.id(place);
+    stage.order(&["node", "remove", &id.to_string()]).await?;
+    stage.fleet.set_member(place, false);
+    // Repeating the command changes nothing.
+    let before = stage.roster().await?;
+    stage.order(&["node", "remove", &id.to_string()]).await?;
+    if before.contains_key(&id) {
+        return Err(violation(format!("node {id} was removed and is a member: {before:?}")));
+    }
+    unchanged("a removal said twice", stage, &before).await
+}

@@ -1,0 +1,114 @@
+//! The simulated links: reachability and latency between nodes.
+//!
+//! Invariant: a cut direction carries nothing, and everything else arrives. TCP retransmits lost segments, so loss
+//! appears as delay.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use super::moment::now_ms;
+use super::trace::Trace;
+use crate::chance::Chance;
+
+/// A lost segment is sent again after this and up to twice as long.
+const RETRANSMIT_MS: u64 = 200;
+
+#[derive(Default)]
+struct State {
+    cut: BTreeMap<(u64, u64), u32>,
+    down: BTreeSet<u64>,
+    /// When each node last received data.
+    heard_ms: BTreeMap<u64, u64>,
+    latency_ms: u64,
+    loss_percent: u64,
+}
+
+/// The links of a run. Clones share them.
+#[derive(Clone)]
+pub(super) struct Links {
+    state: Arc<Mutex<State>>,
+    chance: Arc<Mutex<Chance>>,
+    pub(super) trace: Trace,
+}
+
+impl Links {
+    pub(super) fn new(chance: Chance, trace: Trace) -> Self {
+        let state = Arc::new(Mutex::new(State { latency_ms: 1, ..State::default() }));
+        Self { state, chance: Arc::new(Mutex::new(chance)), trace }
+    }
+
+    /// Sets the maximum normal latency and the percentage of lost segments.
+    pub(super) fn set_quality(&self, latency_ms: u64, loss_percent: u64) {
+        let mut state = self.state.lock();
+        (state.latency_ms, state.loss_percent) = (latency_ms.max(1), loss_percent);
+    }
+
+    /// The arrival time of data sent now; `None` if the link is cut.
+    pub(super) fn due_ms(&self, from: u64, to: u64) -> Option<u64> {
+        if self.is_cut(from, to) {
+            return None;
+        }
+        let (state, mut chance) = (self.state.lock(), self.chance.lock());
+        let ordinary = chance.between(1, state.latency_ms);
+        let mut lost_ms = 0_u64;
+        let mut again_ms = RETRANSMIT_MS;
+        while again_ms <= 1_600 && chance.percent(state.loss_percent) {
+            lost_ms += again_ms;
+            again_ms *= 2;
+        }
+        Some(now_ms() + ordinary + lost_ms)
+    }
+
+    /// Records that a node received data.
+    pub(super) fn note_arrival(&self, at: u64) {
+        self.state.lock().heard_ms.insert(at, now_ms());
+    }
+
+    /// Time since a node last received data; `None` if it never did.
+    pub(super) fn silent_ms(&self, at: u64) -> Option<u64> {
+        let heard_ms = self.state.lock().heard_ms.get(&at).copied()?;
+        Some(now_ms() - heard_ms)
+    }
+
+    /// Draws a retransmission delay.
+    pub(super) fn retransmit_ms(&self) -> u64 {
+        self.chance.lock().between(1, RETRANSMIT_MS * 2)
+    }
+
+    /// Whether this direction is cut.
+    pub(super) fn is_cut(&self, from: u64, to: u64) -> bool {
+        let state = self.state.lock();
+        state.cut.contains_key(&(from, to)) || state.down.contains(&from) || state.down.contains(&to)
+    }
+
+    /// Cuts links, each in one direction. A link that is cut several times must be healed as often.
+    pub(super) fn cut(&self, cuts: &BTreeSet<(u64, u64)>) {
+        let mut state = self.state.lock();
+        for link in cuts {
+            *state.cut.entry(*link).or_default() += 1;
+        }
+    }
+
+    /// Undoes one cut of each of these links.
+    pub(super) fn heal(&self, cuts: &BTreeSet<(u64, u64)>) {
+        self.state.lock().cut.retain(|link, count| {
+            *count -= u32::from(cuts.contains(link));
+            *count > 0
+        });
+    }
+
+    pub(super) fn heal_all(&self) {
+        self.state.lock().cut.clear();
+    }
+
+    /// A node without power neither sends nor receives.
+    pub(super) fn power_off(&self, node: u64) {
+        self.state.lock().down.insert(node);
+    }
+
+    pub(super) fn power_on(&self, node: u64) {
+        self.state.lock().down.remove(&node);
+    }
+}
