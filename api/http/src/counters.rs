@@ -19,11 +19,8 @@ pub struct Counters {
 /// The counters of the three client-facing listeners. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct ListenerCounters {
-    /// The public listener.
     pub public: Arc<Counters>,
-    /// The officers' listener.
     pub officer: Arc<Counters>,
-    /// The operators' listener.
     pub ops: Arc<Counters>,
 }
 
@@ -38,14 +35,12 @@ pub struct Counts {
     pub shed: u64,
     /// Connections that ended before HTTP started.
     pub handshakes_failed: u64,
-    /// Requests started.
     pub requests: u64,
     /// Requests that exceeded their deadline.
     pub requests_late: u64,
 }
 
 impl Counters {
-    /// Reads all counters.
     pub fn counts(&self) -> Counts {
         Counts {
             open: self.open.load(Ordering::Relaxed),

@@ -114,7 +114,6 @@ fn socket_of(stream: BoxedStream) -> Result<io::Result<TcpStream>, BoxedStream> 
     Ok(socket.and_then(|socket| socket.into_std()))
 }
 
-/// The event loop.
 pub(super) struct KeepAliveLoop {
     epoll: AsyncFd<OwnedFd>,
     arrivals: mpsc::Receiver<KeepAliveSocket>,

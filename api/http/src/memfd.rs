@@ -112,7 +112,6 @@ impl ReadyBody {
         Self { bytes, place }
     }
 
-    /// The body's bytes.
     pub const fn bytes(&self) -> &Bytes {
         &self.bytes
     }

@@ -54,7 +54,8 @@ fn address_text(address: Address) -> String {
 fn complaint(
     contest: &ContestId,
     number: u32,
-    (name, value): (&'static str, &str),
+    name: &'static str,
+    value: &str,
 ) -> Vec<(&'static str, String)> {
     vec![("contest", contest.to_string()), ("number", number.to_string()), (name, value.to_owned())]
 }
@@ -136,11 +137,11 @@ fn describe(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription
         }
         AuditEvent::SessionsEnded { account } => ("sessions_ended", Some(name(view, *account)?), Vec::new()),
         AuditEvent::Complained { contest, station, number, kind } => {
-            let details = complaint(contest, *number, ("kind", kind.name()));
+            let details = complaint(contest, *number, "kind", kind.name());
             ("complained", Some(station.to_string()), details)
         }
         AuditEvent::ComplaintAnswered { contest, station, number, verdict } => {
-            let details = complaint(contest, *number, ("verdict", verdict.name()));
+            let details = complaint(contest, *number, "verdict", verdict.name());
             ("complaint_answered", Some(station.to_string()), details)
         }
         AuditEvent::Observed(observation) => {

@@ -14,17 +14,13 @@ pub struct Exposition {
 /// A sample value. Durations are converted to seconds on output.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Figure {
-    /// A plain count.
     Count(u64),
-    /// Milliseconds.
     Milliseconds(i64),
-    /// Microseconds.
     Microseconds(u64),
     /// Positive infinity.
     Boundless,
 }
 
-/// A histogram of durations.
 #[derive(Clone, Copy, Debug)]
 pub struct DurationHistogram<'a> {
     /// Ascending upper bounds of the buckets, in microseconds. The last bucket has none.

@@ -32,10 +32,8 @@ fn station(view: &dyn StateView, code: StationCode) -> Result<Option<SearchResul
     Ok(Some(SearchResult { kind: "station".to_owned(), code, name, path }))
 }
 
-/// A search result.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum SearchMatch {
-    /// A region.
     Region(RegionCode),
     /// A station that exists.
     Station(StationCode),

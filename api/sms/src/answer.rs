@@ -48,7 +48,6 @@ pub enum Rejection {
     },
     /// A number does not fit into a box.
     TooLarge {
-        /// The number.
         digits: String,
         /// The largest one allowed.
         count_max: u32,
@@ -57,7 +56,6 @@ pub enum Rejection {
     Sum {
         /// The votes as typed.
         votes: Vec<u32>,
-        /// The invalid votes.
         invalid: u32,
         /// The check number.
         total: u32,
@@ -118,7 +116,6 @@ pub fn is_one_message(text: &str) -> bool {
     text.len() <= MESSAGE_CHARACTERS_MAX && text.bytes().all(is_shared)
 }
 
-/// The first text that fits.
 fn first_that_fits(texts: impl IntoIterator<Item = String>) -> String {
     texts.into_iter().find(|text| is_one_message(text)).unwrap_or_default()
 }
@@ -220,13 +217,11 @@ pub fn receipt_code(receipt: &Receipt) -> String {
 /// An accepted form.
 #[derive(Clone, Debug)]
 pub struct Acceptance<'a> {
-    /// Its receipt.
     pub receipt: &'a Receipt,
     /// The ballot in a word.
     pub ballot: &'a str,
     /// The votes in the order of the paper.
     pub votes: Vec<u32>,
-    /// The invalid votes.
     pub invalid: Option<u32>,
     /// Whether a rule keeps it out of the sums.
     pub held: bool,

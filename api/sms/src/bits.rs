@@ -2,7 +2,6 @@
 
 /// Characters that need no escape in GSM, in an `sms:` link or in a form post.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-*";
-/// Bits of one character.
 const CHARACTER_BITS: usize = 6;
 
 /// The value of a character.

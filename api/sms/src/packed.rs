@@ -25,18 +25,14 @@ const RULE_BITS: u32 = 32;
 /// Bits of a length, a width or an order.
 const SIZE_BITS: u32 = 5;
 
-/// One write.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct PackedWrite {
-    /// The officer.
     pub account: AccountId,
     /// The last day of the secret.
     pub expires: Day,
     /// The write's `Idempotency-Key`.
     pub key: RequestKey,
-    /// The contest.
     pub contest: ContestId,
-    /// The station.
     pub station: StationCode,
     /// The revision that it replaces; 0 for a first form.
     pub revision: u32,

@@ -6,9 +6,7 @@ const VALUE_CHARACTERS_MAX: usize = 60;
 /// The cause of an error and how to fix it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Cause {
-    /// In Indonesian.
     pub indonesian: String,
-    /// In English.
     pub english: String,
 }
 
@@ -27,7 +25,6 @@ pub struct Fault {
     pub line: Option<u64>,
     /// The column as the header spells it, and the cell.
     pub cell: Option<Box<(String, String)>>,
-    /// The cause.
     pub cause: Cause,
 }
 
@@ -37,7 +34,6 @@ impl Fault {
         Self { line: None, cell: None, cause }
     }
 
-    /// A fault of a line.
     pub const fn of_line(line: u64, cause: Cause) -> Self {
         Self { line: Some(line), cell: None, cause }
     }

@@ -58,7 +58,6 @@ impl Column {
 /// The columns of one kind of table. The first is the key of a row.
 #[derive(Clone, Debug)]
 pub struct Shape {
-    /// The columns.
     pub columns: Vec<Column>,
     /// Whether keys are numbers. Then every key that begins like `Jumlah` marks a row of sums.
     pub skips_sums: bool,
@@ -76,7 +75,6 @@ pub struct Fit {
 /// The header of a file.
 #[derive(Debug)]
 pub struct Header {
-    /// Its line.
     pub line: u64,
     /// The separator of cells.
     pub separator: u8,

@@ -66,7 +66,6 @@ impl Table {
         names.len() > others.len().max(1) || self.header.shape.skips_sums && !names.is_empty() && names_key()
     }
 
-    /// The header.
     pub fn header(&self) -> &Header {
         &self.header
     }
@@ -122,7 +121,6 @@ fn other_header(line: u64, first: u64) -> Fault {
     )
 }
 
-/// One row.
 pub struct Row {
     header: Arc<Header>,
     record: Record,

@@ -25,7 +25,7 @@ async fn connections_are_limited_per_address() {
     for _ in 0..SHARE {
         let mut connection = connect_from(&running, [127, 0, 0, 2]).await;
         get(&mut connection, "/", "").await;
-        drop(read_head(&mut connection).await);
+        read_head(&mut connection).await;
         connections.push(connection);
     }
     let mut refused = connect_from(&running, [127, 0, 0, 2]).await;

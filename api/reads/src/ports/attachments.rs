@@ -16,7 +16,6 @@ use super::errors::OperationError;
 /// The result of one virus scan.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentScan {
-    /// Time of the scan.
     pub at: LogTime,
     /// Engine and signatures, at most 100 bytes.
     pub engine: String,
@@ -71,13 +70,11 @@ pub trait Content: Send + Sync {
 
 /// A complete attachment, verified against its hash when opened.
 pub trait AttachmentReader: Content {
-    /// Its metadata.
     fn info(&self) -> AttachmentInfo;
 }
 
 /// A temporary file. It disappears when dropped or when the process ends.
 pub trait ScratchFile: Content {
-    /// Appends bytes.
     fn write(&mut self, bytes: Bytes) -> BoxFuture<'_, Result<(), AttachmentError>>;
 }
 

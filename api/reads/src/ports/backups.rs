@@ -9,7 +9,6 @@ use super::errors::OperationError;
 /// A backup that a node offers for a while.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OfferedBackup {
-    /// Its name.
     pub id: String,
     /// Its manifest, as the store encoded it.
     pub manifest: Bytes,

@@ -58,7 +58,6 @@ pub enum OperationError {
     /// No leader, or no answer in time.
     #[error("{}", .0.english())]
     Unavailable(texts::Message),
-    /// It failed.
     #[error("{0}")]
     Failed(String),
 }

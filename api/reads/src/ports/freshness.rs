@@ -8,7 +8,6 @@ use tokio::time::Instant;
 /// The log index and data age that every response reports.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Freshness {
-    /// This node.
     pub node: NodeId,
     /// Log index it has applied.
     pub index: u64,

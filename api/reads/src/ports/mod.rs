@@ -52,7 +52,6 @@ pub enum Consistency {
 /// The read options of `docs/using/api.md`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ReadOptions {
-    /// How fresh.
     pub consistency: Consistency,
     /// Wait until this node has applied that index.
     pub min_index: Option<u64>,
@@ -163,16 +162,12 @@ pub struct Ports {
     pub queries: Arc<dyn Queries>,
     /// Changing the state.
     pub commands: Arc<dyn Commands>,
-    /// Operator requests.
     pub operations: Arc<dyn Operations>,
     /// The log and the profiler.
     pub diagnostics: Arc<dyn Diagnostics>,
-    /// Serving backups.
     pub backups: Arc<dyn Backups>,
     /// Photos and scans of forms.
     pub attachments: Arc<dyn Attachments>,
-    /// Temporary files.
     pub scratch: Arc<dyn Scratch>,
-    /// The virus scanner.
     pub scanner: Arc<dyn Scanner>,
 }

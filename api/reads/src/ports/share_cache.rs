@@ -1,8 +1,8 @@
 //! A node's cache of the shares that had to be added up from forms.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::shares::Shares;
@@ -25,17 +25,13 @@ struct Cached {
 pub struct ShareCache(Mutex<Cached>);
 
 impl ShareCache {
-    fn lock(&self) -> MutexGuard<'_, Cached> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn get(&self, contest: &ContestId, region: RegionCode, stamp: Stamp) -> Option<Shares> {
-        let (cached, shares) = *self.lock().contests.get(contest)?.get(&region)?;
+        let (cached, shares) = *self.0.lock().contests.get(contest)?.get(&region)?;
         (cached == stamp).then_some(shares)
     }
 
     pub(crate) fn put(&self, contest: &ContestId, region: RegionCode, entry: (Stamp, Shares)) {
-        let Cached { contests, count } = &mut *self.lock();
+        let Cached { contests, count } = &mut *self.0.lock();
         let regions = contests.entry(*contest).or_default();
         if *count < CACHED_MAX || region.level() < Level::District || regions.contains_key(&region) {
             *count += usize::from(regions.insert(region, entry).is_none());

@@ -7,9 +7,7 @@ use tally::ids::{LogTime, NodeId};
 /// The start of a leader's term, as this node observed it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Leadership {
-    /// Its term.
     pub term: u64,
-    /// The leader.
     pub leader: NodeId,
     /// When the node first heard of it, by its own clock.
     pub at: LogTime,

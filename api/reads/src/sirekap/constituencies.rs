@@ -133,7 +133,7 @@ pub(super) fn council(
         let Some(line) = crate::results::read_sums(view, &part.contest, region)? else { continue };
         let key = code_of(&part.contest).map_or(line.contest, |(code, _)| code.to_owned());
         let votes = chart(&by_party(election, part, &line.totals));
-        table.insert(key, row(votes, (line.progress.reported, line.progress.stations), None));
+        table.insert(key, row(votes, line.progress.reported, line.progress.stations, None));
     }
     let chart = party_votes(election, region, &page.totals);
     Ok(Some(Value::Object(sums_file(&page, election.summary(), chart, table))))

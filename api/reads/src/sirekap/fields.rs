@@ -30,11 +30,7 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
 }
 
 /// A line of a `table`. Only a station has a `kind` of count.
-pub(super) fn row(
-    mut row: Map<String, Value>,
-    (reported, stations): (u64, u64),
-    kind: Option<&str>,
-) -> Value {
+pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kind: Option<&str>) -> Value {
     row.insert("psu".to_owned(), Value::from(count_kind_words(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));
     row.insert("status_progress".to_owned(), Value::from(reported > 0));

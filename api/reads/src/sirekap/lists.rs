@@ -96,7 +96,7 @@ pub(super) fn constituencies(election: &Election, council: RegionCode) -> Value 
 }
 
 /// A region or station as Sirekap lists it; stations are one level below villages.
-fn line(name: &str, (code, number): (String, u64), level: u8) -> Value {
+fn line(name: &str, code: &str, number: u64, level: u8) -> Value {
     json!({ "nama": name, "id": number, "kode": code, "tingkat": level })
 }
 
@@ -119,7 +119,7 @@ pub(super) fn regions(
         let level = above.level().number() + 1;
         let stations = view.stations_of(above)?.into_iter().filter(|station| contest.held_at(station.code));
         let lines = stations.map(|station| {
-            line(&station_name(&station), (station.code.to_string(), station.code.number()), level)
+            line(&station_name(&station), &station.code.to_string(), station.code.number(), level)
         });
         return Ok(Some(lines.collect()));
     }
@@ -128,7 +128,7 @@ pub(super) fn regions(
         .into_iter()
         .filter(|region| elections::held_in(view, contest, region.code));
     let lines = below.map(|region| {
-        line(&region.name, (region.code.to_string(), region.code.number()), region.code.level().number())
+        line(&region.name, &region.code.to_string(), region.code.number(), region.code.level().number())
     });
     Ok(Some(lines.collect()))
 }

@@ -19,7 +19,6 @@ use tally::region::{RegionCode, StationCode};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// One of Sirekap's files.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum SirekapFile {
     /// `/pemilu/{contest}.json` and `/pemilu/partai.json`: the options.

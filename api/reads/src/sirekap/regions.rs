@@ -29,16 +29,14 @@ pub(super) fn sums(
         chart.insert("persen".to_owned(), percent(page.progress.reported, page.progress.stations));
     }
     let table = page.children.iter().map(|child| {
-        let (code, totals, progress) = match child {
+        let (code, totals, reported, stations) = match child {
             ResultChild::Region(line) => {
                 let reported = line.progress.reported;
-                (&line.code, (reported > 0).then_some(&line.totals), (reported, line.progress.stations))
+                (&line.code, (reported > 0).then_some(&line.totals), reported, line.progress.stations)
             }
-            ResultChild::Station(line) => {
-                (&line.code, line.totals.as_ref(), (u64::from(line.revision > 0), 1))
-            }
+            ResultChild::Station(line) => (&line.code, line.totals.as_ref(), u64::from(line.revision > 0), 1),
         };
-        (code.clone(), row(totals.map(votes).unwrap_or_default(), progress, child.count_kind()))
+        (code.clone(), row(totals.map(votes).unwrap_or_default(), reported, stations, child.count_kind()))
     });
     let mut file = sums_file(&page, &contest, chart, table.collect());
     file.insert("psu".to_owned(), Value::from(count_kind_words(None)));
