@@ -12,6 +12,7 @@ use tally::units;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::arguments::{Arguments, SPEED_DEFAULT, STATIONS_DEFAULT};
 use super::count::SEED;
 use super::curve::Curve;
 use super::directory::{Directory, unusable};
@@ -29,7 +30,7 @@ use super::remote::{Remote, contest};
 use super::scanner::AllowList;
 use super::screen::{Screen, figure};
 use super::tour::Tour;
-use super::{Arguments, SPEED_DEFAULT, STATIONS_DEFAULT, faults, loader, real_rows};
+use super::{faults, loader, real_rows};
 
 /// Incidents that get a picture.
 const PICTURES_MAX: usize = 20;

@@ -16,6 +16,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
+use super::arguments::Arguments;
 use super::cluster_file::describe;
 use super::directory::{Directory, unusable, write_json};
 use super::incidents::Specimen;
@@ -26,7 +27,7 @@ use super::progress::Progress;
 use super::remote::{Remote, contest};
 use super::scanner::AllowList;
 use super::screen::Screen;
-use super::{Arguments, leadership, real_rows};
+use super::{leadership, real_rows};
 
 /// How long the nodes may take until a leader answers and the first account is there.
 const READY_MAX: Duration = Duration::from_mins(1);

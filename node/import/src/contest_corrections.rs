@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::contest_changes::contest_changes;
 
-use super::contests::{as_stored, validate};
+use super::contest_checks::{as_stored, validate};
 use crate::amend::Amender;
 
 /// How a contest in the file relates to the stored one.

@@ -3,7 +3,6 @@
 //! Invariant: every form read is counted exactly once in the summary, and every refused one is named.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use api_contract::dto::status::Status;
 use api_contract::loading::Change;
@@ -19,6 +18,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::feed::{Content, Entry, Feed, Layout, marks};
+use super::plan::Plan;
 use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
 use super::summary::{RowStatus, Summary};
@@ -27,25 +27,6 @@ use super::summary::{RowStatus, Summary};
 const BATCH_FORMS_MAX: usize = 500;
 /// Boxes of one batch: 500 long ballots would be more than a request may have.
 const BATCH_BOXES_MAX: usize = 50_000;
-
-/// Options of a tally import.
-#[derive(Clone, Debug)]
-pub struct Plan {
-    /// The contest.
-    pub contest: String,
-    /// Whether to confirm what needs it.
-    pub confirm: bool,
-    /// With a reason, forms that differ from the stored ones are sent as corrections.
-    pub correction_reason: Option<String>,
-    /// Whether the forms are sent as those of a rehearsal. The cluster takes these only during one.
-    pub rehearsal: bool,
-    /// Whether to compare only.
-    pub dry_run: bool,
-    /// Concurrent batches.
-    pub in_flight: usize,
-    /// How long a form may stay without an outcome before the import gives up.
-    pub patience: Duration,
-}
 
 /// The result of a first pass over the file.
 #[derive(Debug, Default)]

@@ -20,6 +20,8 @@ const PATH_BYTES_MAX: usize = 160;
 const OWN_NAME: &str = "index.";
 /// Path prefix of attachments. Their URLs have no extension.
 const ATTACHMENTS: &str = "/api/v1/attachments/";
+/// The manifest's name in the directory of its version.
+pub(super) const MANIFEST_FILE: &str = "manifest.json";
 /// Path prefix of results by region.
 const RESULTS: &str = "/api/v1/results/";
 /// Extensions of each region's downloads.
@@ -85,7 +87,7 @@ impl SitePath {
         }
         let (above, name) = rest.rsplit_once('/').map_or((None, rest), |(above, name)| (Some(above), name));
         let folders = above.is_none_or(|above| above.split('/').all(|part| allowed(part, false)));
-        let own = name.starts_with(OWN_NAME) || name == super::manifest::FILE;
+        let own = name.starts_with(OWN_NAME) || name == MANIFEST_FILE;
         if !folders || !allowed(name, true) || own || text.starts_with(ATTACHMENTS) {
             return None;
         }

@@ -3,7 +3,6 @@
 //! Invariant: files never delay pages for long. A file that was postponed or failed is retried in a later round, and
 //! its previous version stays until then.
 
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -14,6 +13,7 @@ use tally::region::Level;
 use tokio::time::Instant;
 
 use super::address::SitePath;
+use super::budget::FetchBudget;
 use super::draft::Draft;
 use super::files::{Attachment, Outcome, fetch_region, outdated};
 use super::source::Source;
@@ -22,36 +22,6 @@ use super::walk::Plan;
 /// Interval for retrying failed files, and for refreshing downloads while forms arrive: some downloads make a node read
 /// the whole country. A round that finds nothing new refreshes outdated ones at once.
 const PAUSE: Duration = Duration::from_mins(10);
-/// Time that a single run may spend on failed fetches.
-const FAILURE_BUDGET: Duration = Duration::from_mins(5);
-
-/// A round's time budget for files. Its pages are published only afterwards.
-pub(super) struct FetchBudget {
-    /// No fetch starts after this.
-    ends: Option<Instant>,
-    /// Remaining budget for failed fetches.
-    failure_budget: Cell<Duration>,
-}
-
-impl FetchBudget {
-    /// `limit` is set if another round follows and fetches the remaining files.
-    pub(super) fn new(limit: Option<Duration>) -> Self {
-        let ends = limit.map(|limit| Instant::now() + limit);
-        // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
-        Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
-    }
-
-    /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
-    pub(super) fn next(&self, limit: Duration) -> Option<Duration> {
-        let over = self.ends.is_some_and(|ends| ends <= Instant::now());
-        (!over).then(|| limit.min(self.failure_budget.get()))
-    }
-
-    /// Charges the duration of a failed fetch to the budget.
-    pub(super) fn spend(&self, took: Duration) {
-        self.failure_budget.set(self.failure_budget.get().saturating_sub(took));
-    }
-}
 
 /// The attachments and downloads that remain to be fetched.
 #[derive(Default)]
@@ -198,6 +168,7 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
+    use crate::budget::FAILURE_BUDGET;
     use crate::depth::Depth;
     use crate::directory::Directory;
 

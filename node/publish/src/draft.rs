@@ -13,10 +13,9 @@ use node_setup::failure::Failure;
 use tally::units;
 use tempfile::NamedTempFile;
 
-use super::address::SitePath;
+use super::address::{MANIFEST_FILE, SitePath};
 use super::directory::{Directory, disk_failure};
-use super::files::StagedFile;
-use super::manifest::{self, Entries, Entry, FileDigest, Manifest, ResultsVersion, State};
+use super::manifest::{Entries, Entry, FileDigest, Manifest, ResultsVersion, State};
 use super::variants::{Content, Packing, sha256};
 
 /// The current version, on which the next one is based.
@@ -33,7 +32,7 @@ impl Base {
     pub fn load(directory: &Directory) -> Result<Option<Self>, Failure> {
         let Some(number) = directory.current()? else { return Ok(None) };
         let folder = directory.version(number);
-        let manifest = fs::read(folder.join(manifest::FILE)).ok();
+        let manifest = fs::read(folder.join(MANIFEST_FILE)).ok();
         let manifest = manifest.and_then(|bytes| Manifest::decode(&bytes));
         Ok(manifest.map(|manifest| Self { folder, manifest }))
     }
@@ -48,6 +47,15 @@ pub struct ResponseMetadata {
     pub late: bool,
     /// The `ETag`.
     pub etag: Option<String>,
+}
+
+/// A downloaded file that is not yet part of the draft.
+pub(super) struct StagedFile {
+    pub(super) file: NamedTempFile,
+    /// Its size and hash.
+    pub(super) content: FileDigest,
+    /// Its gzip variant.
+    pub(super) packed: Option<(NamedTempFile, FileDigest)>,
 }
 
 /// The version under construction.
@@ -244,7 +252,7 @@ impl<'d> Draft<'d> {
         }
         let manifest = Manifest { state, entries: std::mem::take(&mut self.entries) };
         let bytes = manifest.encode().map_err(|error| Failure::failed(error.to_string()))?;
-        create(&partial.join(manifest::FILE), &bytes)?;
+        create(&partial.join(MANIFEST_FILE), &bytes)?;
         let number = self.directory.publish()?;
         Ok((number, Base { folder: self.directory.version(number), manifest }))
     }

@@ -18,8 +18,8 @@ use tempfile::NamedTempFile;
 use tokio::time::Instant;
 
 use super::address::SitePath;
-use super::backlog::FetchBudget;
-use super::draft::{Draft, ResponseMetadata};
+use super::budget::FetchBudget;
+use super::draft::{Draft, ResponseMetadata, StagedFile};
 use super::manifest::{FileDigest, ResultsVersion};
 use super::media::Media;
 use super::source::{FileResponse, Source};
@@ -30,15 +30,6 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 const ATTACHMENT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Bytes that are hashed at a time.
 const PIECE_BYTES: usize = 256 * 1024;
-
-/// A downloaded file that is not yet part of the draft.
-pub(super) struct StagedFile {
-    pub(super) file: NamedTempFile,
-    /// Its size and hash.
-    pub(super) content: FileDigest,
-    /// Its gzip variant.
-    pub(super) packed: Option<(NamedTempFile, FileDigest)>,
-}
 
 /// The outcome of fetching a file. `previous` is the path of its previous version.
 pub(super) enum Outcome {

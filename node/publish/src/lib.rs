@@ -22,6 +22,7 @@
 
 pub mod address;
 mod backlog;
+mod budget;
 mod contests;
 pub mod depth;
 pub mod directory;
@@ -31,6 +32,7 @@ mod log;
 pub mod manifest;
 pub mod media;
 pub mod mirror;
+mod regions;
 pub mod round;
 pub mod source;
 mod station;

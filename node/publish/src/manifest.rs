@@ -11,8 +11,6 @@ use super::address::SitePath;
 use super::depth::Depth;
 use super::variants::Packing;
 
-/// The manifest's own name in the directory of its version.
-pub const FILE: &str = "manifest.json";
 /// The format that this release writes and reads.
 pub const FORMAT: u32 = 1;
 

@@ -12,10 +12,10 @@ use node_client::transfer::read_part;
 use node_setup::failure::Failure;
 use node_setup::text;
 
-use super::address::SitePath;
+use super::address::{MANIFEST_FILE, SitePath};
 use super::directory::disk_failure;
 use super::draft::Base;
-use super::manifest::{self, Entries, Manifest, State};
+use super::manifest::{Entries, Manifest, State};
 use super::media::Media;
 
 /// A manifest of the files that a round is changing. No path of the site begins with a dot.
@@ -95,7 +95,7 @@ impl Mirror {
             let uploads = stream::iter(paths).map(|path| self.upload(version, path));
             uploads.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
         }
-        self.write_list(manifest::FILE, &version.manifest).await?;
+        self.write_list(MANIFEST_FILE, &version.manifest).await?;
         let removals = stream::iter(gone).map(async |path| self.bucket.remove(&key(path)).await);
         removals.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
         self.bucket.remove(PENDING).await?;
@@ -128,7 +128,7 @@ impl Mirror {
 
     /// The manifest and the pending changes. Refuses a prefix with other content.
     async fn read_lists(&self) -> Result<(Option<Manifest>, Option<Manifest>), Failure> {
-        let lists = (self.read_list(manifest::FILE).await?, self.read_list(PENDING).await?);
+        let lists = (self.read_list(MANIFEST_FILE).await?, self.read_list(PENDING).await?);
         if lists.0.is_none() && lists.1.is_none() {
             let top = self.bucket.entries("").await?;
             if !top.files.is_empty() || !top.folders.is_empty() {

@@ -1,30 +1,18 @@
-//! One walk down a contest's regions, which refetches every page that may have changed.
-//!
-//! Invariant: a page is skipped only if its row in the parent shows no change since the last fetch, and all related
-//! pages were consistent then. Inconsistent regions are recorded and fetched again in the next walk.
-//!
-//! Consistency is checked without requesting a specific index. Results carry the index `c` of their last change, and
-//! every response carries its index `i`, so the results are valid from `c` to `i`. An HTML page fetched at `h` matches
-//! results fetched later if `c <= h <= i`. A row matches the child's results if their change counts are equal.
+//! The state of one walk over the site, and the fetching of single pages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultsPage};
-use futures_util::stream::{self, StreamExt as _};
 use node_setup::failure::Failure;
 use node_setup::text;
 use tally::election::Kind;
 use tally::ids::ContestId;
-use tally::region::{Level, RegionCode, StationCode};
+use tally::region::{Level, RegionCode};
 
 use super::address::SitePath;
 use super::depth::Depth;
 use super::draft::{Draft, ResponseMetadata};
-use super::manifest::ResultsVersion;
 use super::source::Source;
-use super::station::FormVisit;
-use super::sums;
 use super::variants::Content;
 
 /// Publishing options.
@@ -68,7 +56,7 @@ impl SiteContest {
         digits.parse::<u64>().is_ok_and(|number| number.to_string() == digits).then_some(code)
     }
 
-    fn sirekap_candidates(&self, region: RegionCode) -> Option<SitePath> {
+    pub(super) fn sirekap_candidates(&self, region: RegionCode) -> Option<SitePath> {
         let list = if self.kind?.council.is_some() { "partai" } else { "dpd" };
         self.code()
             .filter(|_| region == RegionCode::NATION)
@@ -76,7 +64,7 @@ impl SiteContest {
     }
 
     /// The file by constituency, which changes with the sums of the council's region.
-    fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
+    pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };
         Some(SitePath::sirekap_council(kind.id, region, code))
@@ -115,35 +103,6 @@ pub(super) struct FetchedPage {
     content: Option<Content>,
 }
 
-/// A region to visit.
-#[derive(Clone, Copy)]
-struct RegionVisit {
-    region: RegionCode,
-    /// The change count in its parent's row.
-    version: Option<u64>,
-}
-
-/// The pages to request for a region: register pages, pages that show forms, and last its results.
-struct RegionRequests {
-    visit: RegionVisit,
-    register: Vec<Page>,
-    shown: Vec<Page>,
-    results: Page,
-    /// Its previously published results.
-    former: Option<ResultsPage>,
-}
-
-/// The responses for a region. Pages that do not exist are omitted.
-struct RegionResponses {
-    visit: RegionVisit,
-    register: Vec<FetchedPage>,
-    shown: Vec<FetchedPage>,
-    /// Number of pages requested for `shown`.
-    shown_count: usize,
-    results: Option<FetchedPage>,
-    former: Option<ResultsPage>,
-}
-
 /// Fetches a page and compresses it if it is new.
 pub(super) async fn fetch_page(
     source: &Source,
@@ -176,46 +135,7 @@ pub(super) async fn fetch_pages(
     Ok(answers)
 }
 
-async fn fetch_changed(
-    source: &Source,
-    requests: RegionRequests,
-    floor: u64,
-) -> Result<RegionResponses, Failure> {
-    let RegionRequests { visit, register, shown, results, former } = requests;
-    let shown_count = shown.len();
-    let register = fetch_pages(source, register, floor).await?;
-    let shown = fetch_pages(source, shown, floor).await?;
-    // Fetch the results last, so that they are not older than the pages that show them.
-    let results = fetch_page(source, results, floor).await?;
-    Ok(RegionResponses { visit, register, shown, shown_count, results, former })
-}
-
 impl Walk<'_, '_> {
-    /// Walks down a contest.
-    pub(super) async fn contest(&mut self, held: SiteContest) -> Result<(), Failure> {
-        let mut level = vec![RegionVisit { region: RegionCode::NATION, version: None }];
-        while !level.is_empty() {
-            let mut below = Vec::new();
-            let mut forms = Vec::new();
-            let requests: Vec<RegionRequests> =
-                level.into_iter().map(|visit| self.region_requests(held, visit)).collect();
-            let (source, floor) = (self.source, self.floor);
-            let fetches = requests.into_iter().map(|requests| fetch_changed(source, requests, floor));
-            let mut fetches = stream::iter(fetches).buffer_unordered(self.plan.in_flight);
-            while let Some(responses) = fetches.next().await {
-                let page = self.take(held, responses?)?;
-                if let Some((page, former)) = page {
-                    below.extend(self.descend(held, &page, former.as_ref())?);
-                    forms.extend(self.forms_of(held, &page)?);
-                }
-            }
-            drop(fetches);
-            self.forms(held, forms).await?;
-            level = below;
-        }
-        Ok(())
-    }
-
     /// A page request with the `ETag` of the local copy.
     pub(super) fn page(&self, path: SitePath) -> Page {
         Page { tag: self.draft.tag(&path), path }
@@ -234,160 +154,11 @@ impl Walk<'_, '_> {
         self.draft.keep(&answer.path, &answer.metadata);
         Ok(())
     }
-
-    fn former(&self, contest: ContestId, region: RegionCode) -> Option<ResultsPage> {
-        serde_json::from_slice(&self.draft.body(&SitePath::results(contest, region))?).ok()
-    }
-
-    fn region_requests(&self, held: SiteContest, visit: RegionVisit) -> RegionRequests {
-        let (contest, region) = (held.contest, visit.region);
-        let former = self.former(contest, region);
-        let mut register: Vec<Page> = self.register_page(SitePath::region(region)).into_iter().collect();
-        let mut shown = vec![self.page(SitePath::page(contest, region))];
-        if self.contests.first() == Some(&held) && held.region == region {
-            shown.push(self.page(SitePath::home()));
-        }
-        if former.as_ref().is_some_and(needs_check) {
-            shown.push(self.page(SitePath::anomalies(contest, region)));
-        }
-        if self.plan.sirekap {
-            register.extend(self.register_page(SitePath::sirekap_regions(contest, region)));
-            if region == RegionCode::NATION {
-                register.extend(self.register_page(SitePath::sirekap_options(contest)));
-            }
-            shown.push(self.page(SitePath::sirekap_sums(contest, region)));
-            register.extend(held.sirekap_candidates(region).and_then(|path| self.register_page(path)));
-            shown.extend(held.sirekap_council(region).map(|path| self.page(path)));
-        }
-        // A full walk compares nothing, so drop the old results: a whole level is in memory at once.
-        let former = former.filter(|_| !self.is_full_check);
-        RegionRequests {
-            visit,
-            register,
-            shown,
-            results: self.page(SitePath::results(contest, region)),
-            former,
-        }
-    }
-
-    /// Stores a region's responses. Returns its new and previous results.
-    fn take(
-        &mut self,
-        held: SiteContest,
-        responses: RegionResponses,
-    ) -> Result<Option<(ResultsPage, Option<ResultsPage>)>, Failure> {
-        let RegionResponses { visit, register, shown, shown_count, results, former } = responses;
-        let (contest, region) = (held.contest, visit.region);
-        let Some(results) = results else {
-            // A contest without any known region has no page. Below the nation it means that the register changed.
-            if region != RegionCode::NATION {
-                self.unsettled.insert((contest, region));
-            }
-            return Ok(None);
-        };
-        for answer in register.iter().chain(&shown).chain([&results]) {
-            self.accept(answer)?;
-        }
-        let page = self.former(contest, region).filter(|page| {
-            page.contest == contest.as_str() && RegionCode::parse(&page.region.code) == Some(region)
-        });
-        let page = page.ok_or_else(|| contract_violation(&results.path))?;
-        sums::check(&page).map_err(|what| wrong_sums(&results.path, what))?;
-        let shows = ResultsVersion { version: page.as_of.version, changed: page.as_of.index };
-        self.draft.mark(&results.path, Some(shows));
-        let newest = results.metadata.index;
-        let span = shows.changed..=newest;
-        let settled = shown.len() == shown_count
-            && shown.iter().all(|answer| span.contains(&answer.metadata.index))
-            && visit.version.is_none_or(|version| version == shows.version)
-            && (!needs_check(&page)
-                || shown.iter().any(|answer| answer.path == SitePath::anomalies(contest, region)));
-        if settled {
-            self.unsettled.remove(&(contest, region));
-        } else {
-            self.unsettled.insert((contest, region));
-        }
-        Ok(Some((page, former)))
-    }
-
-    /// The child regions that must be visited.
-    fn descend(
-        &self,
-        held: SiteContest,
-        page: &ResultsPage,
-        former: Option<&ResultsPage>,
-    ) -> Result<Vec<RegionVisit>, Failure> {
-        let path = || SitePath::results(held.contest, RegionCode::NATION);
-        let region = RegionCode::parse(&page.region.code).ok_or_else(|| contract_violation(&path()))?;
-        if region.level() >= self.plan.depth.level() {
-            return Ok(Vec::new());
-        }
-        let mut below = Vec::new();
-        for child in &page.children {
-            let ResultChild::Region(line) = child else { continue };
-            let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region));
-            let code = code.ok_or_else(|| contract_violation(&SitePath::results(held.contest, region)))?;
-            if self.is_full_check || !self.is_unchanged(held.contest, (code, line), former) {
-                below.push(RegionVisit { region: code, version: Some(line.version) });
-            }
-        }
-        Ok(below)
-    }
-
-    /// Whether a region and its subtree are unchanged since their last fetch.
-    fn is_unchanged(
-        &self,
-        contest: ContestId,
-        (code, line): (RegionCode, &ResultRegionLine),
-        former: Option<&ResultsPage>,
-    ) -> bool {
-        let same = |child: &ResultChild| match child {
-            ResultChild::Region(before) => before == line,
-            ResultChild::Station(_) => false,
-        };
-        let kept = self.draft.entries().get(&SitePath::results(contest, code));
-        let known = kept.and_then(|entry| entry.results).map(|shown| shown.version);
-        known == Some(line.version)
-            && former.is_some_and(|former| former.children.iter().any(same))
-            && !self.unsettled.iter().any(|(other, region)| *other == contest && code.contains(*region))
-    }
-
-    /// The forms to fetch for a village.
-    fn forms_of(
-        &self,
-        SiteContest { contest, election, .. }: SiteContest,
-        page: &ResultsPage,
-    ) -> Result<Vec<FormVisit>, Failure> {
-        if election || !self.plan.depth.stations() {
-            return Ok(Vec::new());
-        }
-        let mut forms = Vec::new();
-        for child in &page.children {
-            let ResultChild::Station(line) = child else { continue };
-            let station = StationCode::parse(&line.code)
-                .filter(|station| station.village().to_string() == page.region.code)
-                .ok_or_else(|| contract_violation(&SitePath::results(contest, RegionCode::NATION)))?;
-            forms.push(FormVisit { station, state: line.state.clone(), revision: line.revision });
-        }
-        Ok(forms)
-    }
-}
-
-/// Whether a region's page links to an anomalies page.
-fn needs_check(page: &ResultsPage) -> bool {
-    page.progress.held > 0 || page.progress.flagged > 0
 }
 
 pub(super) fn contract_violation(path: &SitePath) -> Failure {
     Failure::failed(text!(
         "{path}: isinya tidak sesuai kontrak; tidak ada yang diterbitkan",
         "{path}: not what the contract says; nothing was published"
-    ))
-}
-
-fn wrong_sums(path: &SitePath, what: &str) -> Failure {
-    Failure::unhealthy(text!(
-        "{path}: jumlahnya bukan jumlah baris-barisnya ({what}); tidak ada yang diterbitkan, periksa dengan `rakit state-hash --all`",
-        "{path}: its sums are not those of its rows ({what}); nothing was published, look with `rakit state-hash --all`"
     ))
 }

@@ -11,7 +11,7 @@ use node_setup::failure::Failure;
 use tally::account::Role;
 use tally::ids::AccountId;
 
-use super::CodeStore;
+use super::store::CodeStore;
 
 /// What the cards need for SMS. Empty while SMS is off.
 #[derive(Debug, Default)]

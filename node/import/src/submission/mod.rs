@@ -29,9 +29,9 @@ use uuid::Uuid;
 
 use super::decision::{RowDecision, decide};
 use super::feed::{Layout, marks};
+use super::plan::Plan;
 use super::rejects::Reject;
 use super::summary::RowStatus;
-use super::tallies::Plan;
 
 /// The reason recorded with a confirmation.
 const CONFIRMATION_REASON: &str = "impor";

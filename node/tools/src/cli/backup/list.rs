@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest};
 
+use super::check::{damaged, intact, manifest};
 use super::lock::Lock;
 use super::place::{self, Place};
-use super::{damaged, intact, manifest};
 
 pub(super) fn list(place: &Place, output: &Output) -> Result<(), Failure> {
     block_on(place.fetch_manifests())?;

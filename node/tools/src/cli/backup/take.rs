@@ -42,7 +42,7 @@ pub(super) fn run(
     })?;
     let opened = BackupDirectory::open_or_create(RocksDisk::new(dir));
     let mut directory = opened.map_err(|error| data::refused(&error))?;
-    let newest = super::intact(&directory)?.pop().map(|id| directory.manifest(&id)).transpose();
+    let newest = super::check::intact(&directory)?.pop().map(|id| directory.manifest(&id)).transpose();
     let cluster = newest.map_err(|error| data::refused(&error))?.map(|newest| newest.meta.cluster);
     let (Backup { manifest, freshness }, fetched) = block_on(async {
         let (source, backup) = choose(&directory, operator, may_be_stale, output).await?;

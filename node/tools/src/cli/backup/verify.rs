@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use store::backup::VerifiedBackup;
 use tally::ids::hex;
 
-use super::{Place, check};
+use super::check::check;
+use super::place::Place;
 
 /// Runs the command. Exits 1 and names the file or row if one is damaged.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {

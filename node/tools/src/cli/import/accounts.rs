@@ -16,8 +16,8 @@ use serde_json::json;
 use tally::units;
 use tokio::time::Instant;
 
-use super::TableSource;
 use super::report::Report;
+use super::source::TableSource;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -11,7 +11,7 @@ use clap::Args;
 use node_client::client::Client;
 use node_client::output::Output;
 use node_client::table_file::TableFile;
-use node_import::contests::as_stored;
+use node_import::contest_checks::as_stored;
 use node_import::earlier::{self, Totals};
 use node_import::register::first_unknown;
 use node_setup::failure::Failure;
@@ -23,8 +23,8 @@ use tally::earlier::{EARLIER_LEVEL, REGIONS_MAX};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::Source;
 use super::report::Report;
+use super::source::Source;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -24,7 +24,8 @@ use tally::region::Level;
 use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
 
 use super::report::Report;
-use super::{Source, parse_reason};
+use super::source::Source;
+use super::tallies::parse_reason;
 
 #[derive(Debug, Args)]
 pub(super) struct ContestsArguments {

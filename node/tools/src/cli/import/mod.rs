@@ -5,20 +5,13 @@ mod earlier;
 mod elections;
 mod register;
 mod report;
+mod source;
 mod tallies;
 
-use std::path::PathBuf;
-use std::time::Duration;
-
 use clap::{Args, Subcommand};
-use node_client::client::Client;
-use node_client::connection::Connection;
 use node_client::operator::block_on;
 use node_client::output::Output;
-use node_client::table_file::TableFile;
-use node_import::rejects::Rejects;
 use node_setup::failure::Failure;
-use table::Shape;
 
 pub(super) use self::report::Report;
 pub(super) use self::tallies::parse_reason;
@@ -48,56 +41,6 @@ enum Verb {
     Tallies(tallies::Arguments),
     /// Load accounts (CSV: username,password,role,scope; without a password they get a one-time code)
     Accounts(accounts::Arguments),
-}
-
-#[derive(Debug, Args)]
-struct Source {
-    /// File to load; may be .gz, and a table may be .xlsx or .ods
-    #[arg(value_name = "FILE")]
-    file: PathBuf,
-    #[command(flatten)]
-    connection: Connection,
-    /// Seconds without any answer before the import gives up
-    #[arg(long, value_name = "S", default_value_t = 120)]
-    patience: u64,
-    /// Show what would change, and store nothing
-    #[arg(long)]
-    dry_run: bool,
-}
-
-/// A table whose rows can be refused one by one.
-#[derive(Debug, Args)]
-struct TableSource {
-    #[command(flatten)]
-    source: Source,
-    /// Load the valid rows even if the file has invalid ones
-    #[arg(long)]
-    partial: bool,
-    /// File for the refused rows; default: next to FILE, ending in .rejects.csv
-    #[arg(long, value_name = "FILE")]
-    rejects: Option<PathBuf>,
-}
-
-impl Source {
-    fn patience(&self) -> Duration {
-        Duration::from_secs(self.patience)
-    }
-
-    fn client(&self) -> Result<Client, Failure> {
-        self.connection.officer_for_master_data(self.patience())
-    }
-}
-
-impl TableSource {
-    /// Opens the file and reports the sheets and columns that are ignored.
-    fn open(&self, shape: &Shape, output: &Output) -> Result<(TableFile, Rejects), Failure> {
-        let rejects = Rejects::new(&self.source.file, self.rejects.as_deref(), self.source.dry_run)?;
-        let file = TableFile::open(&self.source.file)?;
-        for note in file.notes(shape) {
-            output.note(&note);
-        }
-        Ok((file, rejects))
-    }
 }
 
 /// Runs the command.

@@ -14,8 +14,8 @@ use serde_json::json;
 use table::Shape;
 use tokio::time::Instant;
 
-use super::TableSource;
 use super::report::Report;
+use super::source::TableSource;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

@@ -10,15 +10,16 @@ use node_client::output::{Output, progress};
 use node_client::table_file::TableFile;
 use node_import::feed::{Feed, Layout, Numbering};
 use node_import::mapping::Mapping;
-use node_import::tallies::{Import, Plan, Survey, survey};
+use node_import::plan::Plan;
+use node_import::tallies::{Import, Survey, survey};
 use node_import::{abroad, contests, register};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::TableSource;
 use super::report::Report;
+use super::source::TableSource;
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {

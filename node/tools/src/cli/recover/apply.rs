@@ -21,9 +21,9 @@ use store::restore::{EpochPlan, NODE_LEAP, Survivor, SurvivorReport};
 use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{NodeId, hex};
 
+use super::assessment::{RecoveryAssessment, assess, known, shown};
 use super::attachments::carry_over;
 use super::plan::{cost, majority_lives, none_is_sound};
-use super::{RecoveryAssessment, assess, known, shown};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 
 /// Arguments of `rakit recover apply`.

@@ -10,7 +10,7 @@ use store::RocksDisk;
 use store::restore::SurvivorReport;
 use tally::ids::hex;
 
-use super::{RecoveryAssessment, assess, known, shown};
+use super::assessment::{RecoveryAssessment, assess, known, shown};
 use crate::cli::restore::lost_attachments_line;
 
 /// Runs the command. Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.

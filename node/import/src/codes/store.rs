@@ -1,0 +1,95 @@
+//! The file of one-time codes.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use api_contract::credentials::code;
+use node_client::table_file::TableFile;
+use node_setup::durable::{self, Access};
+use node_setup::failure::Failure;
+use node_setup::text;
+use table::{Column, Shape};
+use tally::ids::hex;
+
+/// Name of the file with all codes.
+pub(super) const CODES_FILE: &str = "kode.csv";
+
+/// The codes of a directory, by name of the account.
+#[derive(Debug, Default)]
+pub struct CodeStore {
+    path: Option<PathBuf>,
+    codes: BTreeMap<String, String>,
+}
+
+pub(super) fn unwritable(path: &Path, error: &io::Error) -> Failure {
+    let shown = path.display();
+    Failure::failed(text!("{shown} tidak dapat ditulis: {error}", "{shown} cannot be written: {error}"))
+}
+
+impl CodeStore {
+    /// Loads the codes of a directory, and creates the directory if it is missing.
+    pub fn open(directory: &Path) -> Result<Self, Failure> {
+        durable::create_directory(directory).map_err(|error| unwritable(directory, &error))?;
+        let path = directory.join(CODES_FILE);
+        let mut codes = BTreeMap::new();
+        if path.exists() {
+            let columns = ["username", "code"].map(|name| Column::required(&[name])).into();
+            TableFile::open(&path)?.rows(&Shape { columns, skips_sums: false }, |row| {
+                codes.insert(row.cell("username").to_owned(), row.cell("code").to_owned());
+                Ok(())
+            })?;
+        }
+        Ok(Self { path: Some(path), codes })
+    }
+
+    /// The digest that the cluster stores for an account's code. Generates a code if the account has none.
+    pub fn digest_for(&mut self, username: &str) -> Result<String, Failure> {
+        let no_code = || Failure::failed(text!("kode tidak dapat dibuat", "no code could be made"));
+        let code = match self.codes.get(username) {
+            Some(code) => code.clone(),
+            None => code::new().map_err(|_| no_code())?,
+        };
+        let digest = code::digest(username, &code).ok_or_else(|| {
+            Failure::usage(text!(
+                "kode akun {username} di {CODES_FILE} tidak sah",
+                "the code of account {username} in {CODES_FILE} is none"
+            ))
+        })?;
+        self.codes.insert(username.to_owned(), code);
+        Ok(hex(&digest))
+    }
+
+    /// Drops an account's code, so that a new one is generated.
+    pub fn forget(&mut self, username: &str) {
+        self.codes.remove(username);
+    }
+
+    /// The code of an account.
+    pub fn code(&self, username: &str) -> Option<&str> {
+        self.codes.get(username).map(String::as_str)
+    }
+
+    /// Forgets codes that the cluster did not take.
+    pub fn withdraw(&mut self, usernames: &[String]) {
+        for username in usernames {
+            self.forget(username);
+        }
+    }
+
+    /// Rewrites the file.
+    pub fn save(&self) -> Result<(), Failure> {
+        let Some(path) = &self.path else { return Ok(()) };
+        let mut writer = csv::Writer::from_writer(Vec::new());
+        let rows = self.codes.iter().map(|(username, code)| [username.as_str(), code.as_str()]);
+        let written = writer
+            .write_record(["username", "code"])
+            .and_then(|()| rows.into_iter().try_for_each(|row| writer.write_record(row)));
+        let bytes = written
+            .map_err(io::Error::from)
+            .and_then(|()| writer.into_inner().map_err(|error| io::Error::other(error.to_string())));
+        bytes
+            .and_then(|bytes| durable::write(path, &bytes, Access::Owner))
+            .map_err(|error| unwritable(path, &error))
+    }
+}

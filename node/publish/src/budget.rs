@@ -1,0 +1,37 @@
+//! How long a round may fetch attachments and downloads.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// Time that a single run may spend on failed fetches.
+pub(super) const FAILURE_BUDGET: Duration = Duration::from_mins(5);
+
+/// A round's time budget for files. Its pages are published only afterwards.
+pub(super) struct FetchBudget {
+    /// No fetch starts after this.
+    ends: Option<Instant>,
+    /// Remaining budget for failed fetches.
+    failure_budget: Cell<Duration>,
+}
+
+impl FetchBudget {
+    /// `limit` is set if another round follows and fetches the remaining files.
+    pub(super) fn new(limit: Option<Duration>) -> Self {
+        let ends = limit.map(|limit| Instant::now() + limit);
+        // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
+        Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
+    }
+
+    /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
+    pub(super) fn next(&self, limit: Duration) -> Option<Duration> {
+        let over = self.ends.is_some_and(|ends| ends <= Instant::now());
+        (!over).then(|| limit.min(self.failure_budget.get()))
+    }
+
+    /// Charges the duration of a failed fetch to the budget.
+    pub(super) fn spend(&self, took: Duration) {
+        self.failure_budget.set(self.failure_budget.get().saturating_sub(took));
+    }
+}

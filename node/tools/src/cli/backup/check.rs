@@ -1,0 +1,82 @@
+//! Chooses a backup and checks its files and rows.
+
+use std::path::Path;
+
+use node_client::operator::block_on;
+use node_setup::failure::Failure;
+use node_setup::messages::complain;
+use node_setup::{data, text};
+use store::RocksDisk;
+use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
+
+use super::place::Place;
+use super::scratch::Scratch;
+
+/// A backup that was verified, and the directory it is in.
+pub struct BackupCheck {
+    /// The directory.
+    pub directory: BackupDirectory<RocksDisk>,
+    /// The backup.
+    pub verified: VerifiedBackup,
+}
+
+/// Summarises a backup's faults in one line.
+pub(super) fn damaged(faults: &[Fault]) -> Failure {
+    let lines: Vec<String> =
+        faults.iter().map(|Fault { file, detail }| format!("{file}: {detail}")).collect();
+    let lines = lines.join("; ");
+    Failure::failed(text!("cadangan rusak: {lines}", "the backup is damaged: {lines}"))
+}
+
+/// The backups whose manifest is intact, oldest first. Warns about the others.
+pub(super) fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<String>, Failure> {
+    let ids = directory.list().map_err(|error| data::refused(&error))?;
+    let (intact, damaged): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| directory.is_intact(id));
+    for id in damaged {
+        complain(&text!(
+            "peringatan: daftar isi cadangan {id} rusak dan dilewati; periksa diska ini",
+            "warning: the manifest of backup {id} is damaged and is skipped; check this disk"
+        ));
+    }
+    Ok(intact)
+}
+
+/// The manifest of the named backup, or of the newest.
+pub(super) fn manifest(
+    directory: &BackupDirectory<RocksDisk>,
+    dir: &Path,
+    id: Option<&str>,
+) -> Result<BackupManifest, Failure> {
+    let ids = directory.list().map_err(|error| data::refused(&error))?;
+    let wanted = id.map(str::to_owned).or_else(|| ids.last().cloned());
+    let Some(id) = wanted.filter(|id| ids.contains(id)) else {
+        let shown = dir.display();
+        return Err(Failure::precondition(text!(
+            "{shown}: tidak ada cadangan seperti itu",
+            "{shown}: there is no such backup"
+        )));
+    };
+    directory.manifest(&id).map_err(|error| {
+        Failure::failed(text!(
+            "{error}; ambil cadangan baru, atau pilih yang lain dari `rakit backup list` dengan --id",
+            "{error}; take a new backup, or choose another from `rakit backup list` with --id"
+        ))
+    })
+}
+
+/// Checks every byte and row of a backup, without changing it.
+pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure> {
+    block_on(place.fetch_manifests())?;
+    let directory =
+        BackupDirectory::open(RocksDisk::new(place.dir())).map_err(|error| data::refused(&error))?;
+    let manifest = manifest(&directory, place.dir(), id)?;
+    block_on(place.fetch_objects(&manifest, None))?;
+    let faults = directory.faults(&manifest).map_err(|error| Failure::failed(error.to_string()))?;
+    if !faults.is_empty() {
+        return Err(damaged(&faults));
+    }
+    let scratch = Scratch::make()?;
+    let verified = directory.verify_rows(&manifest, &RocksDisk::new(&scratch.0));
+    let verified = verified.map_err(|error| Failure::failed(error.to_string()))?;
+    Ok(BackupCheck { directory, verified })
+}

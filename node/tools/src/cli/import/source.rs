@@ -1,0 +1,63 @@
+//! The flags that all imports share.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use node_client::client::Client;
+use node_client::connection::Connection;
+use node_client::output::Output;
+use node_client::table_file::TableFile;
+use node_import::rejects::Rejects;
+use node_setup::failure::Failure;
+use table::Shape;
+
+#[derive(Debug, Args)]
+pub(super) struct Source {
+    /// File to load; may be .gz, and a table may be .xlsx or .ods
+    #[arg(value_name = "FILE")]
+    pub(super) file: PathBuf,
+    #[command(flatten)]
+    pub(super) connection: Connection,
+    /// Seconds without any answer before the import gives up
+    #[arg(long, value_name = "S", default_value_t = 120)]
+    pub(super) patience: u64,
+    /// Show what would change, and store nothing
+    #[arg(long)]
+    pub(super) dry_run: bool,
+}
+
+/// A table whose rows can be refused one by one.
+#[derive(Debug, Args)]
+pub(super) struct TableSource {
+    #[command(flatten)]
+    pub(super) source: Source,
+    /// Load the valid rows even if the file has invalid ones
+    #[arg(long)]
+    pub(super) partial: bool,
+    /// File for the refused rows; default: next to FILE, ending in .rejects.csv
+    #[arg(long, value_name = "FILE")]
+    pub(super) rejects: Option<PathBuf>,
+}
+
+impl Source {
+    pub(super) fn patience(&self) -> Duration {
+        Duration::from_secs(self.patience)
+    }
+
+    pub(super) fn client(&self) -> Result<Client, Failure> {
+        self.connection.officer_for_master_data(self.patience())
+    }
+}
+
+impl TableSource {
+    /// Opens the file and reports the sheets and columns that are ignored.
+    pub(super) fn open(&self, shape: &Shape, output: &Output) -> Result<(TableFile, Rejects), Failure> {
+        let rejects = Rejects::new(&self.source.file, self.rejects.as_deref(), self.source.dry_run)?;
+        let file = TableFile::open(&self.source.file)?;
+        for note in file.notes(shape) {
+            output.note(&note);
+        }
+        Ok((file, rejects))
+    }
+}
