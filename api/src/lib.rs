@@ -1,7 +1,7 @@
 //! The routes of the three HTTP listeners, and accounts: from request to port to response.
 //!
-//! It does not depend on Raft or storage, and reaches the node only through [`api_reads::ports`]. Invariant: only the officer and
-//! ops routers can change the state, and every response names its node and log index.
+//! It does not depend on Raft or storage, and reaches the node only through [`api_reads::ports`]. Invariant: only the
+//! officer and ops routers can change the state, and every response names its node and log index.
 #![forbid(unsafe_code)]
 
 pub mod auth;
@@ -24,8 +24,8 @@ pub fn public_router(api: &Api) -> Router {
     routes::public::router(api)
 }
 
-/// The API and pages of the `officer` listener. Everything under `/api/v1` except `POST /session` and complaints needs
-/// a bearer token; the pages do not. A node serves it through [`OfficerService`].
+/// The API and pages of the `officer` listener. `api_contract::routes` says which calls need a bearer token; the pages
+/// do not. A node serves it through [`OfficerService`].
 pub fn officer_router(api: &Api) -> Router {
     routes::officer::router(api)
 }

@@ -1,8 +1,7 @@
-//! The HTTP contract of Rakit: request and response shapes, error codes, limits, import tables and a typed client.
+//! The HTTP contract of Rakit: routes, request and response shapes, error codes, limits, import tables and a client.
 //!
 //! Knows no server and reads no state. `openapi.json` is generated from this crate.
 #![forbid(unsafe_code)]
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod advice;
 pub mod ballot;
@@ -16,4 +15,5 @@ pub mod limits;
 pub mod loading;
 pub mod media;
 pub mod openapi;
+pub mod routes;
 pub mod words;

@@ -14,11 +14,12 @@ use axum::extract::{Path, Request, State};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use serde_json::Value;
-use tally::account::{Account, Role, SMS_LEVEL};
+use tally::account::{Account, Role};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
 use tally::ids::{Fingerprint, RequestKey};
-use tally::outcome::{Answer, Outcome, Refusal};
+use tally::outcome::{Answer, Outcome};
 
+use super::credentials::role_known;
 use super::params::Params;
 use super::{HandlerState, ViewStamp, json, listed, precheck, replayed};
 use crate::auth::Caller;
@@ -138,16 +139,6 @@ async fn governed(state: &HandlerState, caller: &Caller, username: &str) -> Resu
         return Err(Problem::new(Code::Forbidden));
     }
     Ok(account)
-}
-
-/// Refuses a role above the feature level. A leader on an earlier release cannot decode it, so it could not explain the
-/// refusal.
-pub(super) async fn role_known(state: &HandlerState, role: Role) -> Result<(), Problem> {
-    if role != Role::SmsGateway {
-        return Ok(());
-    }
-    let level = state.linearizable().await?.ledger()?.level;
-    if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
 }
 
 async fn defined(

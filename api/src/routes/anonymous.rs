@@ -6,6 +6,7 @@
 use std::net::IpAddr;
 
 use api_contract::error::{Code, Problem};
+use api_contract::routes::PublicCall;
 use api_http::Pacer;
 use axum::response::{IntoResponse as _, Response};
 use http_body::Body as _;
@@ -21,9 +22,9 @@ fn is_below(path: &str, root: &str) -> bool {
     path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Whether a path belongs to the API, which checks the token before anything else.
+/// Whether a path belongs to the API, where even an unknown path needs a token.
 pub(super) fn is_guarded(path: &str) -> bool {
-    path == "/openapi.json" || is_below(path, "/api/v1")
+    path == const { PublicCall::GetOpenApi.route().path } || is_below(path, "/api/v1")
 }
 
 /// Whether a path is neither of the API, nor of the entry app's files, nor of the back office, nor the health check.

@@ -11,6 +11,7 @@ use api_contract::dto::outcome;
 use api_contract::dto::plain::{PlainBody, PlainTarget};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::BULK_BYTES_MAX;
+use api_contract::routes::OfficerCall;
 use api_http::address::client_address;
 use api_reads::ports::{StateView, SubmitError};
 use axum::Extension;
@@ -43,7 +44,7 @@ struct ValidItem {
 type Validated = (Vec<String>, Vec<Result<ValidItem, Problem>>);
 
 /// The path of this call. It is part of each item's fingerprint.
-pub(super) const PATH: &str = "/api/v1/batches";
+const PATH: &str = OfficerCall::SubmitBatch.route().path;
 
 /// `POST /batches`.
 pub(super) async fn submit(

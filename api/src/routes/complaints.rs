@@ -33,12 +33,6 @@ use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;
 use crate::complaints::RETRY_AFTER_S;
 
-/// Whether this is the path for filing a complaint.
-pub(super) fn is_open(path: &str) -> bool {
-    let station = path.strip_prefix("/api/v1/stations/").and_then(|rest| rest.strip_suffix("/complaints"));
-    station.is_some_and(|station| !station.contains('/'))
-}
-
 /// `GET /stations/{station}/complaints`.
 pub(super) async fn of_station(
     State(state): State<HandlerState>,
@@ -210,20 +204,6 @@ pub(super) fn named(station: &str, contest: &str) -> Option<(StationCode, Contes
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_filing_a_complaint_is_anonymous() {
-        assert!(is_open("/api/v1/stations/3175091001087/complaints"));
-        for other in [
-            "/api/v1/stations/3175091001087",
-            "/api/v1/stations/3175091001087/complaints/ppwp/1/answer",
-            "/api/v1/stations/x/y/complaints",
-            "/api/v1/stations/complaints",
-            "/api/v1/complaints",
-        ] {
-            assert!(!is_open(other), "{other}");
-        }
-    }
 
     #[test]
     fn complaint_number_accepts_only_canonical_digits() {

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use api_contract::credentials::password::is_weak;
 use api_contract::dto::master::{AccountRequest, Secret};
 use api_contract::error::{Code, Problem};
-use tally::account::Account;
+use tally::account::{Account, Role, SMS_LEVEL};
 use tally::command::{AccountDefinition, NewCredential};
+use tally::outcome::Refusal;
 
 use super::HandlerState;
 
@@ -16,13 +17,23 @@ pub(super) struct Credentials {
     pub(super) kept: BTreeSet<String>,
 }
 
+/// Refuses a role above the feature level. A leader on an earlier release cannot decode it, so it could not explain the
+/// refusal.
+pub(super) async fn role_known(state: &HandlerState, role: Role) -> Result<(), Problem> {
+    if role != Role::SmsGateway {
+        return Ok(());
+    }
+    let level = state.linearizable().await?.ledger()?.level;
+    if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
+}
+
 /// Hashes plain passwords, keeping a hash that still matches. A code goes only to a new account, or with `reset`.
 pub(super) async fn credentials(
     state: &HandlerState,
     requests: Vec<AccountRequest>,
 ) -> Result<Credentials, Problem> {
     if let Some(newest) = requests.iter().map(|request| request.role).max() {
-        super::accounts::role_known(state, newest).await?;
+        role_known(state, newest).await?;
     }
     let mut plain = Vec::new();
     let (mut kept, mut off) = (BTreeSet::new(), BTreeSet::new());

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use api_contract::routes::PublicCall;
 use api_reads::exposition::Exposition;
 use api_reads::ports::HealthCheck;
 use axum::extract::State;
@@ -12,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use super::{HandlerState, Listener, PlainTextError};
 
 /// Where `public` and `officer` report their own readiness.
-pub(super) const READY: &str = "/readyz";
+pub(super) const READY: &str = PublicCall::GetReadiness.route().path;
 
 fn plain(status: StatusCode, text: String) -> Response {
     let mut response = (status, text).into_response();

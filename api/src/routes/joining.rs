@@ -20,9 +20,6 @@ use tally::ids::{LogTime, NodeId};
 
 use super::{HandlerState, json, precheck};
 
-/// Path of the join endpoint.
-pub(super) const JOIN: &str = "/api/v1/cluster/join";
-
 /// `POST /cluster/invitations`.
 pub(super) async fn invite(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();

@@ -10,6 +10,7 @@ use api_contract::dto::cluster::Member;
 use api_contract::dto::complaints;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::{BODY_MS_MAX, COMPLAINT_BODY_BYTES_MAX};
+use api_contract::routes::OfficerCall;
 use api_desk::forgery::{cookie, foreign, proof_of, same, set_cookie};
 use api_http::address::client_address;
 use api_site::web::lapor::{ComplaintInput, ComplaintPageState, page};
@@ -182,7 +183,7 @@ async fn send(
         Ok(complaint) => complaint,
         Err(problem) => return refused(&state, target, &headers, (&filled, ""), &problem),
     };
-    let path = format!("/api/v1/stations/{}/complaints", target.0);
+    let path = OfficerCall::FileComplaint.route().path_with(&[&target.0.to_string()]);
     let fingerprint = precheck::fingerprint("POST", &path, None, &body);
     let identity = RequestIdentity { key: RequestKey(key.into_bytes()), fingerprint };
     match taken(&state, &target.0.to_string(), &complaint, identity, address).await {

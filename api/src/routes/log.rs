@@ -7,12 +7,10 @@ use api_contract::dto::witnesses::{WitnessEntry, Witnesses};
 use api_contract::error::{Code, Problem};
 use api_http::address::client_address;
 use api_reads::ports::StateView;
-use axum::Router;
 use axum::extract::{Path, Request, State};
 use axum::http::HeaderValue;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::response::Response;
-use axum::routing::get;
 use tally::ids::ContestId;
 use tally::log::{CheckpointKind, SignedText};
 use tally::region::StationCode;
@@ -36,21 +34,6 @@ const CHECKPOINT_CACHING: &str = "public, max-age=2";
 const RECEIPT_RETRY_S: u32 = 2;
 const TOTALS_RETRY_S: u32 = 10;
 
-pub(super) fn router() -> Router<HandlerState> {
-    Router::new()
-        .route("/log/checkpoint", get(checkpoint))
-        .route("/log/keys", get(keys))
-        .route("/log/totals", get(totals))
-        .route("/log/witnesses", get(witnesses))
-        .route("/log/tile/{*path}", get(tile))
-        .route("/log/forms/{*path}", get(tile))
-        .route("/log/contests/{contest}", get(options))
-        .route("/log/receipts/{contest}/{station}/{revision}", get(receipt))
-        .route("/log/receipts/{contest}/{station}/{revision}/cosigned", get(receipt))
-        .route("/log/receipts/{contest}/{station}/{revision}/cosigned/{*witness}", get(receipt))
-        .route("/log/totals/{contest}/{station}", get(totals_proof))
-}
-
 fn file(pinned: ViewStamp, media_type: &'static str, bytes: impl Into<bytes::Bytes>) -> Response {
     let mut response = TaggedBody::new(bytes.into()).respond(pinned);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
@@ -63,33 +46,33 @@ fn signed(view: &dyn StateView, kind: CheckpointKind) -> Result<SignedText, Prob
     signed.ok_or_else(|| Problem::with_detail(Code::NotFound, text))
 }
 
-async fn checkpoint(State(state): State<HandlerState>) -> Result<Response, Problem> {
+pub(super) async fn checkpoint(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let view = state.ports().queries.local()?;
     let mut response = file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.note());
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(CHECKPOINT_CACHING));
     Ok(response)
 }
 
-async fn keys(State(state): State<HandlerState>) -> Result<Response, Problem> {
+pub(super) async fn keys(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let view = state.ports().queries.local()?;
     Ok(file(ViewStamp::of(&*view), TEXT, signed(&*view, CheckpointKind::Tree)?.keys))
 }
 
-async fn totals(State(state): State<HandlerState>) -> Result<Response, Problem> {
+pub(super) async fn totals(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let view = state.ports().queries.local()?;
     let note = Note::parse(&signed(&*view, CheckpointKind::Totals)?.note());
     let note = with_cosignatures(note.map_err(|_| Problem::new(Code::Internal))?, &*view.signatures()?);
     Ok(file(ViewStamp::of(&*view), TEXT, note.to_string()))
 }
 
-async fn witnesses(State(state): State<HandlerState>) -> Result<Response, Problem> {
+pub(super) async fn witnesses(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let view = state.ports().queries.local()?;
     signed(&*view, CheckpointKind::Tree)?;
     let witnesses = view.signatures()?.witnesses.iter().map(WitnessEntry::from).collect();
     page(ViewStamp::of(&*view), &Witnesses { witnesses })
 }
 
-async fn options(
+pub(super) async fn options(
     State(state): State<HandlerState>,
     Path(contest): Path<String>,
 ) -> Result<Response, Problem> {
@@ -108,7 +91,7 @@ pub(super) async fn in_pool<T: Send + 'static>(
     state.api.0.proofs.run(address, move || read(&*queries.local()?)).await?
 }
 
-async fn tile(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
+pub(super) async fn tile(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let path = request.uri().path().strip_prefix("/log/").unwrap_or_default();
     let (bundle, missing) = (forms::parse_path(path), || Problem::new(Code::NotFound));
     let tile = bundle.or_else(|| Tile::parse(path)).ok_or_else(missing)?;
@@ -141,14 +124,14 @@ fn proof(
 }
 
 #[derive(serde::Deserialize)]
-struct ReceiptPath {
+pub(super) struct ReceiptPath {
     contest: String,
     station: String,
     revision: String,
     witness: Option<String>,
 }
 
-async fn receipt(
+pub(super) async fn receipt(
     State(state): State<HandlerState>,
     Path(ReceiptPath { contest, station, revision, witness }): Path<ReceiptPath>,
     request: Request,
@@ -170,7 +153,7 @@ async fn receipt(
     in_pool(&state, client_address(request.extensions()), read).await
 }
 
-async fn totals_proof(
+pub(super) async fn totals_proof(
     State(state): State<HandlerState>,
     Path((contest, station)): Path<(String, String)>,
     request: Request,

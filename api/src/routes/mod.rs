@@ -16,6 +16,7 @@ mod compression;
 mod console;
 mod credentials;
 mod diagnostics;
+mod dispatch;
 mod downloads;
 mod durations;
 mod envelope;
@@ -61,6 +62,7 @@ use api_contract::limits::{
     EVENTS_PER_ADDRESS_MAX, FEEDS_MAX, FEEDS_PER_ADDRESS_MAX, PROOFS_MAX, PROOFS_PER_ADDRESS_MAX,
     PROVERS_MAX, TOUCHES_MAX, WAITING_READS_MAX, WALKERS_MAX, WALKS_MAX, WALKS_PER_ADDRESS_MAX,
 };
+use api_contract::routes::Listener;
 use api_desk::intake::Intake;
 use api_desk::intake::rescan::Rescan;
 use api_http::{AddressCounters, ListenerCounters};
@@ -93,24 +95,6 @@ use api_site::web::console::History;
 /// Timeout for a write in milliseconds. It exceeds the port's own deadline, so it fires only if the port fails to keep
 /// that.
 const SUBMIT_MS_MAX: u64 = 6_000;
-
-/// Identifies a listener, also in metrics.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Listener {
-    Public,
-    Officer,
-    Ops,
-}
-
-impl Listener {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Public => "public",
-            Self::Officer => "officer",
-            Self::Ops => "ops",
-        }
-    }
-}
 
 /// Operator settings of the HTTP layer.
 #[derive(Clone, Debug, Default)]

@@ -4,21 +4,18 @@ use std::net::IpAddr;
 
 use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
 use api_contract::error::{Code, Problem};
+use api_contract::routes::{self, Access, Operation, OpsCall};
 use api_desk::forgery::foreign;
 use axum::Router;
-use axum::extract::Request;
+use axum::extract::{MatchedPath, Request};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{delete, get, post, put};
 use http::header::HOST;
 use http::uri::Authority;
 use http::{HeaderMap, HeaderValue, Uri};
 
 use super::envelope::envelope;
-use super::{
-    Api, HandlerState, Listener, attachments, backup, console, diagnostics, health, joining, master, members,
-    witnesses,
-};
+use super::{Api, HandlerState, Listener, console, dispatch};
 
 /// The router for a loopback listener without TLS. It checks the host name, because any page in the operator's browser
 /// could otherwise reach it by DNS rebinding.
@@ -56,12 +53,16 @@ async fn own_pages_only(request: Request, next: Next) -> Response {
 async fn within_role(request: Request, next: Next) -> Response {
     let Some(account) = request.extensions().get::<OperatorAccount>() else { return next.run(request).await };
     let (method, path) = (request.method(), request.uri().path());
-    let needed = OperatorRole::needed_for(method, path);
+    let matched = request.extensions().get::<MatchedPath>();
+    let access = matched.and_then(|matched| routes::access(Listener::Ops, matched.as_str(), method));
+    // Pages, and paths or methods that do not exist, have no row.
+    let needed =
+        if let Some(Access::Operator(role)) = access { role } else { OperatorRole::needed_for(method, path) };
     if account.role < needed {
         let text = texts::certificate_role_too_low(needed.name(), account.role.name());
         return Problem::with_detail(Code::Forbidden, text).into_response();
     }
-    if !method.is_safe() || path == "/api/v1/backup" {
+    if !method.is_safe() || path == OpsCall::OfferBackup.route().path {
         tracing::info!(account = %account.name, "request of an operator");
     }
     next.run(request).await
@@ -69,46 +70,7 @@ async fn within_role(request: Request, next: Next) -> Response {
 
 pub(crate) fn router(api: &Api) -> Router {
     let state = HandlerState::new(api, Listener::Ops);
-    Router::new()
-        .route("/livez", get(health::live))
-        .route("/readyz", get(health::ready))
-        .route("/readyz/public", get(health::ready_public))
-        .route("/readyz/officer", get(health::ready_officer))
-        .route("/metrics", get(health::metrics))
-        .route("/api/v1/cluster", get(members::cluster))
-        .route("/api/v1/cluster/initialize", post(members::initialize))
-        .route("/api/v1/cluster/node-numbers", post(members::allocate))
-        .route("/api/v1/cluster/invitations", post(joining::invite))
-        .route("/api/v1/cluster/invitations/{id}", get(joining::status).delete(joining::withdraw))
-        .route("/api/v1/cluster/invitations/{id}/answer", post(joining::answer))
-        .route("/api/v1/cluster/members", post(members::add))
-        .route("/api/v1/cluster/members/{id}", delete(members::remove).put(members::change))
-        .route("/api/v1/cluster/members/{id}/replace", post(members::replace))
-        .route("/api/v1/cluster/drain", post(members::drain))
-        .route("/api/v1/cluster/resume", post(members::resume))
-        .route("/api/v1/cluster/rollout", put(members::rollout))
-        .route("/api/v1/cluster/transfer", post(members::transfer))
-        .route("/api/v1/cluster/snapshot", post(members::snapshot))
-        .route("/api/v1/cluster/level", post(members::level))
-        .route("/api/v1/master/regions", post(master::regions_by_operator))
-        .route("/api/v1/master/contests", post(master::contests_by_operator))
-        .route("/api/v1/master/accounts", post(master::accounts_by_operator))
-        .route("/api/v1/cluster/epochs", get(backup::epochs))
-        .route("/api/v1/backup", get(backup::offer))
-        .route("/api/v1/backup/{id}", get(backup::manifest))
-        .route("/api/v1/backup/{id}/stored", put(backup::stored))
-        .route("/api/v1/backup/{id}/objects/{sha256}", get(backup::object))
-        .route("/api/v1/state-hash", get(members::state_hash))
-        .route("/api/v1/state-hash/points", get(members::hash_points))
-        .route("/api/v1/attachments/lost", get(attachments::lost))
-        .route("/api/v1/attachments/rescan", get(attachments::progress).post(attachments::rescan))
-        .route("/api/v1/attachments/storage", get(attachments::storage).put(attachments::choose))
-        .route("/api/v1/attachments/storage/check", post(attachments::check_bucket))
-        .route("/api/v1/log", get(diagnostics::log).put(diagnostics::change_log))
-        .route("/api/v1/log-key", post(witnesses::replace_key))
-        .route("/api/v1/witnesses/{name}", put(witnesses::register).delete(witnesses::remove))
-        .route("/api/v1/profile", get(diagnostics::profile))
-        .with_state(state.clone())
+    dispatch::router(&state, Operation::all())
         .merge(console::pages(&state))
         .fallback(async || Problem::new(Code::NotFound))
         .layer(from_fn(within_role))

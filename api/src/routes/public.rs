@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use api_contract::error::Problem;
 use api_contract::limits::{READS_PER_ADDRESS_MAX, WAITING_READS_PER_ADDRESS_MAX};
+use api_contract::routes::{Operation, PublicCall};
 use api_http::address::client_address;
 use api_reads::slots::crowded;
 use api_site::publisher::has_parameter;
@@ -15,21 +16,20 @@ use axum::extract::{Request, State};
 use axum::http::header::CONTENT_TYPE;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::get;
 
 use super::envelope::envelope;
-use super::{Api, ApiState, HandlerState, Listener, downloads, events, health, lapor, reading};
+use super::{Api, ApiState, HandlerState, Listener, dispatch, downloads, events, lapor};
 
 pub(crate) fn router(api: &Api) -> Router {
     let state = HandlerState::new(api, Listener::Public);
-    reading::router()
-        .with_state(state.clone())
+    let ready = Operation::Public(PublicCall::GetReadiness);
+    dispatch::router(&state, Operation::all().filter(|operation| *operation != ready))
         .merge(pages(api))
         .merge(lapor::elsewhere(&state))
         .fallback(api_site::web::nowhere)
         .layer(from_fn_with_state(state.clone(), share))
         // Outside the limit for each address, which a proxy's other requests may have used up.
-        .route(health::READY, get(health::ready_here).with_state(state.clone()))
+        .route(ready.route().path, dispatch::handler(ready, Listener::Public).with_state(state.clone()))
         .layer(from_fn_with_state(state, envelope))
 }
 

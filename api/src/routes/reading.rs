@@ -7,49 +7,16 @@ use api_contract::error::{Code, Problem};
 use api_reads::elections;
 use api_reads::ports::StateView;
 use api_site::page::{Kind, Page};
-use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use axum::routing::get;
 use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 use tally::station::Station;
 
 use super::params::Params;
-use super::{
-    HandlerState, ViewStamp, amendments, attachments, catalog, complaints, events, exports, feed, log, page,
-    search,
-};
-
-/// The public read routes.
-pub(super) fn router() -> Router<HandlerState> {
-    Router::new()
-        .route("/api/v1/contests", get(catalog::all))
-        .route("/api/v1/contests/{contest}", get(catalog::one))
-        .route("/api/v1/ballots/{place}", get(catalog::ballots))
-        .route("/api/v1/catalog/{place}", get(catalog::list))
-        .route("/api/v1/seats/{contest}/{region}", get(catalog::seats))
-        .route("/api/v1/trend/{contest}/{region}", get(catalog::trend))
-        .route("/api/v1/earlier-results/{contest}/{region}", get(catalog::earlier))
-        .route("/api/v1/amendments/contests/{contest}", get(amendments::of_contest))
-        .route("/api/v1/amendments/places/{place}", get(amendments::of_place))
-        .route("/api/v1/regions/{region}", get(region))
-        .route("/api/v1/results/{contest}/{region}", get(results))
-        .route("/api/v1/stations/{station}", get(station))
-        .route("/api/v1/stations/{station}/{contest}", get(tally))
-        .route("/api/v1/stations/{station}/complaints", get(complaints::of_station))
-        .route("/api/v1/anomalies/{contest}/{region}", get(search::anomalies))
-        .route("/api/v1/search", get(search::search))
-        .route("/api/v1/changes", get(feed::changes))
-        .route("/api/v1/events", get(events::events))
-        .route("/api/v1/exports/{contest}/{file}", get(exports::download))
-        .route("/api/v1/status", get(status))
-        .route("/openapi.json", get(description))
-        .route("/api/v1/attachments/{sha256}", get(attachments::download))
-        .merge(log::router())
-}
+use super::{HandlerState, ViewStamp, attachments, page};
 
 fn not_found() -> Problem {
     Problem::new(Code::NotFound)
@@ -79,7 +46,7 @@ fn no_station() -> Problem {
     Problem::with_detail(Code::NotFound, texts::station_unknown())
 }
 
-async fn region(
+pub(super) async fn region(
     State(state): State<HandlerState>,
     Path(region): Path<String>,
     params: Params,
@@ -92,7 +59,7 @@ async fn region(
     page(ViewStamp::of(view.as_ref()), &read)
 }
 
-async fn results(
+pub(super) async fn results(
     State(state): State<HandlerState>,
     Path((contest, region)): Path<(String, String)>,
     params: Params,
@@ -106,7 +73,7 @@ async fn results(
     page(ViewStamp::of(view.as_ref()), &read)
 }
 
-async fn station(
+pub(super) async fn station(
     State(state): State<HandlerState>,
     Path(station): Path<String>,
     params: Params,
@@ -118,7 +85,7 @@ async fn station(
     page(ViewStamp::of(view.as_ref()), &read)
 }
 
-async fn tally(
+pub(super) async fn tally(
     State(state): State<HandlerState>,
     Path((station, contest)): Path<(String, String)>,
     params: Params,
@@ -139,7 +106,7 @@ async fn tally(
     page(pinned, &tally)
 }
 
-async fn status(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
+pub(super) async fn status(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
     let ledger = view.ledger()?;
     let master_data = ledger.master_data;
@@ -157,7 +124,7 @@ async fn status(State(state): State<HandlerState>, params: Params) -> Result<Res
     page(ViewStamp::of(view.as_ref()), &status)
 }
 
-async fn description(request: Request) -> Result<Response, Problem> {
+pub(super) async fn description(request: Request) -> Result<Response, Problem> {
     // The document is large and never changes, so serialize it once.
     static PAGE: LazyLock<Option<Page>> = LazyLock::new(|| {
         let written = serde_json::to_vec(&api_contract::openapi::description());

@@ -7,6 +7,7 @@ use std::convert::Infallible;
 use std::task::{Context, Poll};
 
 use api_contract::error::Problem;
+use api_contract::routes::OfficerCall;
 use api_http::address::client_address;
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::Request;
@@ -28,6 +29,12 @@ pub struct OfficerService {
     router: Router,
 }
 
+// Taken from the table at compile time, so that a request costs only the comparisons.
+const FORM_METHOD: Method = OfficerCall::PutTally.route().verb.method();
+const FORM_PREFIX: &str = OfficerCall::PutTally.route().prefix();
+const BATCH_METHOD: Method = OfficerCall::SubmitBatch.route().verb.method();
+const BATCH_PATH: &str = OfficerCall::SubmitBatch.route().path;
+
 /// A request that takes the short path.
 enum Call {
     Form { contest: ContestId, station: String },
@@ -36,10 +43,10 @@ enum Call {
 
 impl Call {
     fn of(method: &Method, path: &str) -> Option<Self> {
-        if method != Method::PUT {
-            return (method == Method::POST && path == batches::PATH).then_some(Self::Batch);
+        if method != FORM_METHOD {
+            return (method == BATCH_METHOD && path == BATCH_PATH).then_some(Self::Batch);
         }
-        let (contest, station) = path.strip_prefix("/api/v1/tallies/")?.split_once('/')?;
+        let (contest, station) = path.strip_prefix(FORM_PREFIX)?.split_once('/')?;
         StationCode::parse(station)?;
         Some(Self::Form { contest: ContestId::parse(contest)?, station: station.to_owned() })
     }

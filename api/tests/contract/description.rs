@@ -1,6 +1,190 @@
-//! The OpenAPI document is complete and matches its snapshot.
+//! The table of routes matches the real routers, and its OpenAPI document is complete and matches its snapshot.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
+
+use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
+use api_contract::routes::{Access, Content, Listener, OfficerCall, Operation, Place, PublicCall, Route};
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{MatchedPath, Request};
+use axum::middleware::{Next, from_fn};
+use serde_json::{Value, json};
+use tower::ServiceExt as _;
+
+use super::world::{World, hashed, raw};
+
+const LISTENERS: [Listener; 3] = [Listener::Public, Listener::Officer, Listener::Ops];
+
+fn rows() -> impl Iterator<Item = &'static Route> {
+    Operation::all().map(Operation::route)
+}
+
+fn document() -> Value {
+    serde_json::to_value(api_contract::openapi::description()).expect("JSON")
+}
+
+fn documented<'d>(document: &'d Value, route: &Route) -> &'d Value {
+    &document["paths"][route.path.replace("{*", "{")][route.verb.method().as_str().to_lowercase()]
+}
+
+fn router(world: &World, listener: Listener) -> &Router {
+    match listener {
+        Listener::Public => &world.public,
+        Listener::Officer => &world.officer,
+        Listener::Ops => &world.ops,
+    }
+}
+
+/// A row's method and example path. Without query, headers and body it opens no stream and ends no session.
+fn bare(route: &Route) -> axum::http::request::Builder {
+    let target = route.example_target();
+    Request::builder().method(route.verb.method()).uri(target.split('?').next().unwrap())
+}
+
+async fn send(router: &Router, request: axum::http::request::Builder) -> axum::response::Response {
+    router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
+}
+
+/// Copies the path that the router matched into the response.
+async fn echo_match(request: Request, next: Next) -> axum::response::Response {
+    let matched = request.extensions().get::<MatchedPath>().cloned();
+    let mut response = next.run(request).await;
+    if let Some(matched) = matched {
+        response.extensions_mut().insert(matched);
+    }
+    response
+}
+
+#[tokio::test]
+async fn each_row_is_served_on_its_listeners_only() {
+    let world = World::new().await;
+    let bearer = format!("Bearer {}", world.token("admin").await);
+    let routers = [api::public_router, api::officer_router, api::ops_router].map(|build| build(&world.api));
+    for (listener, router) in LISTENERS.into_iter().zip(routers) {
+        let router = router.layer(from_fn(echo_match));
+        for route in rows() {
+            let response = send(&router, bare(route).header("authorization", &bearer)).await;
+            let matched = response.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+            let served = matched == Some(route.path) && response.status() != 405;
+            assert_eq!(served, route.access(listener).is_some(), "{} at {listener:?}", route.id);
+        }
+    }
+}
+
+#[tokio::test]
+async fn only_rows_with_a_bearer_answer_401_without_one() {
+    let world = World::new().await;
+    for route in rows() {
+        for (listener, access) in route.listeners {
+            let status = send(router(&world, *listener), bare(route)).await.status();
+            let needs_bearer = matches!(access, Access::Token | Access::Invitation);
+            assert_eq!(status == 401, needs_bearer, "{} at {listener:?}: {status}", route.id);
+        }
+    }
+}
+
+#[tokio::test]
+async fn unknown_method_or_path_needs_token_except_at_session_and_join() {
+    let world = World::new().await;
+    for (method, path, status) in [
+        ("PUT", "/api/v1/session", 405),
+        ("GET", "/api/v1/cluster/join", 405),
+        ("PUT", "/api/v1/stations/3175091001087/complaints", 401),
+        ("POST", "/api/v1/stations/3175091001087", 401),
+        ("POST", "/api/v1/stations/3175091001087/complaints/ppwp/1/answer", 401),
+        ("POST", "/api/v1/stations/x/y/complaints", 401),
+        ("POST", "/api/v1/stations/complaints", 401),
+        ("POST", "/api/v1/complaints", 401),
+        ("GET", "/api/v1", 401),
+    ] {
+        assert_eq!(
+            raw(&world.officer, method, path, &[], Vec::new()).await.status,
+            status,
+            "{method} {path}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn ops_rows_refuse_certificates_below_their_role() {
+    let world = World::new().await;
+    for route in rows() {
+        let Some(Access::Operator(needed)) = route.access(Listener::Ops) else { continue };
+        for role in OperatorRole::ALL {
+            let request = bare(route).extension(OperatorAccount { name: "uji".to_owned(), role });
+            let status = send(&world.ops, request).await.status();
+            assert_eq!(status == 403, role < needed, "{} as {role:?}: {status}", route.id);
+        }
+    }
+}
+
+/// A cluster with the master data of the examples, a super admin and an SMS gateway.
+async fn country_of_the_examples() -> World {
+    let world = World::founded();
+    world.raise_level();
+    for (kind, call) in [("regions", OfficerCall::DefineRegions), ("contests", OfficerCall::DefineContests)] {
+        world.define(kind, &serde_json::from_str(call.route().body.unwrap().example).unwrap()).await;
+    }
+    let accounts = [("admin", "super_admin"), ("gerbang", "sms_gateway")]
+        .map(|(name, role)| json!({"username": name, "password_hash": hashed(), "role": role, "scope": "0"}));
+    world.define("accounts", &json!({"accounts": accounts})).await;
+    world
+}
+
+#[tokio::test]
+async fn example_requests_are_well_formed() {
+    let skipped = [
+        // It never ends.
+        Operation::Public(PublicCall::StreamResults),
+        // These need a file, a witness's signature, and the constituencies of a council.
+        Operation::Officer(OfficerCall::UploadAttachment),
+        Operation::Officer(OfficerCall::SubmitCosignature),
+        Operation::Officer(OfficerCall::DefineSeats),
+    ];
+    for operation in Operation::all().filter(|operation| !skipped.contains(operation)) {
+        let (route, world) = (operation.route(), country_of_the_examples().await);
+        let by_gateway =
+            matches!(operation, Operation::Officer(OfficerCall::SubmitSms | OfficerCall::ReportGateway));
+        let bearer = format!("Bearer {}", world.token(if by_gateway { "gerbang" } else { "admin" }).await);
+        let mut request = bare(route).uri(route.example_target()).header("authorization", bearer);
+        for (name, value) in route.example(Place::Header) {
+            request = request.header(name, value);
+        }
+        let body = Body::from(route.body.map_or("", |body| body.example));
+        let request = request.header("content-type", "application/json").body(body).unwrap();
+        let status = router(&world, route.listeners[0].0).clone().oneshot(request).await.unwrap().status();
+        assert!(![400, 405, 413, 415, 428].contains(&status.as_u16()), "{}: {status}", route.id);
+    }
+}
+
+#[test]
+fn operation_ids_are_unique() {
+    let document = document();
+    let ids: BTreeSet<&str> =
+        rows().map(|route| documented(&document, route)["operationId"].as_str().expect(route.id)).collect();
+    assert_eq!(ids.len(), rows().count());
+}
+
+#[test]
+fn every_operation_has_description_and_example() {
+    let document = document();
+    for route in rows() {
+        let (id, operation) = (route.id, documented(&document, route));
+        assert!(!route.summary.is_empty() && route.description.ends_with('.'), "{id}");
+        assert!(operation["description"].as_str().unwrap().contains(&route.example_target()), "{id}");
+        assert_eq!(
+            route.example(Place::Path).len(),
+            route.path.matches('{').count(),
+            "{id}: unknown parameter"
+        );
+        for parameter in operation["parameters"].as_array().into_iter().flatten() {
+            assert!(parameter["required"] == false || !parameter["example"].is_null(), "{id}: {parameter}");
+        }
+        if route.body.is_some_and(|body| matches!(body.content, Content::Json(_))) {
+            assert!(operation["requestBody"]["content"]["application/json"]["example"].is_object(), "{id}");
+        }
+    }
+}
 
 fn references<'v>(value: &'v Value, found: &mut Vec<&'v str>) {
     match value {
@@ -15,7 +199,7 @@ fn references<'v>(value: &'v Value, found: &mut Vec<&'v str>) {
 
 #[test]
 fn openapi_references_all_resolve() {
-    let document = serde_json::to_value(api_contract::openapi::description()).expect("JSON");
+    let document = document();
     let mut found = Vec::new();
     references(&document, &mut found);
     assert!(found.len() > 50);

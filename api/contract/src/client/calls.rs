@@ -5,7 +5,7 @@ use http::Method;
 use uuid::Uuid;
 
 use super::{Call, CallResponse, Client, ClientError, Transport};
-use crate::dto::attachments::{Rescanned, Uploaded};
+use crate::dto::attachments::{LostAttachments, Rescanned, Uploaded};
 use crate::dto::batch::{BatchBody, BatchResults};
 use crate::dto::changes::Changes;
 use crate::dto::cluster::{
@@ -25,18 +25,18 @@ use crate::dto::steps::{ReviewBody, Reviewed, StepBody};
 use crate::dto::submission::TallyBody;
 use crate::dto::witnesses::WitnessBody;
 use crate::media::MediaType;
+use crate::routes::{OfficerCall, OpsCall, PublicCall, TransferBody};
 
 /// Timeout of one upload attempt in milliseconds, including transfer and scans.
 const UPLOAD_ATTEMPT_MS: u64 = 60_000;
 
 type Answer<V> = Result<CallResponse<V>, ClientError>;
 
-/// Calls of the `officer` listener.
-fn witness_path(name: &str) -> String {
-    let name = percent_encoding::utf8_percent_encode(name, percent_encoding::NON_ALPHANUMERIC);
-    format!("/api/v1/witnesses/{name}")
+fn encoded(text: &str) -> String {
+    percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
 }
 
+/// Calls of the `officer` listener.
 impl<T: Transport> Client<T> {
     /// Signs in and uses the token from now on.
     pub async fn sign_in(&self, username: &str, password: &str) -> Answer<SignedIn> {
@@ -44,28 +44,27 @@ impl<T: Transport> Client<T> {
         let body = SignInBody { username, password, totp: None, code: None };
         self.set_token(None);
         let answer: CallResponse<SignedIn> =
-            self.call(&Call::new(Method::POST, "/api/v1/session").with_json(&body)?).await?;
+            self.call(&Call::of(OfficerCall::SignIn, &[]).with_json(&body)?).await?;
         self.set_token(Some(answer.value.token.clone()));
         Ok(answer)
     }
 
     /// Asks to join as a new node, with the invitation's secret as token. `None` until the operator has answered.
     pub async fn join(&self, body: &JoinBody, step: JoinStep) -> Result<Option<JoinAnswer>, ClientError> {
-        let call = Call::new(Method::POST, "/api/v1/cluster/join").with_json(body)?;
+        let call = Call::of(OfficerCall::JoinCluster, &[]).with_json(body)?;
         self.call_if_there(&call.with_header(JoinStep::HEADER, step.name())?).await
     }
 
     /// Signs out and forgets the token.
     pub async fn sign_out(&self, key: Uuid) -> Answer<()> {
-        let answer =
-            self.call_for_nothing(&Call::new(Method::DELETE, "/api/v1/session").with_key(key)?).await?;
+        let answer = self.call_for_nothing(&Call::of(OfficerCall::SignOut, &[]).with_key(key)?).await?;
         self.set_token(None);
         Ok(answer)
     }
 
     /// The signed-in account.
     pub async fn me(&self) -> Answer<Account> {
-        self.read("/api/v1/me").await
+        self.call(&Call::of(OfficerCall::GetOwnAccount, &[])).await
     }
 
     /// Reports a form (`if_revision` 0) or corrects one.
@@ -76,7 +75,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         body: &TallyBody,
     ) -> Answer<Accepted> {
-        let call = Call::new(Method::PUT, format!("/api/v1/tallies/{contest}/{station}"));
+        let call = Call::of(OfficerCall::PutTally, &[contest, station]);
         let call = call.with_json(body)?.with_key(key)?;
         let call = match if_revision {
             0 => call.with_header("if-none-match", "*")?,
@@ -93,7 +92,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         reason: &str,
     ) -> Answer<Moved> {
-        self.step("holds", named, if_revision, (key, reason)).await
+        self.step(OfficerCall::HoldTally, named, if_revision, key, reason).await
     }
 
     /// Puts a held form back into the sums.
@@ -104,7 +103,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         reason: &str,
     ) -> Answer<Moved> {
-        self.step("releases", named, if_revision, (key, reason)).await
+        self.step(OfficerCall::ReleaseTally, named, if_revision, key, reason).await
     }
 
     /// Certifies a form at the level of the account's scope.
@@ -115,7 +114,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         reason: &str,
     ) -> Answer<Moved> {
-        self.step("certifications", named, if_revision, (key, reason)).await
+        self.step(OfficerCall::CertifyTally, named, if_revision, key, reason).await
     }
 
     /// Approves a large correction.
@@ -126,7 +125,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         reason: &str,
     ) -> Answer<Moved> {
-        self.step("approvals", named, if_revision, (key, reason)).await
+        self.step(OfficerCall::ApproveCorrection, named, if_revision, key, reason).await
     }
 
     /// Submits a second reading.
@@ -137,7 +136,7 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         body: &ReviewBody,
     ) -> Answer<Reviewed> {
-        let call = Call::new(Method::POST, format!("/api/v1/tallies/{contest}/{station}/reviews"))
+        let call = Call::of(OfficerCall::ReviewTally, &[contest, station])
             .with_json(body)?
             .with_key(key)?
             .with_header("if-match", &format!("\"{if_revision}\""))?;
@@ -146,12 +145,13 @@ impl<T: Transport> Client<T> {
 
     async fn step(
         &self,
-        step: &str,
+        step: OfficerCall,
         (contest, station): (&str, &str),
         if_revision: u32,
-        (key, reason): (Uuid, &str),
+        key: Uuid,
+        reason: &str,
     ) -> Answer<Moved> {
-        let call = Call::new(Method::POST, format!("/api/v1/tallies/{contest}/{station}/{step}"))
+        let call = Call::of(step, &[contest, station])
             .with_json(&StepBody { reason: reason.to_owned(), level: None })?
             .with_key(key)?
             .with_header("if-match", &format!("\"{if_revision}\""))?;
@@ -160,33 +160,37 @@ impl<T: Transport> Client<T> {
 
     /// Uploads a photo or scan. Repeating an upload is safe: equal bytes are stored once.
     pub async fn upload(&self, media_type: MediaType, bytes: Bytes) -> Answer<Uploaded> {
-        let call = Call::new(Method::POST, "/api/v1/attachments");
+        let call = Call::of(OfficerCall::UploadAttachment, &[]);
         self.call(&call.with_bytes(media_type.name(), bytes, UPLOAD_ATTEMPT_MS)).await
     }
 
     /// Sends many forms, each with its own result.
     pub async fn batch(&self, key: Uuid, body: &BatchBody) -> Answer<BatchResults> {
-        self.call(&Call::new(Method::POST, "/api/v1/batches").with_json(body)?.with_key(key)?).await
+        self.call(&Call::of(OfficerCall::SubmitBatch, &[]).with_json(body)?.with_key(key)?).await
     }
 
     /// Defines regions and stations (also at `ops`).
     pub async fn define_regions(&self, key: Uuid, body: &RegionsBody) -> Answer<Defined> {
-        self.define("regions", key, body).await
+        self.define(OfficerCall::DefineRegions, key, body).await
     }
 
     /// Defines contests in the shape that `/contests` returns (also at `ops`).
     pub async fn define_contests(&self, key: Uuid, body: &serde_json::Value) -> Answer<Defined> {
-        self.define("contests", key, body).await
+        self.define(OfficerCall::DefineContests, key, body).await
     }
 
     /// Defines accounts, at most 100 with plain passwords in one call (also at `ops`).
     pub async fn define_accounts(&self, key: Uuid, body: &AccountsBody) -> Answer<Defined> {
-        self.define("accounts", key, body).await
+        self.define(OfficerCall::DefineAccounts, key, body).await
     }
 
-    async fn define<B: serde::Serialize + Sync>(&self, kind: &str, key: Uuid, body: &B) -> Answer<Defined> {
-        let call = Call::new(Method::POST, format!("/api/v1/master/{kind}"));
-        self.call(&call.with_json(body)?.with_key(key)?).await
+    async fn define<B: serde::Serialize + Sync>(
+        &self,
+        kind: OfficerCall,
+        key: Uuid,
+        body: &B,
+    ) -> Answer<Defined> {
+        self.call(&Call::of(kind, &[]).with_json(body)?.with_key(key)?).await
     }
 }
 
@@ -197,44 +201,42 @@ impl<T: Transport> Client<T> {
         self.call(&Call::new(Method::GET, path)).await
     }
 
-    /// All contests.
     pub async fn contests(&self) -> Answer<Contests> {
-        self.read("/api/v1/contests").await
+        self.call(&Call::of(PublicCall::ListContests, &[])).await
     }
 
     /// A region with its direct children.
     pub async fn region(&self, region: &str) -> Answer<RegionPage> {
-        self.read(format!("/api/v1/regions/{region}")).await
+        self.call(&Call::of(PublicCall::GetRegion, &[region])).await
     }
 
-    /// The results of a region.
     pub async fn results(&self, contest: &str, region: &str) -> Answer<ResultsPage> {
-        self.read(format!("/api/v1/results/{contest}/{region}")).await
+        self.call(&Call::of(PublicCall::GetResults, &[contest, region])).await
     }
 
-    /// A station.
     pub async fn station(&self, station: &str) -> Answer<StationPage> {
-        self.read(format!("/api/v1/stations/{station}")).await
+        self.call(&Call::of(PublicCall::GetStation, &[station])).await
     }
 
     /// The form of a station with its history.
     pub async fn tally(&self, station: &str, contest: &str) -> Answer<TallyPage> {
-        self.read(format!("/api/v1/stations/{station}/{contest}")).await
+        self.call(&Call::of(PublicCall::GetTally, &[station, contest])).await
     }
 
     /// The bytes of an attachment that an accepted form refers to.
     pub async fn attachment(&self, sha256: &str) -> Answer<Bytes> {
-        self.call_for_bytes(&Call::new(Method::GET, format!("/api/v1/attachments/{sha256}"))).await
+        self.call_for_bytes(&Call::of(PublicCall::DownloadAttachment, &[sha256])).await
     }
 
     /// The changes after a log index.
     pub async fn changes(&self, after: u64, limit: usize, wait_ms: u64) -> Answer<Changes> {
-        self.read(format!("/api/v1/changes?after={after}&limit={limit}&wait_ms={wait_ms}")).await
+        let query = format!("after={after}&limit={limit}&wait_ms={wait_ms}");
+        self.call(&Call::of(PublicCall::ListChanges, &[]).with_query(Some(query))).await
     }
 
     /// The public cluster status.
     pub async fn status(&self) -> Answer<Status> {
-        self.read("/api/v1/status").await
+        self.call(&Call::of(PublicCall::GetStatus, &[])).await
     }
 }
 
@@ -242,139 +244,127 @@ impl<T: Transport> Client<T> {
 impl<T: Transport> Client<T> {
     /// The cluster as operators see it.
     pub async fn cluster(&self) -> Answer<Cluster> {
-        self.read("/api/v1/cluster").await
+        self.call(&Call::of(OpsCall::GetCluster, &[])).await
     }
 
     /// Allocates the next node number. A retry may skip a number; numbers are never reused.
     pub async fn allocate_node(&self) -> Answer<NodeNumber> {
-        self.call(&Call::new(Method::POST, "/api/v1/cluster/node-numbers")).await
+        self.call(&Call::of(OpsCall::AllocateNode, &[])).await
     }
 
     /// Invites a new node.
     pub async fn invite(&self, body: &InvitationBody) -> Answer<Invitation> {
-        self.call(&Call::new(Method::POST, "/api/v1/cluster/invitations").with_json(body)?).await
+        self.call(&Call::of(OpsCall::Invite, &[]).with_json(body)?).await
     }
 
     /// Reads the state of an invitation.
     pub async fn invitation(&self, id: &str) -> Answer<Invitation> {
-        self.read(format!("/api/v1/cluster/invitations/{id}")).await
+        self.call(&Call::of(OpsCall::GetInvitation, &[id])).await
     }
 
     /// Answers the request of an invited node.
     pub async fn answer_invitation(&self, id: &str, answer: &JoinAnswer) -> Answer<Invitation> {
-        let call = Call::new(Method::POST, format!("/api/v1/cluster/invitations/{id}/answer"));
+        let call = Call::of(OpsCall::AnswerInvitation, &[id]);
         self.call(&call.with_json(answer)?).await
     }
 
-    /// Withdraws an invitation.
     pub async fn withdraw(&self, id: &str) -> Answer<()> {
-        self.call_for_nothing(&Call::new(Method::DELETE, format!("/api/v1/cluster/invitations/{id}"))).await
+        self.call_for_nothing(&Call::of(OpsCall::WithdrawInvitation, &[id])).await
     }
 
     /// Adds a learner, or promotes it if the requested role is `voter`.
     pub async fn add_member(&self, member: &MemberBody) -> Answer<()> {
-        let call = Call::new(Method::POST, "/api/v1/cluster/members").with_json(member)?;
+        let call = Call::of(OpsCall::AddMember, &[]).with_json(member)?;
         self.call_for_nothing(&call).await
     }
 
     /// Removes a member. With the cluster's name in `forced_by`, does so even if too few voters remain.
     pub async fn remove_member(&self, id: u64, forced_by: Option<&str>) -> Answer<()> {
-        let force = forced_by.map_or_else(String::new, |name| {
-            format!(
-                "?force={}",
-                percent_encoding::utf8_percent_encode(name, percent_encoding::NON_ALPHANUMERIC)
-            )
-        });
-        self.call_for_nothing(&Call::new(Method::DELETE, format!("/api/v1/cluster/members/{id}{force}")))
-            .await
+        let force = forced_by.map(|name| format!("force={}", encoded(name)));
+        self.call_for_nothing(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await
     }
 
     /// Replaces a voter with a learner.
     pub async fn replace_member(&self, old: u64, new: u64) -> Answer<()> {
-        let call = Call::new(Method::POST, format!("/api/v1/cluster/members/{old}/replace"));
+        let call = Call::of(OpsCall::ReplaceMember, &[&old.to_string()]);
         self.call_for_nothing(&call.with_json(&ReplacementBody { by: new })?).await
     }
 
     /// Changes a member's addresses.
     pub async fn move_member(&self, member: &MemberBody) -> Answer<()> {
-        let call = Call::new(Method::PUT, format!("/api/v1/cluster/members/{}", member.id));
+        let call = Call::of(OpsCall::MoveMember, &[&member.id.to_string()]);
         self.call_for_nothing(&call.with_json(member)?).await
     }
 
     /// Drains the addressed node: it gives up leadership and reports itself as not ready.
     pub async fn drain(&self) -> Answer<Leader> {
-        self.call(&Call::new(Method::POST, "/api/v1/cluster/drain")).await
+        self.call(&Call::of(OpsCall::Drain, &[])).await
     }
 
     /// Undoes [`Self::drain`].
     pub async fn resume(&self) -> Answer<()> {
-        self.call_for_nothing(&Call::new(Method::POST, "/api/v1/cluster/resume")).await
+        self.call_for_nothing(&Call::of(OpsCall::Resume, &[])).await
     }
 
     /// Registers a witness of the transparency log, or replaces its key.
     pub async fn set_witness(&self, name: &str, key: &str) -> Answer<()> {
-        let call = Call::new(Method::PUT, witness_path(name));
+        let call = Call::of(OpsCall::SetWitness, &[&encoded(name)]);
         self.call_for_nothing(&call.with_json(&WitnessBody { key: key.to_owned() })?).await
     }
 
-    /// Removes a witness.
     pub async fn remove_witness(&self, name: &str) -> Answer<()> {
-        self.call_for_nothing(&Call::new(Method::DELETE, witness_path(name))).await
+        self.call_for_nothing(&Call::of(OpsCall::RemoveWitness, &[&encoded(name)])).await
     }
 
     /// Replaces the addressed voter's key for the transparency log.
     pub async fn replace_log_key(&self) -> Answer<()> {
-        self.call_for_nothing(&Call::new(Method::POST, "/api/v1/log-key")).await
+        self.call_for_nothing(&Call::of(OpsCall::ReplaceLogKey, &[])).await
     }
 
     /// Transfers leadership to the given voter, or to the best candidate.
     pub async fn transfer(&self, to: Option<u64>) -> Answer<Leader> {
-        let call = Call::new(Method::POST, "/api/v1/cluster/transfer");
-        self.call(&call.with_json(&serde_json::json!({ "to": to }))?).await
+        let call = Call::of(OpsCall::TransferLeadership, &[]);
+        self.call(&call.with_json(&TransferBody { to })?).await
     }
 
     /// Reports rollout progress to the addressed node. `None` means that the rollout has ended.
     pub async fn note_rollout(&self, rollout: Option<&Rollout>) -> Answer<()> {
-        self.call_for_nothing(&Call::new(Method::PUT, "/api/v1/cluster/rollout").with_json(&rollout)?).await
+        self.call_for_nothing(&Call::of(OpsCall::ReportRollout, &[]).with_json(&rollout)?).await
     }
 
     /// Builds a snapshot now.
     pub async fn snapshot(&self) -> Answer<Snapshot> {
-        self.call(&Call::new(Method::POST, "/api/v1/cluster/snapshot")).await
+        self.call(&Call::of(OpsCall::TakeSnapshot, &[])).await
     }
 
-    /// Raises the feature level.
     pub async fn raise_level(&self, level: u32) -> Answer<Level> {
-        self.call(&Call::new(Method::POST, "/api/v1/cluster/level").with_json(&Level { level })?).await
+        self.call(&Call::of(OpsCall::RaiseLevel, &[]).with_json(&Level { level })?).await
     }
 
     /// Starts a virus rescan of all attachments on the addressed node.
     pub async fn rescan(&self) -> Answer<Rescanned> {
-        self.call(&Call::new(Method::POST, "/api/v1/attachments/rescan")).await
+        self.call(&Call::of(OfficerCall::StartRescan, &[])).await
     }
 
     /// Progress and findings of the rescan.
     pub async fn rescanned(&self) -> Answer<Rescanned> {
-        self.read("/api/v1/attachments/rescan").await
+        self.call(&Call::of(OfficerCall::GetRescan, &[])).await
     }
 
     /// One page of the lost attachments.
-    pub async fn lost_attachments(
-        &self,
-        next: Option<&str>,
-    ) -> Answer<crate::dto::attachments::LostAttachments> {
-        let query = next.map_or_else(String::new, |next| format!("?next={next}"));
-        self.read(format!("/api/v1/attachments/lost{query}")).await
+    pub async fn lost_attachments(&self, next: Option<&str>) -> Answer<LostAttachments> {
+        let query = next.map(|next| format!("next={next}"));
+        self.call(&Call::of(OpsCall::ListLostAttachments, &[]).with_query(query)).await
     }
 
     /// The state hashes that the node remembers.
     pub async fn hash_points(&self) -> Answer<HashPoints> {
-        self.read("/api/v1/state-hash/points".to_owned()).await
+        self.call(&Call::of(OpsCall::ListStateHashes, &[])).await
     }
 
     /// The current state hash, or the one retained for an index.
     pub async fn state_hash(&self, index: Option<u64>) -> Answer<StateHash> {
-        let query = index.map_or_else(String::new, |index| format!("?index={index}"));
-        self.read(format!("/api/v1/state-hash{query}")).await
+        let query = index.map(|index| format!("index={index}"));
+        self.call(&Call::of(OpsCall::GetStateHash, &[]).with_query(query)).await
     }
 }

@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 pub use transport::{Transport, TransportError};
 
 use crate::error::ProblemBody;
+use crate::routes::Route;
 use retry::Endpoints;
 
 /// How long a draining node is tried last. It stops within seconds and is back soon after; until it stops, each of its
@@ -131,6 +132,17 @@ impl Call {
     /// A call without a body.
     pub fn new(method: Method, path: impl Into<String>) -> Self {
         Self { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new(), attempt_ms: None }
+    }
+
+    /// A call of an operation, with these values for the parameters of its path.
+    pub fn of(operation: impl Into<&'static Route>, values: &[&str]) -> Self {
+        let route = operation.into();
+        Self::new(route.verb.method(), route.path_with(values))
+    }
+
+    fn with_query(self, query: Option<String>) -> Self {
+        let Some(query) = query else { return self };
+        Self { path: format!("{}?{query}", self.path), ..self }
     }
 
     /// A call with a JSON body.

@@ -8,6 +8,7 @@ use api_contract::dto::form::Form;
 use api_contract::dto::submission::TallyBody;
 use api_contract::dto::text::time;
 use api_contract::error::{Code, Problem};
+use api_contract::routes::OfficerCall;
 use api_reads::ports::StateView;
 use sms::answer::Rejection;
 use sms::packed::{PackedWrite, SealedWrite};
@@ -75,7 +76,7 @@ fn identity(write: &PackedWrite, contest: &Contest) -> Result<RequestIdentity, P
     let body = serde_json::to_value(body).map_err(|_| Problem::new(Code::Internal))?;
     let expected =
         if write.revision == 0 { Precondition::Absent } else { Precondition::Revision(write.revision) };
-    let path = format!("/api/v1/tallies/{}/{}", write.contest, write.station);
+    let path = OfficerCall::PutTally.route().path_with(&[write.contest.as_str(), &write.station.to_string()]);
     Ok(RequestIdentity {
         key: write.key,
         fingerprint: precheck::fingerprint("PUT", &path, Some(expected), &body),

@@ -1,0 +1,256 @@
+//! The types of a row of the table, and the macro that writes rows.
+
+use http::Method;
+use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
+
+use super::parameters::{self, Parameter, Parameters, Place};
+use crate::credentials::operator::OperatorRole;
+
+/// One of a node's HTTP listeners.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Listener {
+    Public,
+    Officer,
+    Ops,
+}
+
+impl Listener {
+    /// Its name in metrics, logs and the tags of the OpenAPI document.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Public => "public",
+            Self::Officer => "officer",
+            Self::Ops => "ops",
+        }
+    }
+}
+
+/// What a caller must present at a listener.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Access {
+    Anonymous,
+    /// Credentials in the body. The handler checks them.
+    SignIn,
+    /// An invitation's secret as bearer token. The handler checks it.
+    Invitation,
+    /// A session's bearer token. The handler checks role and scope.
+    Token,
+    /// A loopback connection, a node's certificate, or an operator's certificate with at least this role.
+    Operator(OperatorRole),
+}
+
+/// An HTTP method. `Get` also serves HEAD.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Verb {
+    Get,
+    Post,
+    Put,
+    Patch,
+    Delete,
+}
+
+impl Verb {
+    pub const fn method(self) -> Method {
+        match self {
+            Self::Get => Method::GET,
+            Self::Post => Method::POST,
+            Self::Put => Method::PUT,
+            Self::Patch => Method::PATCH,
+            Self::Delete => Method::DELETE,
+        }
+    }
+}
+
+/// Adds the schemas of a type and of the types it contains, and returns the type's name.
+pub type Register = fn(&mut Vec<(String, RefOr<Schema>)>) -> String;
+
+pub(crate) fn register<T: ToSchema>(schemas: &mut Vec<(String, RefOr<Schema>)>) -> String {
+    T::schemas(schemas);
+    schemas.push((T::name().into_owned(), T::schema()));
+    T::name().into_owned()
+}
+
+/// The body of a request or response.
+#[derive(Clone, Copy, Debug)]
+pub enum Content {
+    /// Empty, or of a kind that only the description explains.
+    Undescribed,
+    Json(Register),
+    /// `text/plain`.
+    Text,
+    /// Bytes of one of these media types.
+    Binary(&'static [&'static str]),
+}
+
+/// A request body with an example. A binary body has an empty one.
+#[derive(Clone, Copy, Debug)]
+pub struct Body {
+    pub content: Content,
+    pub example: &'static str,
+}
+
+/// A documented response. Every operation may also answer with a problem.
+#[derive(Clone, Copy, Debug)]
+pub struct Reply {
+    pub status: u16,
+    pub content: Content,
+    /// Whether it has an `ETag`, so that a conditional request may get 304.
+    pub tagged: bool,
+    /// Name and meaning of each header that only this response has.
+    pub headers: &'static [(&'static str, &'static str)],
+}
+
+pub(super) const fn body<T: ToSchema>(example: &'static str) -> Body {
+    Body { content: Content::Json(register::<T>), example }
+}
+
+pub(super) const fn reply(status: u16, content: Content) -> Reply {
+    Reply { status, content, tagged: false, headers: &[] }
+}
+
+pub(super) const fn status(status: u16) -> Reply {
+    reply(status, Content::Undescribed)
+}
+
+pub(super) const fn text(status: u16) -> Reply {
+    reply(status, Content::Text)
+}
+
+pub(super) const fn json<T: ToSchema>(status: u16) -> Reply {
+    reply(status, Content::Json(register::<T>))
+}
+
+/// A 200 with JSON and an `ETag`.
+pub(super) const fn page<T: ToSchema>() -> Reply {
+    Reply { tagged: true, ..json::<T>(200) }
+}
+
+pub(super) const OCTETS: Content = Content::Binary(&["application/octet-stream"]);
+pub(super) const ATTACHMENT: Content =
+    Content::Binary(&["image/jpeg", "image/png", "image/webp", "application/pdf"]);
+
+/// The listeners that serve an operation, each with its access.
+pub type Listeners = &'static [(Listener, Access)];
+
+/// One row of the table.
+#[derive(Debug)]
+pub struct Route {
+    /// The name of its variant. The OpenAPI document begins it in lower case.
+    pub id: &'static str,
+    pub verb: Verb,
+    /// In the router's syntax: `{name}` takes one segment, `{*name}` all the rest.
+    pub path: &'static str,
+    pub listeners: Listeners,
+    /// Query parameters, headers, and path parameters whose meaning differs from the usual one of their name.
+    pub declared: &'static [Parameters],
+    pub body: Option<Body>,
+    pub replies: &'static [Reply],
+    pub summary: &'static str,
+    pub description: &'static str,
+}
+
+fn placeholder(segment: &str) -> Option<&str> {
+    Some(segment.strip_prefix('{')?.strip_suffix('}')?.trim_start_matches('*'))
+}
+
+impl Route {
+    /// `None` if the listener does not serve this operation.
+    pub fn access(&self, listener: Listener) -> Option<Access> {
+        self.listeners.iter().find(|(own, _)| *own == listener).map(|(_, access)| *access)
+    }
+
+    /// The path up to its first parameter.
+    pub const fn prefix(&self) -> &'static str {
+        let mut rest = self.path.as_bytes();
+        while let [first, after @ ..] = rest
+            && *first != b'{'
+        {
+            rest = after;
+        }
+        self.path.split_at(self.path.len() - rest.len()).0
+    }
+
+    /// The path with these values for its parameters, in order. The caller percent-encodes them where needed.
+    pub fn path_with(&self, values: &[&str]) -> String {
+        let mut values = values.iter().copied();
+        let fill = |segment| placeholder(segment).and_then(|_| values.next()).unwrap_or(segment);
+        self.path.split('/').map(fill).collect::<Vec<_>>().join("/")
+    }
+
+    /// The parameters of the path in order, then those of the query and the headers.
+    pub fn parameters(&self) -> Vec<&'static Parameter> {
+        let declared = self.declared.iter().copied().flatten();
+        let in_path = |parameter: &&Parameter| parameter.place == Place::Path;
+        let named = self.path.split('/').filter_map(placeholder).filter_map(|name| {
+            declared.clone().filter(in_path).chain(parameters::PATH).find(|known| known.name == name)
+        });
+        named.chain(declared.clone().filter(|parameter| !in_path(parameter))).collect()
+    }
+
+    /// Name and value of each parameter that the example request has in this place.
+    pub fn example(&self, place: Place) -> Vec<(&'static str, &'static str)> {
+        let sent = self.parameters().into_iter().filter(|parameter| parameter.in_example);
+        sent.filter(|parameter| parameter.place == place).map(|sent| (sent.name, sent.example)).collect()
+    }
+
+    /// Path and query of the example request.
+    pub fn example_target(&self) -> String {
+        let values: Vec<&str> = self.example(Place::Path).into_iter().map(|(_, value)| value).collect();
+        let pairs: Vec<String> =
+            self.example(Place::Query).into_iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let path = self.path_with(&values);
+        if pairs.is_empty() { path } else { format!("{path}?{}", pairs.join("&")) }
+    }
+}
+
+/// Defines an enum of operations, and the row of each:
+///
+/// ```text
+/// Id: Verb "/path", LISTENERS, [PARAMETERS], body => [replies], "Summary", "Description.";
+/// ```
+///
+/// The body is optional.
+macro_rules! routes {
+    (@body) => { None };
+    (@body $body:expr) => { Some($body) };
+    ($(#[$attribute:meta])* pub enum $name:ident {$(
+        $id:ident: $verb:ident $path:literal, $listeners:ident, [$($declared:ident),*] $(, $body:expr)?
+            => [$($reply:expr),*], $summary:literal, $description:literal;
+    )*}) => {
+        $(#[$attribute])*
+        #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+        pub enum $name {
+            $($id,)*
+        }
+
+        impl From<$name> for &'static $crate::routes::route::Route {
+            fn from(call: $name) -> Self {
+                call.route()
+            }
+        }
+
+        impl $name {
+            pub const ALL: &[Self] = &[$(Self::$id),*];
+
+            pub const fn route(self) -> &'static $crate::routes::route::Route {
+                match self {
+                    $(Self::$id => &const {
+                        $crate::routes::route::Route {
+                            id: stringify!($id),
+                            verb: $crate::routes::route::Verb::$verb,
+                            path: $path,
+                            listeners: $listeners,
+                            declared: &[$($crate::routes::parameters::$declared),*],
+                            body: routes!(@body $($body)?),
+                            replies: &[$($reply),*],
+                            summary: $summary,
+                            description: $description,
+                        }
+                    },)*
+                }
+            }
+        }
+    };
+}
+pub(super) use routes;
