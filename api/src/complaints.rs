@@ -60,16 +60,16 @@ impl ComplaintLimiter {
         if all.count >= PER_NODE_MAX {
             return Err(Problem { retry_after_s: Some(all.ends_in_s(now, WINDOW_MS)), ..busy() });
         }
-        (*node, *kept) = (all.more(), own.more());
+        (*node, *kept) = (all.incremented(), own.incremented());
         Ok(place)
     }
 
     /// Uncounts a complaint that was admitted here and shed later.
     pub(crate) fn refund(&self, address: IpAddr) {
         let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
-        counts.node = counts.node.less();
+        counts.node = counts.node.decremented();
         if let Some(kept) = counts.addresses.counted(&[&subscriber(address).to_string()]) {
-            *kept = kept.less();
+            *kept = kept.decremented();
         }
     }
 }

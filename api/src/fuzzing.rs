@@ -31,7 +31,7 @@ pub fn bodies(data: &[u8]) {
     let written = body::canonical(&value);
     let again = body::parse(written.as_bytes());
     let same = again.is_ok_and(|again| body::canonical(&again) == written);
-    assert!(same || !whole(&value), "the canonical form must be stable: {written}");
+    assert!(same || !all_integers(&value), "the canonical form must be stable: {written}");
     let contest = tally::sample::contest();
     let contest = Some(&contest).filter(|_| kind.is_ascii_lowercase());
     match kind.to_ascii_lowercase() {
@@ -60,11 +60,11 @@ pub fn bodies(data: &[u8]) {
 }
 
 /// Whether all numbers are integers. Floats may not round-trip exactly, and every endpoint refuses them.
-fn whole(value: &Value) -> bool {
+fn all_integers(value: &Value) -> bool {
     match value {
         Value::Number(number) => !number.is_f64(),
-        Value::Array(values) => values.iter().all(whole),
-        Value::Object(map) => map.values().all(whole),
+        Value::Array(values) => values.iter().all(all_integers),
+        Value::Object(map) => map.values().all(all_integers),
         Value::Null | Value::Bool(_) | Value::String(_) => true,
     }
 }
@@ -103,13 +103,13 @@ fn items(value: &Value, contest: Option<&Contest>) {
 
 fn join(value: &Value) {
     let Ok(request) = joining::JoinBody::parse(value) else { return };
-    both_ways(&request);
+    assert_round_trip(&request);
     let Ok(written) = serde_json::to_value(&request) else { return };
     assert!(joining::JoinBody::parse(&written).is_ok_and(|again| again == request), "{written}");
 }
 
 /// Checks that a response value survives a JSON round trip.
-fn both_ways<T: DeserializeOwned + PartialEq + Serialize>(value: &T) {
+fn assert_round_trip<T: DeserializeOwned + PartialEq + Serialize>(value: &T) {
     let Ok(written) = serde_json::to_vec(value) else { return };
     let again = serde_json::from_slice::<T>(&written);
     assert!(again.is_ok_and(|again| again == *value), "{}", String::from_utf8_lossy(&written));
@@ -117,7 +117,7 @@ fn both_ways<T: DeserializeOwned + PartialEq + Serialize>(value: &T) {
 
 fn answer<T: DeserializeOwned + PartialEq + Serialize>(bytes: &[u8]) {
     if let Ok(value) = serde_json::from_slice::<T>(bytes) {
-        both_ways(&value);
+        assert_round_trip(&value);
     }
 }
 

@@ -52,7 +52,7 @@ impl Sightings {
     ) {
         let first = {
             let mut table = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            table.count(sighting, shortened(username), address(from));
+            table.count(sighting, truncate_username(username), address(from));
             !std::mem::replace(&mut table.writer_running, true)
         };
         if first {
@@ -112,7 +112,7 @@ impl Table {
 }
 
 /// Truncates untrusted input to the maximum length of a username.
-fn shortened(username: &str) -> String {
+fn truncate_username(username: &str) -> String {
     let end = username.floor_char_boundary(USERNAME_BYTES_MAX.min(username.len()));
     username.get(..end).unwrap_or_default().to_owned()
 }
@@ -126,12 +126,12 @@ mod tests {
     use api_reads::ports::SubmitError;
 
     /// A fake cluster that commits every write but loses its first responses.
-    struct Forgetful {
+    struct LossyCluster {
         lost: usize,
         sent: Mutex<Vec<Item>>,
     }
 
-    impl Commands for Forgetful {
+    impl Commands for LossyCluster {
         fn submit(
             &self,
             _: Principal,
@@ -155,11 +155,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn batch_with_unknown_outcome_is_retried_under_same_key() {
-        let cluster = Arc::new(Forgetful { lost: 2, sent: Mutex::default() });
-        let commands: Arc<dyn Commands> = Arc::<Forgetful>::clone(&cluster);
-        let (sightings, nobody) = (Sightings::default(), IpAddr::from([127, 0, 0, 1]));
+        let cluster = Arc::new(LossyCluster { lost: 2, sent: Mutex::default() });
+        let commands: Arc<dyn Commands> = Arc::<LossyCluster>::clone(&cluster);
+        let (sightings, address) = (Sightings::default(), IpAddr::from([127, 0, 0, 1]));
         let record_rejection =
-            |name: &str| sightings.record_rejection(&commands, RejectionKind::SignInFailed, name, nobody);
+            |name: &str| sightings.record_rejection(&commands, RejectionKind::SignInFailed, name, address);
         record_rejection("a");
         record_rejection("a");
         tokio::time::sleep(Duration::from_millis(GATHER_MS + GATHER_MS / 2)).await;
@@ -191,8 +191,8 @@ mod tests {
 
     #[test]
     fn long_username_is_truncated_at_character_boundary() {
-        assert_eq!(shortened("petugas"), "petugas");
-        assert_eq!(shortened(&"\u{e9}".repeat(40)).len(), 64);
-        assert!(shortened(&format!("a{}", "\u{e9}".repeat(40))).len() <= 64);
+        assert_eq!(truncate_username("petugas"), "petugas");
+        assert_eq!(truncate_username(&"\u{e9}".repeat(40)).len(), 64);
+        assert!(truncate_username(&format!("a{}", "\u{e9}".repeat(40))).len() <= 64);
     }
 }

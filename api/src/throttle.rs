@@ -27,13 +27,11 @@ impl Window {
         if over { Self { began: now, count: 0 } } else { self }
     }
 
-    /// Increments the count.
-    pub(crate) const fn more(self) -> Self {
+    pub(crate) const fn incremented(self) -> Self {
         Self { count: self.count.saturating_add(1), ..self }
     }
 
-    /// Decrements the count.
-    pub(crate) const fn less(self) -> Self {
+    pub(crate) const fn decremented(self) -> Self {
         Self { count: self.count.saturating_sub(1), ..self }
     }
 
@@ -129,7 +127,7 @@ impl FailureTable {
         let Failures { accounts, addresses } = &mut *self.failures();
         let windows = [accounts.cell(&[username, &address]), addresses.cell(&[&address])];
         for window in windows.into_iter().flatten() {
-            *window = window.at(now, FAILURE_WINDOW_MS).more();
+            *window = window.at(now, FAILURE_WINDOW_MS).incremented();
         }
     }
 
@@ -192,7 +190,7 @@ mod tests {
             table.failed(&format!("name{name}"), HERE, now);
         }
         table.succeeded("name1", HERE);
-        assert!(table.wait_s("name1", HERE, now).is_some(), "the address is closed for everybody");
+        assert!(table.wait_s("name1", HERE, now).is_some(), "the address is blocked for all accounts");
     }
 
     #[test]

@@ -19,14 +19,14 @@ use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIde
 use tally::ids::{Fingerprint, RequestKey};
 use tally::outcome::{Answer, Outcome};
 
-use super::credentials::role_known;
+use super::credentials::check_role_level;
 use super::params::Params;
 use super::{HandlerState, ViewStamp, json, listed, precheck, replayed};
 use crate::auth::Caller;
 use crate::auth::cursor::SessionCursor;
 
 /// Limit on rows that one request scans to fill its page.
-const WALKED_MAX: usize = 5_000;
+const SCANNED_ROWS_MAX: usize = 5_000;
 
 /// Whether a caller may see an account at all.
 pub(super) fn may_see(caller: &Account, other: &Account) -> bool {
@@ -59,16 +59,15 @@ pub(super) async fn list(
     let after = params.one("next")?.unwrap_or_default().to_owned();
     may_list(&caller)?;
     let view = state.view(options).await?;
-    // One row before the prefix: the walk begins after it.
     let mut entries = Vec::new();
     let mut next = None;
-    let walked = view.accounts_named(&prefix, &after, WALKED_MAX)?;
-    let whole = walked.len() < WALKED_MAX;
-    for (position, account) in walked.iter().enumerate() {
+    let scanned = view.accounts_named(&prefix, &after, SCANNED_ROWS_MAX)?;
+    let whole = scanned.len() < SCANNED_ROWS_MAX;
+    for (position, account) in scanned.iter().enumerate() {
         if may_see(&caller.account, account) && role.is_none_or(|role| role == account.role) {
             entries.push(AccountEntry::of(account));
         }
-        let last = position.saturating_add(1) == walked.len();
+        let last = position.saturating_add(1) == scanned.len();
         let ended = last && whole;
         if !ended && (last || entries.len() >= limit) {
             next = Some(account.username.clone());
@@ -93,19 +92,20 @@ pub(super) async fn sessions(
     may_list(&caller)?;
     let now = state.ports().queries.now();
     let view = state.view(options).await?;
-    let mut walked = view.sessions(after.map(SessionCursor::scan_start), WALKED_MAX)?;
-    let whole = walked.len() < WALKED_MAX;
-    if let Some(last) = walked.iter().position(|session| after.is_some_and(|after| after.names(session.id))) {
-        walked.drain(..=last);
+    let mut scanned = view.sessions(after.map(SessionCursor::scan_start), SCANNED_ROWS_MAX)?;
+    let whole = scanned.len() < SCANNED_ROWS_MAX;
+    if let Some(last) = scanned.iter().position(|session| after.is_some_and(|after| after.names(session.id)))
+    {
+        scanned.drain(..=last);
     }
     let (mut entries, mut next) = (Vec::new(), None);
-    for (position, session) in walked.iter().enumerate() {
+    for (position, session) in scanned.iter().enumerate() {
         let account = view.account(session.account)?.filter(|account| {
             let alive = session.alive_at(now) && account.active && session.opened_at > account.sessions_after;
             alive && may_see(&caller.account, account)
         });
         entries.extend(account.map(|account| SessionEntry::of(session, &account)));
-        let last = position.saturating_add(1) == walked.len();
+        let last = position.saturating_add(1) == scanned.len();
         let ended = last && whole;
         if !ended && (last || entries.len() >= limit) {
             next = Some(tally::ids::hex(&SessionCursor::of(session.id).0));
@@ -131,7 +131,11 @@ async fn read_request(request: Request) -> Result<AccountWrite, Problem> {
 }
 
 /// The account of that name, if the caller may change it: 404, then 403.
-async fn governed(state: &HandlerState, caller: &Caller, username: &str) -> Result<Account, Problem> {
+async fn account_to_change(
+    state: &HandlerState,
+    caller: &Caller,
+    username: &str,
+) -> Result<Account, Problem> {
     may_list(caller)?;
     let account = state.linearizable().await?.account_named(username)?;
     let account = account.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::account_unknown()))?;
@@ -141,14 +145,14 @@ async fn governed(state: &HandlerState, caller: &Caller, username: &str) -> Resu
     Ok(account)
 }
 
-async fn defined(
+async fn define_account(
     state: &HandlerState,
     caller: &Caller,
     write: &AccountWrite,
     definition: AccountDefinition,
 ) -> Result<Answer, Problem> {
     let request = Some(RequestIdentity { key: write.key, fingerprint: write.fingerprint });
-    role_known(state, definition.role).await?;
+    check_role_level(state, definition.role).await?;
     let command = Command::DefineAccounts(vec![definition]);
     let answer = state.submit_one(caller.principal(), Item { request, command }).await?;
     match &answer.outcome {
@@ -176,7 +180,7 @@ async fn code_issued(
     Ok(CodeIssued { account: AccountEntry::of(&account), code })
 }
 
-fn unstored(mut response: Response) -> Response {
+fn with_no_store(mut response: Response) -> Response {
     response.headers_mut().insert("cache-control", HeaderValue::from_static("no-store"));
     response
 }
@@ -203,9 +207,9 @@ pub(super) async fn create(
         return Err(Problem::with_detail(Code::InvalidState, detail));
     }
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active: true };
-    let answer = defined(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, &write, definition).await?;
     let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
-    Ok(unstored(replayed(json(StatusCode::CREATED, &issued)?, answer.replay)))
+    Ok(with_no_store(replayed(json(StatusCode::CREATED, &issued)?, answer.replay)))
 }
 
 fn digest(username: &str, text: &str) -> Result<[u8; 32], Problem> {
@@ -221,7 +225,7 @@ pub(super) async fn change(
 ) -> Result<Response, Problem> {
     let write = read_request(request).await?;
     let change = accounts::AccountPatch::parse(&write.body)?;
-    let before = governed(&state, &caller, &username).await?;
+    let before = account_to_change(&state, &caller, &username).await?;
     let definition = AccountDefinition {
         username: username.clone(),
         role: change.role.unwrap_or(before.role),
@@ -229,7 +233,7 @@ pub(super) async fn change(
         credential: NewCredential::Kept,
         active: change.active.unwrap_or(before.active),
     };
-    let answer = defined(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, &write, definition).await?;
     let mut account = code_issued(&state, &username, None).await?.account;
     if answer.replay {
         // Another request may have changed the account since. Report the values that this request set.
@@ -251,13 +255,13 @@ pub(super) async fn reset(
     let key = precheck::key(&parts.headers)?;
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &Value::Null);
     let write = AccountWrite { key, fingerprint, body: Value::Null };
-    let Account { role, scope, active, .. } = governed(&state, &caller, &username).await?;
+    let Account { role, scope, active, .. } = account_to_change(&state, &caller, &username).await?;
     let code = code::new()?;
     let credential = NewCredential::Code(digest(&username, &code)?);
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active };
-    let answer = defined(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, &write, definition).await?;
     let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
-    Ok(unstored(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
+    Ok(with_no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
 }
 
 /// `DELETE /accounts/{name}/sessions`: ends all its sessions, on every node.
@@ -270,7 +274,7 @@ pub(super) async fn end_sessions(
     let (parts, _) = request.into_parts();
     let key = precheck::key(&parts.headers)?;
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &Value::Null);
-    let account = governed(&state, &caller, &username).await?;
+    let account = account_to_change(&state, &caller, &username).await?;
     let request = Some(RequestIdentity { key, fingerprint });
     let item = Item { request, command: Command::EndSessions(account.id) };
     let answer = state.submit_one(caller.principal(), item).await?;

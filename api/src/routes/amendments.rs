@@ -12,7 +12,7 @@ use tally::region::{RegionCode, StationCode};
 
 use super::master::{Commands, Part, allowed, define, read_request};
 use super::params::Params;
-use super::reading::{contest_named, station_coded};
+use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
@@ -58,7 +58,7 @@ pub(super) async fn of_place(
 ) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
     let subject = if StationCode::parse(&place).is_some() {
-        Subject::Station(station_coded(&*view, &place)?.code)
+        Subject::Station(station_by_code(&*view, &place)?.code)
     } else {
         let region = RegionCode::parse(&place).map(|code| view.region(code)).transpose()?.flatten();
         Subject::Region(region.ok_or_else(|| Problem::new(Code::NotFound))?.code)

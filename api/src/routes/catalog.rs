@@ -21,7 +21,7 @@ use tokio::sync::Mutex;
 
 use super::compression::TaggedBody;
 use super::params::Params;
-use super::reading::{contest_or_election, station_coded};
+use super::reading::{contest_or_election, station_by_code};
 use super::{HandlerState, ViewStamp, downloads, listed, page};
 
 /// The cached `/contests` body and its catalog version. It is 40 MB for a general election, so all clients share one
@@ -94,7 +94,7 @@ pub(super) async fn one(
 /// A region, or the village of a station: constituencies never split a village.
 fn region_of(view: &dyn StateView, place: &str) -> Result<RegionCode, Problem> {
     if StationCode::parse(place).is_some() {
-        return Ok(station_coded(view, place)?.code.village());
+        return Ok(station_by_code(view, place)?.code.village());
     }
     match RegionCode::parse(place) {
         Some(code) if code == RegionCode::NATION || view.region(code)?.is_some() => Ok(code),

@@ -27,7 +27,7 @@ use tally::outcome::{Answer, Refusal};
 use tally::region::{RegionCode, StationCode};
 
 use super::params::Params;
-use super::reading::{contest_named, station_coded};
+use super::reading::{contest_named, station_by_code};
 use super::tallies::target;
 use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;
@@ -40,7 +40,7 @@ pub(super) async fn of_station(
     params: Params,
 ) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
-    let station = station_coded(view.as_ref(), &station)?;
+    let station = station_by_code(view.as_ref(), &station)?;
     let mut entries = Vec::new();
     for contest in view.catalog().contests_in(station.code.village()) {
         let about = view.complaints(&contest.id, station.code)?;
@@ -85,7 +85,7 @@ pub(super) async fn waiting(
 }
 
 /// `POST /stations/{station}/complaints`; needs no account.
-pub(super) async fn take(
+pub(super) async fn submit(
     State(state): State<HandlerState>,
     Path(station): Path<String>,
     request: Request,
@@ -98,7 +98,7 @@ pub(super) async fn take(
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
     let submitted = complaints::ComplaintBody::parse(&body)?;
     let identity = RequestIdentity { key, fingerprint };
-    let (taken, replay) = taken(&state, &station, &submitted, identity, address).await?;
+    let (taken, replay) = file_complaint(&state, &station, &submitted, identity, address).await?;
     Ok(replayed(json(StatusCode::CREATED, &taken)?, replay))
 }
 
@@ -112,7 +112,7 @@ fn refuse_foreign(parts: &Parts) -> Result<(), Problem> {
 }
 
 /// Files a complaint from the page or the API. Returns the receipt and whether it is a replay.
-pub(super) async fn taken(
+pub(super) async fn file_complaint(
     state: &HandlerState,
     station: &str,
     submitted: &ComplaintRequest,
@@ -123,23 +123,23 @@ pub(super) async fn taken(
     let view = state.ports().queries.local()?;
     // A retry after a lost response uses neither a log entry nor the address's rate limit.
     if let Some(answer) = precheck::remembered(view.as_ref(), AccountId::PUBLIC, identity)? {
-        return worded(&answer);
+        return receipt_of(&answer);
     }
     let contest = contest_named(view.as_ref(), &submitted.contest)?;
-    let station = station_coded(view.as_ref(), station)?.code;
+    let station = station_by_code(view.as_ref(), station)?.code;
     if !contest.held_at(station) {
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let complaint = submitted.about(&contest)?;
     drop(view);
     let command = FormStep::Complain { revision: submitted.revision, complaint }.on(contest.id, station);
-    let taken = proposed(state, Item { request: Some(identity), command }, address).await;
-    state.api.0.meters.complained(taken.as_ref().err().map(|problem| problem.code));
+    let taken = propose(state, Item { request: Some(identity), command }, address).await;
+    state.api.0.meters.record_complaint(taken.as_ref().err().map(|problem| problem.code));
     taken
 }
 
 /// Proposes a complaint if the limits admit one from this address now.
-async fn proposed(
+async fn propose(
     state: &HandlerState,
     item: Item,
     address: IpAddr,
@@ -149,19 +149,19 @@ async fn proposed(
         if problem.code == Code::Overloaded {
             state.api.0.complaints.refund(address);
         }
-        later(problem)
+        with_public_retry_delay(problem)
     })?;
-    worded(&answer)
+    receipt_of(&answer)
 }
 
-fn worded(answer: &Answer) -> Result<(ComplaintTaken, bool), Problem> {
+fn receipt_of(answer: &Answer) -> Result<(ComplaintTaken, bool), Problem> {
     let taken = complaints::taken(&answer.outcome);
     let taken = taken.map_err(|problem| Problem { replay: answer.replay, ..problem })?;
     Ok((taken, answer.replay))
 }
 
 /// On overload, gives the public a longer retry delay than officers get.
-fn later(problem: Problem) -> Problem {
+fn with_public_retry_delay(problem: Problem) -> Problem {
     let shed = problem.code == Code::Overloaded;
     if shed { Problem { retry_after_s: Some(RETRY_AFTER_S), ..problem } } else { problem }
 }
@@ -182,22 +182,22 @@ pub(super) async fn answer(
         target(view, (&contest, &station), caller.account.id, Role::answers)
     })
     .await?;
-    let number = numbered(&number).ok_or_else(|| Problem::of_refusal(&Refusal::ComplaintUnknown))?;
+    let number = parse_number(&number).ok_or_else(|| Problem::of_refusal(&Refusal::ComplaintUnknown))?;
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::AnswerComplaint { number, verdict, text }.on(contest, station);
     let item = Item { request: Some(RequestIdentity { key, fingerprint }), command };
-    let (taken, replay) = worded(&state.submit_one(caller.principal(), item).await?)?;
+    let (taken, replay) = receipt_of(&state.submit_one(caller.principal(), item).await?)?;
     Ok(replayed(json(StatusCode::OK, &taken)?, replay))
 }
 
 /// Parses a complaint number from a path.
-fn numbered(text: &str) -> Option<u32> {
+fn parse_number(text: &str) -> Option<u32> {
     let plain = !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| plain)
 }
 
 /// Parses a station code and a contest id.
-pub(super) fn named(station: &str, contest: &str) -> Option<(StationCode, ContestId)> {
+pub(super) fn parse_target(station: &str, contest: &str) -> Option<(StationCode, ContestId)> {
     StationCode::parse(station).zip(ContestId::parse(contest))
 }
 
@@ -207,9 +207,9 @@ mod tests {
 
     #[test]
     fn complaint_number_accepts_only_canonical_digits() {
-        assert_eq!((numbered("1"), numbered("100")), (Some(1), Some(100)));
+        assert_eq!((parse_number("1"), parse_number("100")), (Some(1), Some(100)));
         for wrong in ["", "0", "01", "+1", "-1", "1.0", "4294967296"] {
-            assert_eq!(numbered(wrong), None, "{wrong}");
+            assert_eq!(parse_number(wrong), None, "{wrong}");
         }
     }
 }

@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
 use super::ViewStamp;
-use super::downloads::{DownloadSlot, held};
+use super::downloads::{DownloadSlot, with_guard};
 
 /// A smaller body fits one packet anyway.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
@@ -72,5 +72,5 @@ pub(super) fn negotiate(response: &mut Response, accepts_gzip: bool) {
     body.tag(response, "-gz");
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(gzip.len()));
-    *response.body_mut() = held(gzip.into(), slot);
+    *response.body_mut() = with_guard(gzip.into(), slot);
 }

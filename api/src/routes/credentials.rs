@@ -19,7 +19,7 @@ pub(super) struct Credentials {
 
 /// Refuses a role above the feature level. A leader on an earlier release cannot decode it, so it could not explain the
 /// refusal.
-pub(super) async fn role_known(state: &HandlerState, role: Role) -> Result<(), Problem> {
+pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result<(), Problem> {
     if role != Role::SmsGateway {
         return Ok(());
     }
@@ -33,10 +33,10 @@ pub(super) async fn credentials(
     requests: Vec<AccountRequest>,
 ) -> Result<Credentials, Problem> {
     if let Some(newest) = requests.iter().map(|request| request.role).max() {
-        role_known(state, newest).await?;
+        check_role_level(state, newest).await?;
     }
     let mut plain = Vec::new();
-    let (mut kept, mut off) = (BTreeSet::new(), BTreeSet::new());
+    let (mut kept, mut inactive) = (BTreeSet::new(), BTreeSet::new());
     {
         let depends = |request: &AccountRequest| {
             request.active.is_none() || matches!(request.secret, Secret::CodeDigest(_))
@@ -46,7 +46,7 @@ pub(super) async fn credentials(
         for request in &requests {
             let known = view.account_named(&request.username)?;
             if known.as_ref().is_some_and(|account| !account.active) {
-                off.insert(request.username.clone());
+                inactive.insert(request.username.clone());
             }
             match &request.secret {
                 Secret::Password(password) => {
@@ -88,7 +88,7 @@ pub(super) async fn credentials(
             Secret::CodeDigest(digest) => NewCredential::Code(digest),
         };
         // Sending a list again must not reactivate an account that was disabled in the meantime.
-        let active = request.active.unwrap_or_else(|| !off.contains(&request.username));
+        let active = request.active.unwrap_or_else(|| !inactive.contains(&request.username));
         accounts.push(AccountDefinition {
             username: request.username,
             role: request.role,

@@ -14,14 +14,14 @@ use super::{HandlerState, json, precheck};
 
 const PROFILE_S_DEFAULT: u64 = 10;
 
-fn changed(state: &HandlerState, change: LogSettings) -> Result<Response, Problem> {
+fn apply_log_settings(state: &HandlerState, change: LogSettings) -> Result<Response, Problem> {
     let settings = state.ports().diagnostics.change_log(change);
     json(StatusCode::OK, &settings.map_err(|fault| Problem::wrong("", fault))?)
 }
 
 /// `GET /log`.
 pub(super) async fn log(State(state): State<HandlerState>) -> Result<Response, Problem> {
-    changed(&state, LogSettings::default())
+    apply_log_settings(&state, LogSettings::default())
 }
 
 /// `PUT /log`.
@@ -31,7 +31,7 @@ pub(super) async fn change_log(
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let change = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
-    changed(&state, change.map_err(|_| Problem::wrong("", texts::log_settings_malformed()))?)
+    apply_log_settings(&state, change.map_err(|_| Problem::wrong("", texts::log_settings_malformed()))?)
 }
 
 /// `GET /profile?seconds=N`.

@@ -45,7 +45,7 @@ impl Download {
     }
 
     /// Advances past a chunk. A client that reached the due offset gets a new deadline.
-    fn pass(&mut self, part: &Bytes) {
+    fn advance(&mut self, part: &Bytes) {
         let length = units::to_u64(part.len());
         self.offset = self.offset.saturating_add(length);
         if self.offset >= self.due {
@@ -74,7 +74,7 @@ pub(super) fn body(content: Arc<dyn Content>, place: SlotPermit) -> Body {
         if part.is_empty() {
             return Ok(None);
         }
-        download.pass(&part);
+        download.advance(&part);
         Ok(Some((part, download)))
     }))
 }
@@ -89,7 +89,7 @@ pub(super) fn in_slot(
         return Ok(response);
     }
     let slot = Arc::new(state.downloads().take(address)?);
-    let mut response = response.map(|body| held(body, Arc::clone(&slot)));
+    let mut response = response.map(|body| with_guard(body, Arc::clone(&slot)));
     response.extensions_mut().insert(DownloadSlot(slot));
     Ok(response)
 }
@@ -100,7 +100,7 @@ pub(super) struct DownloadSlot(pub(super) Arc<SlotPermit>);
 
 /// Keeps `kept` alive until the client has read the last chunk. A body passed on in one piece would release it at once,
 /// however slowly the client reads.
-pub(super) fn held(body: Body, kept: impl Send + Unpin + 'static) -> Body {
+pub(super) fn with_guard(body: Body, kept: impl Send + Unpin + 'static) -> Body {
     Body::new(GuardedBody { body, rest: Bytes::new(), _kept: kept })
 }
 
@@ -167,7 +167,7 @@ mod tests {
     }
 
     /// Downloads `bytes`, reading one chunk every `every_ms`. Returns whether it finished and how long it took.
-    async fn taken(bytes: u64, every_ms: u64) -> (bool, Duration) {
+    async fn download(bytes: u64, every_ms: u64) -> (bool, Duration) {
         let place = SlotPool::new(1, 1).take(IpAddr::from([192, 0, 2, 1])).unwrap();
         let (mut body, began) = (body(Arc::new(Zeros(bytes)), place), Instant::now());
         while let Some(part) = body.frame().await {
@@ -182,10 +182,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn download_is_aborted_only_below_minimum_rate() {
         let once = Duration::from_millis(DOWNLOAD_MS_MAX);
-        let (whole, lasted) = taken(3 * PACE_BYTES, 500).await;
+        let (whole, lasted) = download(3 * PACE_BYTES, 500).await;
         assert!(whole && lasted > 2 * once, "{lasted:?}");
         for (bytes, every_ms) in [(3 * PACE_BYTES, 700), (UPLOAD_BYTES_MAX, 2_000)] {
-            let (whole, lasted) = taken(bytes, every_ms).await;
+            let (whole, lasted) = download(bytes, every_ms).await;
             assert!(!whole && lasted < once + Duration::from_secs(3), "{bytes}: {lasted:?}");
         }
     }
@@ -194,7 +194,7 @@ mod tests {
     async fn body_holds_guard_until_last_chunk() {
         let kept = Arc::new(());
         let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(2 * DOWNLOAD_PART_BYTES + 1).collect();
-        let mut body = held(Body::from(bytes.clone()), Arc::clone(&kept));
+        let mut body = with_guard(Body::from(bytes.clone()), Arc::clone(&kept));
         assert_eq!(http_body::Body::size_hint(&body).exact(), Some(131_073), "it has its length");
         let mut taken = Vec::new();
         while !http_body::Body::is_end_stream(&body) {

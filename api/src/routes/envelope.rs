@@ -91,12 +91,12 @@ pub(super) async fn around<F: Future<Output = Response>>(
     let took = (!waits).then(|| began.elapsed());
     let status = response.status();
     if let Some(took) = took.filter(|took| *took >= SLOW)
-        && let Some(left_out) = state.api.0.slow.turn(Instant::now())
+        && let Some(left_out) = state.api.0.slow.admit(Instant::now())
     {
         let (key, listener, took_ms) = (key_of(key.as_ref()), state.listener.name(), took.as_millis());
         tracing::warn!(request = %id, key, listener, %method, path, status = status.as_u16(), took_ms, left_out, "slow request");
     }
-    state.api.0.meters.answered(state.listener, ResponseSample { status, writes: !reads, took });
+    state.api.0.meters.record_response(state.listener, ResponseSample { status, writes: !reads, took });
     response
 }
 
@@ -139,7 +139,8 @@ fn with_problem_body(mut response: Response, id: &str) -> Response {
         return problem.respond(id);
     }
     let failed = response.status().is_client_error() || response.status().is_server_error();
-    if !failed || response.extensions().get::<PlainTextError>().is_some() || written(response.headers()) {
+    if !failed || response.extensions().get::<PlainTextError>().is_some() || has_own_body(response.headers())
+    {
         return response;
     }
     let code =
@@ -150,7 +151,7 @@ fn with_problem_body(mut response: Response, id: &str) -> Response {
 }
 
 /// Whether a response has a handler's body. The router's own refusals have no body or plain text.
-fn written(headers: &HeaderMap) -> bool {
+fn has_own_body(headers: &HeaderMap) -> bool {
     let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     ["application/", "text/html"].iter().any(|start| kind.starts_with(start))
 }
@@ -225,11 +226,11 @@ mod tests {
 
     #[test]
     fn logged_idempotency_key_is_lowercase_hex() {
-        let told = |key: &'static str| key_of(Some(&HeaderValue::from_static(key)));
+        let logged = |key: &'static str| key_of(Some(&HeaderValue::from_static(key)));
         let digits = "0197f0c1d2e37a4b8c5d6e7f80910a1b";
-        assert_eq!(told("0197F0C1-d2e3-7a4b-8c5d-6e7f80910a1b").as_deref(), Some(digits));
-        assert_eq!(told(digits).as_deref(), Some(digits));
-        assert_eq!(told("short"), None);
+        assert_eq!(logged("0197F0C1-d2e3-7a4b-8c5d-6e7f80910a1b").as_deref(), Some(digits));
+        assert_eq!(logged(digits).as_deref(), Some(digits));
+        assert_eq!(logged("short"), None);
         assert_eq!(key_of(None), None);
     }
 }

@@ -45,7 +45,7 @@ pub(super) async fn events(
     request: Request,
 ) -> Result<Response, Problem> {
     let accepted = request.headers().get(ACCEPT).is_some_and(|accepted| accepted == MEDIA_TYPE);
-    match followed(state, params, request).await {
+    match open_stream(state, params, request).await {
         Err(problem) if accepted && matches!(problem.code.status().as_u16(), 429 | 503) => {
             let spread_ms = getrandom::u32().unwrap_or_default() % BUSY_RETRY_MS;
             Ok(event_stream(Body::from(format!("retry: {}\n\n", BUSY_RETRY_MS.saturating_add(spread_ms)))))
@@ -64,7 +64,7 @@ fn event_stream(body: Body) -> Response {
     response
 }
 
-async fn followed(state: HandlerState, params: Params, request: Request) -> Result<Response, Problem> {
+async fn open_stream(state: HandlerState, params: Params, request: Request) -> Result<Response, Problem> {
     let (headers, address) = (request.headers(), client_address(request.extensions()));
     let needed =
         |name: &str| params.one(name)?.ok_or_else(|| Problem::wrong(name, texts::parameter_missing()));

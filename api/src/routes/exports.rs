@@ -66,7 +66,7 @@ pub(super) async fn download(
     let accepted = headers.get_all(ACCEPT_ENCODING).iter().any(|value| accepts_gzip(value.as_bytes()));
     let packed = format.packs() && accepted;
     let order = Order { contest: contest.id, region, format, packed };
-    let export = ordered(&state, address, order, ExportFreshness { epoch, version, index }).await?;
+    let export = get_or_build(&state, address, order, ExportFreshness { epoch, version, index }).await?;
     let mut response = Response::new(Body::empty());
     describe(response.headers_mut(), &export, order);
     let (index, confirmed) = export.moment();
@@ -91,7 +91,7 @@ impl ExportQuota {
 
 /// Gets the requested file. A job that this request starts counts against its address until it finishes, even if the
 /// client disconnects. Waiting for a job that another request started is not counted.
-async fn ordered(
+async fn get_or_build(
     state: &HandlerState,
     address: IpAddr,
     order: Order,

@@ -19,7 +19,7 @@ use super::params::{INTEGER_MAX, Params};
 use super::{HandlerState, ViewStamp, downloads, page};
 
 /// Interval between polls of the end of the feed, in milliseconds. Events within one interval are delivered together.
-const LOOK_MS: u64 = 100;
+const POLL_MS: u64 = 100;
 
 /// The parameters of a feed request.
 #[derive(Clone, Copy)]
@@ -32,8 +32,7 @@ struct FeedQuery {
 /// A serialized page of the feed.
 struct EncodedFeedPage {
     response: Response,
-    /// Whether it has any events.
-    some: bool,
+    has_events: bool,
     /// Last log index scanned.
     scanned: u64,
 }
@@ -52,14 +51,14 @@ pub(super) async fn changes(
     let mut query = FeedQuery { after, limit, epoch };
     let feed = &state.api.0.feed;
     let _place = state.api.0.followers.take(address)?;
-    let mut written = feed.read(state.view(options).await?, query).await?;
-    if !written.some && wait_ms > 0 {
+    let mut current = feed.read(state.view(options).await?, query).await?;
+    if !current.has_events && wait_ms > 0 {
         let queries = &state.ports().queries;
         let news = async {
-            while !written.some {
-                query.after = written.scanned;
+            while !current.has_events {
+                query.after = current.scanned;
                 feed.wait_for_events(queries, query.after).await?;
-                written = feed.read(queries.local()?, query).await?;
+                current = feed.read(queries.local()?, query).await?;
             }
             Ok::<(), Problem>(())
         };
@@ -75,7 +74,7 @@ pub(super) async fn changes(
             result?;
         }
     }
-    let EncodedFeedPage { response, .. } = written;
+    let EncodedFeedPage { response, .. } = current;
     // A thousand forms take a megabyte.
     downloads::in_slot(&state, address, response)
 }
@@ -107,11 +106,11 @@ impl Feed {
     async fn read(&self, view: Arc<dyn StateView>, query: FeedQuery) -> Result<EncodedFeedPage, Problem> {
         let turn = Arc::clone(&self.readers).acquire_owned().await;
         let turn = turn.map_err(|_| Problem::new(Code::Overloaded))?;
-        let written = tokio::task::spawn_blocking(move || {
+        let current = tokio::task::spawn_blocking(move || {
             let _turn = turn;
             write(&*view, query)
         });
-        written.await.map_err(|_| Problem::new(Code::Internal))?
+        current.await.map_err(|_| Problem::new(Code::Internal))?
     }
 
     /// Resolves when there may be events after `after`, an index up to which there were none.
@@ -135,12 +134,12 @@ impl Feed {
                 let changes = view.changes(from, 1)?;
                 Ok::<_, ReadError>((view.index(), !changes.changes.is_empty()))
             });
-            let (index, some) = poll.await.map_err(|error| ReadError::Store(error.to_string()))??;
+            let (index, has_events) = poll.await.map_err(|error| ReadError::Store(error.to_string()))??;
             self.polled_index.store(index, Ordering::Relaxed);
-            if some {
+            if has_events {
                 self.news.send_replace(index);
             }
-            tokio::time::sleep(Duration::from_millis(LOOK_MS)).await;
+            tokio::time::sleep(Duration::from_millis(POLL_MS)).await;
             if applied.changed().await.is_err() {
                 return Ok(());
             }
@@ -156,7 +155,7 @@ fn write(view: &dyn StateView, query: FeedQuery) -> Result<EncodedFeedPage, Prob
     let mut changes = view.changes(query.after, query.limit)?;
     // A cursor beyond what this node has applied must not move back.
     changes.next_after = changes.next_after.max(query.after);
-    let (some, scanned) = (!changes.changes.is_empty(), changes.next_after);
+    let (has_events, scanned) = (!changes.changes.is_empty(), changes.next_after);
     let response = page(ViewStamp::of(view), &api_reads::changes::render(view, changes)?)?;
-    Ok(EncodedFeedPage { response, some, scanned })
+    Ok(EncodedFeedPage { response, has_events, scanned })
 }

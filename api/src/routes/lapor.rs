@@ -27,11 +27,11 @@ use tally::command::RequestIdentity;
 use tally::ids::{ContestId, RequestKey};
 use tally::region::StationCode;
 
-use super::complaints::{named, taken};
+use super::complaints::{file_complaint, parse_target};
 use super::{HandlerState, precheck};
 
 /// The cookie that binds the page to its submission. It is random for each browser and holds no personal data.
-const BEFORE: &str = "__Host-rakit-lapor";
+const CSRF_COOKIE: &str = "__Host-rakit-lapor";
 
 /// The page, for the officers' listener.
 pub(super) fn pages(state: &HandlerState) -> Router {
@@ -46,15 +46,15 @@ pub(super) fn pages(state: &HandlerState) -> Router {
 
 /// The redirect from `public` to the page on this or another node's officer listener. Station pages are identical on
 /// all nodes, so they cannot link to a listener directly.
-pub(super) fn elsewhere(state: &HandlerState) -> Router {
-    Router::new().route("/lapor/{station}/{contest}", get(lead)).with_state(state.clone())
+pub(super) fn redirects(state: &HandlerState) -> Router {
+    Router::new().route("/lapor/{station}/{contest}", get(redirect)).with_state(state.clone())
 }
 
-async fn lead(
+async fn redirect(
     State(state): State<HandlerState>,
     Path((station, contest)): Path<(String, String)>,
 ) -> Response {
-    let Some((station, contest)) = named(&station, &contest) else { return not_found() };
+    let Some((station, contest)) = parse_target(&station, &contest) else { return not_found() };
     let ports = state.ports();
     let own = ports.queries.freshness().node;
     let status = ports.operations.status();
@@ -67,13 +67,12 @@ async fn lead(
     Redirect::temporary(&format!("{base}/lapor/{station}/{contest}")).into_response()
 }
 
-/// `GET`.
 async fn show(
     State(state): State<HandlerState>,
     Path((station, contest)): Path<(String, String)>,
     request: Request,
 ) -> Response {
-    let Some(target) = named(&station, &contest) else { return not_found() };
+    let Some(target) = parse_target(&station, &contest) else { return not_found() };
     let query = Query::<Vec<(String, String)>>::try_from_uri(request.uri()).ok();
     let number = query.and_then(|Query(pairs)| pairs.into_iter().find(|(name, _)| name == "nomor"));
     let taken = number.and_then(|(_, number)| number.parse().ok());
@@ -96,11 +95,11 @@ fn render_page(
     headers: &HeaderMap,
     page_state: ComplaintPageState,
 ) -> Response {
-    let before = cookie(headers, BEFORE).filter(|token| token.len() >= 32).map(str::to_owned);
-    let before = before.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
+    let nonce = cookie(headers, CSRF_COOKIE).filter(|token| token.len() >= 32).map(str::to_owned);
+    let nonce = nonce.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let queries = &state.ports().queries;
     let conditions = Conditions::of(queries.freshness());
-    let page_state = ComplaintPageState { proof: proof_of(&before), ..page_state };
+    let page_state = ComplaintPageState { proof: proof_of(&nonce), ..page_state };
     let rendered = queries.local().and_then(|view| match view.contest(&contest)? {
         Some(contest) => page(&*view, &contest, station, page_state, conditions),
         None => Ok(None),
@@ -108,7 +107,7 @@ fn render_page(
     match rendered {
         Ok(Some(text)) => {
             let mut response = Html(text).into_response();
-            set_cookie(&mut response, BEFORE, &before);
+            set_cookie(&mut response, CSRF_COOKIE, &nonce);
             response
         }
         Ok(None) => not_found(),
@@ -158,35 +157,34 @@ impl ComplaintFields {
     }
 }
 
-/// `POST`.
 async fn send(
     State(state): State<HandlerState>,
     Path((station, contest)): Path<(String, String)>,
     request: Request,
 ) -> Response {
-    let Some(target) = named(&station, &contest) else { return not_found() };
+    let Some(target) = parse_target(&station, &contest) else { return not_found() };
     let address = client_address(request.extensions());
     let (headers, uri) = (request.headers().clone(), request.uri().clone());
     let Some(sent) = ComplaintFields::read(request).await else {
         let problem = Problem::with_detail(Code::BadRequest, texts::complaint_unreadable());
-        return refused(&state, target, &headers, (&ComplaintInput::default(), ""), &problem);
+        return render_refusal(&state, target, &headers, (&ComplaintInput::default(), ""), &problem);
     };
     let filled = sent.filled();
     let key = uuid::Uuid::try_parse(sent.text("kunci")).ok();
     let Some(key) = key.filter(|_| csrf_valid(&sent, &headers, &uri)) else {
         let detail = texts::complaint_page_expired();
         let problem = Problem::with_detail(Code::Forbidden, detail);
-        return refused(&state, target, &headers, (&filled, ""), &problem);
+        return render_refusal(&state, target, &headers, (&filled, ""), &problem);
     };
     let body = sent.body(&filled, target.1);
     let complaint = match complaints::ComplaintBody::parse(&body) {
         Ok(complaint) => complaint,
-        Err(problem) => return refused(&state, target, &headers, (&filled, ""), &problem),
+        Err(problem) => return render_refusal(&state, target, &headers, (&filled, ""), &problem),
     };
     let path = OfficerCall::FileComplaint.route().path_with(&[&target.0.to_string()]);
     let fingerprint = precheck::fingerprint("POST", &path, None, &body);
     let identity = RequestIdentity { key: RequestKey(key.into_bytes()), fingerprint };
-    match taken(&state, &target.0.to_string(), &complaint, identity, address).await {
+    match file_complaint(&state, &target.0.to_string(), &complaint, identity, address).await {
         Ok((taken, _)) => {
             Redirect::to(&format!("/lapor/{}/{}?nomor={}", target.0, target.1, taken.number)).into_response()
         }
@@ -194,18 +192,18 @@ async fn send(
             // A stored outcome is final for its key, so a corrected form needs a new key. A retryable failure keeps the
             // key.
             let kept = if problem.code.retryable() { sent.text("kunci") } else { "" };
-            refused(&state, target, &headers, (&filled, kept), &problem)
+            render_refusal(&state, target, &headers, (&filled, kept), &problem)
         }
     }
 }
 
 fn csrf_valid(sent: &ComplaintFields, headers: &HeaderMap, uri: &Uri) -> bool {
-    let known = cookie(headers, BEFORE).is_some_and(|before| same(sent.text("csrf"), &proof_of(before)));
+    let known = cookie(headers, CSRF_COOKIE).is_some_and(|nonce| same(sent.text("csrf"), &proof_of(nonce)));
     known && !foreign(headers, uri)
 }
 
 /// Renders the page again with the submitted values and the reason for the refusal.
-fn refused(
+fn render_refusal(
     state: &HandlerState,
     target: (StationCode, ContestId),
     headers: &HeaderMap,

@@ -72,7 +72,7 @@ pub(super) async fn witnesses(State(state): State<HandlerState>) -> Result<Respo
     page(ViewStamp::of(&*view), &Witnesses { witnesses })
 }
 
-pub(super) async fn options(
+pub(super) async fn contest_options(
     State(state): State<HandlerState>,
     Path(contest): Path<String>,
 ) -> Result<Response, Problem> {

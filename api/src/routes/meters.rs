@@ -51,7 +51,7 @@ pub(super) struct ResponseSample {
 /// Name, help text and accessor of a listener counter.
 type CounterDefinition = (&'static str, &'static str, fn(&Counts) -> u64);
 
-const COUNTED: [CounterDefinition; 5] = [
+const LISTENER_COUNTERS: [CounterDefinition; 5] = [
     ("rakit_http_connections_accepted_total", "Connections accepted", |counts| counts.accepted),
     (
         "rakit_http_connections_shed_total",
@@ -70,31 +70,30 @@ const COUNTED: [CounterDefinition; 5] = [
 ];
 
 impl ResponseCounters {
-    fn note(&self, answered: ResponseSample) {
-        let class = usize::from(answered.status.as_u16()).div_euclid(100).saturating_sub(1);
+    fn note(&self, sample: ResponseSample) {
+        let class = usize::from(sample.status.as_u16()).div_euclid(100).saturating_sub(1);
         if let Some(count) = self.by_status.get(class).or(self.by_status.last()) {
             count.fetch_add(1, Ordering::Relaxed);
         }
-        if let Some(took) = answered.took {
-            let kind = if answered.writes { &self.writes } else { &self.reads };
+        if let Some(took) = sample.took {
+            let kind = if sample.writes { &self.writes } else { &self.reads };
             kind.note(took);
         }
     }
 }
 
 impl Meters {
-    /// Counts a response.
-    pub(super) fn answered(&self, listener: Listener, answered: ResponseSample) {
+    pub(super) fn record_response(&self, listener: Listener, sample: ResponseSample) {
         match listener {
-            Listener::Public => self.public.note(answered),
-            Listener::Officer => self.officer.note(answered),
-            Listener::Ops => self.ops.note(answered),
+            Listener::Public => self.public.note(sample),
+            Listener::Officer => self.officer.note(sample),
+            Listener::Ops => self.ops.note(sample),
         }
     }
 
     /// Counts a complaint by outcome: `taken`, `limited` by the address's rate limit, `shed` to protect officers'
     /// writes, or `refused` by the rules.
-    pub(super) fn complained(&self, failure: Option<Code>) {
+    pub(super) fn record_complaint(&self, failure: Option<Code>) {
         let outcome = match failure.map(Code::status) {
             None => "taken",
             Some(StatusCode::TOO_MANY_REQUESTS) => "limited",
@@ -127,7 +126,7 @@ impl Meters {
         for (listener, counts) in &counts {
             open.of(&[("listener", listener)], counts.open);
         }
-        for (name, help, value) in COUNTED {
+        for (name, help, value) in LISTENER_COUNTERS {
             let mut family = figures.counter(name, help);
             for (listener, counts) in &counts {
                 family.of(&[("listener", listener)], value(counts));

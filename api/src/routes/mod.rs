@@ -126,7 +126,7 @@ struct ApiState {
     passwords: PasswordQueue,
     failures: FailureTable,
     complaints: ComplaintLimiter,
-    pace: WriteRateLimiter,
+    write_rate: WriteRateLimiter,
     sightings: Sightings,
     sms: sms::SmsState,
     touches: Arc<Semaphore>,
@@ -181,7 +181,7 @@ impl Api {
             passwords: PasswordQueue::default(),
             failures: FailureTable::new(uuid::Uuid::new_v4().into_bytes(), address_limits),
             complaints: ComplaintLimiter::new(uuid::Uuid::new_v4().into_bytes(), address_limits.complaints),
-            pace: WriteRateLimiter::default(),
+            write_rate: WriteRateLimiter::default(),
             sightings: Sightings::default(),
             sms: sms::SmsState::new(sms_numbers),
             touches: Arc::new(Semaphore::new(TOUCHES_MAX)),
@@ -259,11 +259,11 @@ impl HandlerState {
             Listener::Officer | Listener::Ops => &self.api.0.waiting_officer,
         };
         let _place = waiting.try_acquire().map_err(|_| Problem::new(Code::Overloaded))?;
-        queries.view(options).await.map_err(|error| self.unread(error, options))
+        queries.view(options).await.map_err(|error| self.read_problem(error, options))
     }
 
     /// The problem for a failed read. An edge may lag far behind, so its problem links to a voter.
-    fn unread(&self, error: ReadError, options: ReadOptions) -> Problem {
+    fn read_problem(&self, error: ReadError, options: ReadOptions) -> Problem {
         let operations = &self.ports().operations;
         if error != ReadError::Stale || options.min_index.is_none() || operations.serves_officers() {
             return error.into();
@@ -290,7 +290,8 @@ impl HandlerState {
         (correction, key): (bool, RequestKey),
         from: IpAddr,
     ) -> Result<(), Problem> {
-        let Some(wait_s) = self.api.0.pace.wait_s(account, correction, self.ports().queries.now()) else {
+        let Some(wait_s) = self.api.0.write_rate.wait_s(account, correction, self.ports().queries.now())
+        else {
             return Ok(());
         };
         if self.ports().queries.local()?.request(account.id, key)?.is_some() {

@@ -55,7 +55,7 @@ async fn authenticated(
     let (route, path) = (request.extensions().get::<MatchedPath>(), request.uri().path());
     match required_access(route.map(MatchedPath::as_str), request.method(), path) {
         Access::Anonymous if anonymous::is_public(path) => {
-            super::public::share(State(state), request, next).await
+            super::public::limit_per_address(State(state), request, next).await
         }
         Access::Anonymous | Access::Invitation => Ok(next.run(request).await),
         Access::SignIn => {

@@ -20,14 +20,14 @@ use super::{Api, HandlerState, Listener, console, dispatch};
 /// The router for a loopback listener without TLS. It checks the host name, because any page in the operator's browser
 /// could otherwise reach it by DNS rebinding.
 pub(crate) fn router_on_loopback(api: &Api) -> Router {
-    let named = async |request: Request, next: Next| {
+    let check_host = async |request: Request, next: Next| {
         if names_this_machine(request.headers(), request.uri()) {
             return next.run(request).await;
         }
         let text = texts::host_not_local();
         Problem::with_detail(Code::Forbidden, text).into_response()
     };
-    router(api).layer(from_fn(named))
+    router(api).layer(from_fn(check_host))
 }
 
 fn names_this_machine(headers: &HeaderMap, uri: &Uri) -> bool {
@@ -39,7 +39,7 @@ fn names_this_machine(headers: &HeaderMap, uri: &Uri) -> bool {
 }
 
 /// Refuses cross-site browser requests, except for following a link to a page.
-async fn own_pages_only(request: Request, next: Next) -> Response {
+async fn refuse_cross_site(request: Request, next: Next) -> Response {
     let headers = request.headers();
     let followed =
         headers.get("sec-fetch-mode").is_some_and(|mode| mode == "navigate") && request.method().is_safe();
@@ -50,7 +50,7 @@ async fn own_pages_only(request: Request, next: Next) -> Response {
 }
 
 /// Enforces the role in an operator's certificate and logs each change. Loopback clients and nodes have no account.
-async fn within_role(request: Request, next: Next) -> Response {
+async fn enforce_role(request: Request, next: Next) -> Response {
     let Some(account) = request.extensions().get::<OperatorAccount>() else { return next.run(request).await };
     let (method, path) = (request.method(), request.uri().path());
     let matched = request.extensions().get::<MatchedPath>();
@@ -73,8 +73,8 @@ pub(crate) fn router(api: &Api) -> Router {
     dispatch::router(&state, Operation::all())
         .merge(console::pages(&state))
         .fallback(async || Problem::new(Code::NotFound))
-        .layer(from_fn(within_role))
-        .layer(from_fn(own_pages_only))
+        .layer(from_fn(enforce_role))
+        .layer(from_fn(refuse_cross_site))
         .layer(from_fn_with_state(state, envelope))
 }
 

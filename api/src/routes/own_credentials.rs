@@ -39,7 +39,7 @@ fn wrong_password() -> Problem {
 
 /// The stored outcome of a repeated request. Check this first: if the first attempt succeeded and its response was
 /// lost, the credential in the retry is outdated.
-async fn repeated(
+async fn replay_stored(
     state: &HandlerState,
     caller: &Caller,
     identity: RequestIdentity,
@@ -65,7 +65,7 @@ pub(super) async fn password(
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
     let PasswordBody { current, password } = PasswordBody::parse(&body)?;
     let identity = RequestIdentity { key, fingerprint };
-    if let Some(answer) = repeated(&state, &caller, identity).await? {
+    if let Some(answer) = replay_stored(&state, &caller, identity).await? {
         return Ok(answer);
     }
     let shared = &state.api.0;
@@ -113,7 +113,7 @@ pub(super) async fn set(
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
     let SecondFactorBody { secret, totp } = SecondFactorBody::parse(&body)?;
     let identity = RequestIdentity { key, fingerprint };
-    if let Some(answer) = repeated(&state, &caller, identity).await? {
+    if let Some(answer) = replay_stored(&state, &caller, identity).await? {
         return Ok(answer);
     }
     let setting_up = parts.method == Method::PUT;

@@ -25,9 +25,9 @@ pub(crate) fn router(api: &Api) -> Router {
     let ready = Operation::Public(PublicCall::GetReadiness);
     dispatch::router(&state, Operation::all().filter(|operation| *operation != ready))
         .merge(pages(api))
-        .merge(lapor::elsewhere(&state))
+        .merge(lapor::redirects(&state))
         .fallback(api_site::web::nowhere)
-        .layer(from_fn_with_state(state.clone(), share))
+        .layer(from_fn_with_state(state.clone(), limit_per_address))
         // Outside the limit for each address, which a proxy's other requests may have used up.
         .route(ready.route().path, dispatch::handler(ready, Listener::Public).with_state(state.clone()))
         .layer(from_fn_with_state(state, envelope))
@@ -37,7 +37,7 @@ pub(crate) fn router(api: &Api) -> Router {
 const WAITING: [&str; 2] = ["consistency", "min_index"];
 
 /// Limits concurrent requests per address, with a lower limit for those that wait for the cluster.
-pub(super) async fn share(
+pub(super) async fn limit_per_address(
     State(state): State<HandlerState>,
     request: Request,
     next: Next,
@@ -52,7 +52,7 @@ pub(super) async fn share(
     if response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == events::MEDIA_TYPE) {
         return Ok(response);
     }
-    Ok(response.map(|body| downloads::held(body, share)))
+    Ok(response.map(|body| downloads::with_guard(body, share)))
 }
 
 /// Routes for the pages that are rendered on demand. The `officer` listener has them too.

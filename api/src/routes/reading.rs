@@ -36,7 +36,7 @@ pub(super) fn contest_or_election(view: &dyn StateView, text: &str) -> Result<Ar
 }
 
 /// A station by the text of its code, or 404.
-pub(super) fn station_coded(view: &dyn StateView, text: &str) -> Result<Station, Problem> {
+pub(super) fn station_by_code(view: &dyn StateView, text: &str) -> Result<Station, Problem> {
     let code = StationCode::parse(text);
     let station = code.map(|code| view.station(code)).transpose()?.flatten();
     station.ok_or_else(no_station)
@@ -94,7 +94,7 @@ pub(super) async fn tally(
     StationCode::parse(&station).ok_or_else(no_station)?;
     let view = state.view(options).await?;
     let contest = contest_named(view.as_ref(), &contest)?;
-    let station = station_coded(view.as_ref(), &station)?;
+    let station = station_by_code(view.as_ref(), &station)?;
     if !contest.held_at(station.code) {
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }

@@ -80,8 +80,8 @@ async fn sign_in(
         }
     };
     shared.failures.succeeded(&offered.username, address);
-    let opening = Opening { account, proof, second_factor_step: step, address };
-    opened(&state, opening).await.map_err(|problem| match problem {
+    let session = NewSession { account, proof, second_factor_step: step, address };
+    open_session(&state, session).await.map_err(|problem| match problem {
         // The credential was used or changed between the check and the apply.
         OpenSessionError::Wrong => failed(),
         OpenSessionError::Problem(problem) => problem,
@@ -134,7 +134,7 @@ fn has_right_code(state: &HandlerState, offered: &session::Credential, attempt: 
 }
 
 /// A session to open.
-struct Opening {
+struct NewSession {
     account: Account,
     proof: Proof,
     second_factor_step: Option<u64>,
@@ -155,8 +155,8 @@ impl From<Problem> for OpenSessionError {
     }
 }
 
-async fn opened(state: &HandlerState, opening: Opening) -> Result<Response, OpenSessionError> {
-    let Opening { account, proof, second_factor_step, address } = opening;
+async fn open_session(state: &HandlerState, session: NewSession) -> Result<Response, OpenSessionError> {
+    let NewSession { account, proof, second_factor_step, address } = session;
     let (token, id) = token::new()?;
     let (lifetime_ms, idle_ms) = session_ms(account.role);
     // The cluster may retry the proposal, and it logs the key.

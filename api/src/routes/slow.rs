@@ -26,7 +26,7 @@ struct LogWindow {
 
 impl SlowRequests {
     /// The number of lines suppressed before this one; `None` if this one is suppressed too.
-    pub(super) fn turn(&self, now: Instant) -> Option<u64> {
+    pub(super) fn admit(&self, now: Instant) -> Option<u64> {
         let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if counts.window.is_none_or(|began| now.saturating_duration_since(began) >= WINDOW) {
             (counts.window, counts.lines) = (Some(now), 0);
@@ -47,9 +47,9 @@ mod tests {
     #[test]
     fn slow_request_log_limits_lines_and_counts_suppressed() {
         let (slow, began) = (SlowRequests::default(), Instant::now());
-        let logged = (0..1_000).filter(|_| slow.turn(began).is_some()).count();
+        let logged = (0..1_000).filter(|_| slow.admit(began).is_some()).count();
         assert_eq!(logged, 10);
-        assert_eq!(slow.turn(began + WINDOW), Some(990));
-        assert_eq!(slow.turn(began + WINDOW), Some(0));
+        assert_eq!(slow.admit(began + WINDOW), Some(990));
+        assert_eq!(slow.admit(began + WINDOW), Some(0));
     }
 }

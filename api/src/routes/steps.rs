@@ -1,5 +1,4 @@
-//! The steps after a report: `POST
-//! /tallies/{contest}/{station}/{holds,releases,certifications,approvals,reviews,photos}`.
+//! The steps after a report: hold, release, certification, approval, review and late attachments.
 
 use api_contract::dto::flags::Subject;
 use api_contract::dto::outcome;
@@ -26,7 +25,7 @@ pub(super) async fn hold(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    moved((state, caller), named, request, |target, revision, step| {
+    certifier_step((state, caller), named, request, |target, revision, step| {
         FormStep::Hold { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
@@ -39,7 +38,7 @@ pub(super) async fn release(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    moved((state, caller), named, request, |target, revision, step| {
+    certifier_step((state, caller), named, request, |target, revision, step| {
         FormStep::Release { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
@@ -52,7 +51,7 @@ pub(super) async fn approve(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    moved((state, caller), named, request, |target, revision, step| {
+    certifier_step((state, caller), named, request, |target, revision, step| {
         FormStep::Approve { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
@@ -65,7 +64,7 @@ pub(super) async fn certify(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    moved((state, caller), named, request, |target, revision, step| {
+    certifier_step((state, caller), named, request, |target, revision, step| {
         FormStep::Certify { revision, level: step.level, reason: step.reason }
             .on(target.contest.id, target.station.code)
     })
@@ -73,7 +72,7 @@ pub(super) async fn certify(
 }
 
 /// Runs a step that needs a certifying role: a hold, release, approval or certification.
-async fn moved(
+async fn certifier_step(
     (state, caller): (HandlerState, Caller),
     (contest, station): (String, String),
     request: Request,
@@ -90,7 +89,7 @@ async fn moved(
     let Some(Precondition::Revision(revision)) = write.precondition else {
         return Err(unconditional(&state, &caller, write.key).await);
     };
-    let (outcome, replay) = submitted(&state, &caller, &write, command(&target, revision, step)).await?;
+    let (outcome, replay) = submit(&state, &caller, &write, command(&target, revision, step)).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
@@ -117,7 +116,7 @@ pub(super) async fn review(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Review { revision, form: form.clone() }.on(contest, station);
-    let (outcome, replay) = submitted(&state, &caller, &write, command).await?;
+    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let reviewed = steps::reviewed(&outcome, subject).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &reviewed)?, replay))
@@ -143,7 +142,7 @@ pub(super) async fn photos(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Attach { revision, attachments, holders: Vec::new() }.on(contest, station);
-    let (outcome, replay) = submitted(&state, &caller, &write, command).await?;
+    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
@@ -155,7 +154,7 @@ fn conditional_on_revision(write: &FormWrite) -> Result<(), Problem> {
     Ok(())
 }
 
-async fn submitted(
+async fn submit(
     state: &HandlerState,
     caller: &Caller,
     write: &FormWrite,

@@ -23,7 +23,7 @@ use tally::ids::{AccountId, Fingerprint, RequestKey};
 use tally::station::{Station, Submission};
 
 use super::precheck::{self, Parser, Precondition};
-use super::reading::{contest_named, station_coded};
+use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, json, replayed};
 use crate::auth::Caller;
 
@@ -41,7 +41,7 @@ pub(super) fn target(
     role_allowed: impl Fn(Role) -> bool,
 ) -> Result<Target, Problem> {
     let contest = contest_named(view, contest)?;
-    let station = station_coded(view, station)?;
+    let station = station_by_code(view, station)?;
     if !contest.held_at(station.code) {
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }

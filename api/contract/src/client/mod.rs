@@ -211,20 +211,20 @@ impl<T: Transport> Client<T> {
         let (response, attempts) = self.send(call).await?;
         let value = serde_json::from_slice(response.body())
             .map_err(|error| ClientError::Malformed(format!("{}: {error}", call.path)))?;
-        Ok(answered(&response, value, attempts))
+        Ok(call_response(&response, value, attempts))
     }
 
     /// Like [`Self::call`], for non-JSON responses.
     pub async fn call_for_bytes(&self, call: &Call) -> Result<CallResponse<Bytes>, ClientError> {
         let (response, attempts) = self.send(call).await?;
         let bytes = response.body().clone();
-        Ok(answered(&response, bytes, attempts))
+        Ok(call_response(&response, bytes, attempts))
     }
 
     /// Like [`Self::call`], for answers without a body.
     pub async fn call_for_nothing(&self, call: &Call) -> Result<CallResponse<()>, ClientError> {
         let (response, attempts) = self.send(call).await?;
-        Ok(answered(&response, (), attempts))
+        Ok(call_response(&response, (), attempts))
     }
 
     /// Like [`Self::call`], but returns `None` for 202 (result not ready yet).
@@ -276,8 +276,8 @@ impl<T: Transport> Client<T> {
             let left_ms = ends_ms.saturating_sub(transport.now_ms()).min(attempt_ms);
             let outcome = self.attempt(call, position, left_ms).await?;
             self.connected.fetch_or(outcome.is_ok(), Ordering::Relaxed);
-            let retry_after_s = match &outcome {
-                Ok(response) if !failed(response.status()) => {
+            let wait_s = match &outcome {
+                Ok(response) if !is_node_failure(response.status()) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     self.note_draining(position, response.headers());
                     return outcome.map(|response| (response, attempts)).map_err(|error| {
@@ -286,7 +286,7 @@ impl<T: Transport> Client<T> {
                 }
                 Ok(response) => {
                     answer = Some(refusal(response.status(), response.body()));
-                    seconds(response.headers())
+                    retry_after_s(response.headers())
                 }
                 Err(error) => {
                     last = error.to_string();
@@ -294,7 +294,7 @@ impl<T: Transport> Client<T> {
                     0
                 }
             };
-            endpoints.failed(position, transport.now_ms(), retry_after_s, transport.random());
+            endpoints.failed(position, transport.now_ms(), wait_s, transport.random());
             if let Some(last) =
                 permanent.take_if(|_| endpoints.all_failed() && !self.connected.load(Ordering::Relaxed))
             {
@@ -341,7 +341,7 @@ impl<T: Transport> Client<T> {
 }
 
 /// Whether the status blames the node rather than the request, so that a retry here or elsewhere may succeed.
-fn failed(status: StatusCode) -> bool {
+fn is_node_failure(status: StatusCode) -> bool {
     matches!(
         status,
         StatusCode::INTERNAL_SERVER_ERROR
@@ -358,12 +358,12 @@ fn refusal(status: StatusCode, body: &Bytes) -> ClientError {
     }
 }
 
-fn seconds(headers: &HeaderMap) -> u64 {
+fn retry_after_s(headers: &HeaderMap) -> u64 {
     let text = headers.get("retry-after").and_then(|value| value.to_str().ok());
     text.and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-fn answered<V>(response: &Response<Bytes>, value: V, attempts: u32) -> CallResponse<V> {
+fn call_response<V>(response: &Response<Bytes>, value: V, attempts: u32) -> CallResponse<V> {
     let header = |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok());
     CallResponse {
         value,

@@ -131,7 +131,7 @@ pub(super) async fn own(
 }
 
 /// `POST /sms`.
-pub(super) async fn take(
+pub(super) async fn submit(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     request: Request,

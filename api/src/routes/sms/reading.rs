@@ -36,7 +36,7 @@ const WRONG_CODES_MAX: u32 = 1_000;
 /// Messages with a right code or MAC, from a station's account and from a region's.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
-/// The public history shows it.
+/// The reason of a typed form. The public history shows it.
 const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS. Formulir lengkap menyusul.";
 
 /// An authenticated write.
@@ -130,7 +130,7 @@ impl Reader<'_> {
             let problem = Problem::with_detail(Code::TooManyRequests, texts::sms_rate_exceeded());
             return Err(Problem { retry_after_s: Some(window.ends_in_s(self.now, WINDOW_MS)), ..problem });
         }
-        *cell = window.more();
+        *cell = window.incremented();
         Ok(())
     }
 
@@ -143,7 +143,8 @@ impl Reader<'_> {
         )
     }
 
-    /// The account, if the code is its own. At a limit a right code waits too, or the limit would not slow a guess.
+    /// The account, if the code is its own. The rate limit also blocks correct codes; otherwise it would not stop
+    /// guessing.
     fn account_with(&self, id: AccountId, code: &str) -> Result<Account, MessageError> {
         let account = self.view.account(id)?.filter(|account| sms::secret::is_code_of(account, code));
         let (of_sender, of_all) = ((&self.sms.senders, self.sender), (&self.sms.rates, "wrong"));
@@ -153,7 +154,7 @@ impl Reader<'_> {
         for (table, kind) in [of_sender, of_all] {
             let mut rates = table.lock().unwrap_or_else(PoisonError::into_inner);
             if let Some(cell) = rates.cell(&[kind, &id.0.to_string()]) {
-                *cell = cell.less();
+                *cell = cell.decremented();
             }
         }
         Ok(account)

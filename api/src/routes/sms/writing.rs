@@ -1,4 +1,4 @@
-//! Stores an officer's write that came by SMS, and words the result.
+//! Stores an officer's write that came by SMS, and builds the reply.
 //!
 //! Invariant: a message replaces only the revision that it names. If the next revision has its numbers, the message has
 //! taken effect already and gets that receipt, however late it is.
