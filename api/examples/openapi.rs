@@ -6,7 +6,7 @@ fn main() -> std::io::Result<()> {
     let text = serde_json::to_string_pretty(&api_contract::openapi::description())?;
     // One space for each level: with two, indentation is half of the file.
     text.lines().try_for_each(|line| {
-        let depth = line.len().saturating_sub(line.trim_start().len()).div_euclid(2);
+        let depth = (line.len() - line.trim_start().len()) / 2;
         writeln!(std::io::stdout(), "{:depth$}{}", "", line.trim_start())
     })
 }

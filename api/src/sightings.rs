@@ -100,7 +100,7 @@ impl Sightings {
 impl Table {
     fn count(&mut self, sighting: RejectionKind, username: String, from: Address) {
         let key = (sighting, username, from);
-        let full = self.counts.len() >= OBSERVATIONS_MAX.saturating_sub(KINDS);
+        let full = self.counts.len() >= OBSERVATIONS_MAX - KINDS;
         let key = if full && !self.counts.contains_key(&key) {
             (key.0, String::new(), Address::default())
         } else {

@@ -23,7 +23,7 @@ pub(crate) struct Window {
 impl Window {
     /// This window, or a new one if it has expired by `now`.
     pub(crate) fn at(self, now: LogTime, length_ms: u64) -> Self {
-        let over = self.count == 0 || now.0 >= self.began.0.saturating_add(length_ms);
+        let over = self.count == 0 || now.0 >= self.began.0 + length_ms;
         if over { Self { began: now, count: 0 } } else { self }
     }
 
@@ -37,7 +37,7 @@ impl Window {
 
     /// Seconds until it ends, at least one.
     pub(crate) fn ends_in_s(self, now: LogTime, length_ms: u64) -> u32 {
-        let left_ms = self.began.0.saturating_add(length_ms).saturating_sub(now.0);
+        let left_ms = (self.began.0 + length_ms).saturating_sub(now.0);
         u32::try_from(left_ms.div_ceil(1_000).max(1)).unwrap_or(u32::MAX)
     }
 }
@@ -88,8 +88,7 @@ impl Windows {
         }
         let digest = hash.finalize();
         let (number, rest) = digest.split_first_chunk()?;
-        let number = usize::try_from(u32::from_be_bytes(*number)).ok()?;
-        Some((number.checked_rem(self.cells.len())?, u64::from_be_bytes(*rest.first_chunk()?)))
+        Some((u32::from_be_bytes(*number) as usize % WINDOW_CELLS, u64::from_be_bytes(*rest.first_chunk()?)))
     }
 }
 

@@ -9,9 +9,9 @@ use tally::account::{Account, Scope};
 use tally::ids::{AccountId, LogTime};
 
 /// Maximum reports and corrections per account and window.
-pub(crate) const WRITES_MAX: u32 = 600;
+pub(crate) const WRITES_MAX: u64 = 600;
 /// Maximum corrections per account and window.
-pub(crate) const CORRECTIONS_MAX: u32 = 300;
+pub(crate) const CORRECTIONS_MAX: u64 = 300;
 /// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;
 /// Cells of the table.
@@ -21,8 +21,8 @@ const CELLS: usize = 1 << 14;
 #[derive(Clone, Copy, Default)]
 struct Window {
     began: LogTime,
-    writes: u32,
-    corrections: u32,
+    writes: u64,
+    corrections: u64,
 }
 
 /// Counts writes per account in a fixed-size table. Each node counts only the requests that it receives.
@@ -43,21 +43,21 @@ impl WriteRateLimiter {
         }
         let mut cells = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let window = cells.get_mut(cell(account.id))?;
-        if now.0 >= window.began.0.saturating_add(WINDOW_MS) {
+        if now.0 >= window.began.0 + WINDOW_MS {
             *window = Window { began: now, ..Window::default() };
         }
-        window.writes = window.writes.saturating_add(1);
-        window.corrections = window.corrections.saturating_add(u32::from(correction));
+        window.writes += 1;
+        window.corrections += u64::from(correction);
         if window.writes <= WRITES_MAX && window.corrections <= CORRECTIONS_MAX {
             return None;
         }
-        let ends_ms = window.began.0.saturating_add(WINDOW_MS);
-        u32::try_from(ends_ms.saturating_sub(now.0).div_ceil(1_000).max(1)).ok()
+        let ends_ms = window.began.0 + WINDOW_MS;
+        u32::try_from((ends_ms - now.0).div_ceil(1_000)).ok()
     }
 }
 
 fn cell(account: AccountId) -> usize {
-    usize::try_from(account.0).unwrap_or_default().checked_rem(CELLS).unwrap_or_default()
+    usize::try_from(account.0).unwrap_or_default() % CELLS
 }
 
 #[cfg(test)]

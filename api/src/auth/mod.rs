@@ -2,7 +2,6 @@
 //!
 //! Invariant: a token never reaches a row, a log line or another node; only part of its hash is stored. The check here
 //! only allows an early refusal. The authoritative check runs when the command is applied.
-#![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 pub mod cursor;
 pub mod password;

@@ -28,7 +28,7 @@ pub struct PasswordQueue {
 
 impl Default for PasswordQueue {
     fn default() -> Self {
-        let queue_slots = Arc::new(Semaphore::new(SIGN_IN_QUEUE_MAX.saturating_add(1)));
+        let queue_slots = Arc::new(Semaphore::new(SIGN_IN_QUEUE_MAX + 1));
         Self { queue_slots, turn: Arc::new(Semaphore::new(1)) }
     }
 }

@@ -32,7 +32,7 @@ pub fn new() -> Result<Vec<u8>, Problem> {
 pub fn step_of(secret: &[u8], text: &str, now: LogTime) -> Option<u64> {
     let current = now.0 / 1_000 / STEP_S;
     let first = current.saturating_sub(STEPS_AROUND);
-    let last = current.saturating_add(STEPS_AROUND);
+    let last = current + STEPS_AROUND;
     let mut matched = None;
     for step in first..=last {
         let code = code_at(secret, step)?;
@@ -49,7 +49,7 @@ fn code_at(secret: &[u8], step: u64) -> Option<String> {
     mac.update(&step.to_be_bytes());
     let digest = mac.finalize().into_bytes();
     let offset = usize::from(digest.last()? & 0x0f);
-    let word = digest.get(offset..offset.checked_add(4)?)?.first_chunk::<4>()?;
+    let word = digest.get(offset..offset + 4)?.first_chunk::<4>()?;
     let number = u32::from_be_bytes(*word) & 0x7fff_ffff;
     Some(format!("{:06}", number % 1_000_000))
 }
@@ -60,20 +60,20 @@ pub fn base32(secret: &[u8]) -> String {
     let (mut pending, mut bits) = (0_u32, 0_u32);
     for byte in secret {
         pending = (pending << 8) | u32::from(*byte);
-        bits = bits.saturating_add(8);
+        bits += 8;
         while bits >= 5 {
-            bits = bits.saturating_sub(5);
+            bits -= 5;
             push(&mut text, pending >> bits);
         }
     }
     if bits > 0 {
-        push(&mut text, pending << 5_u32.saturating_sub(bits));
+        push(&mut text, pending << (5 - bits));
     }
     text
 }
 
 fn push(text: &mut String, digit: u32) {
-    let digit = usize::try_from(digit & 31).unwrap_or_default();
+    let digit = (digit & 31) as usize;
     text.push(ALPHABET.get(digit).copied().map_or('A', char::from));
 }
 
@@ -84,9 +84,9 @@ pub fn from_base32(text: &str) -> Option<Vec<u8>> {
     for character in text.trim().trim_end_matches('=').bytes() {
         let digit = ALPHABET.iter().position(|known| *known == character.to_ascii_uppercase())?;
         pending = (pending << 5) | u32::try_from(digit).ok()?;
-        bits = bits.saturating_add(5);
+        bits += 5;
         if bits >= 8 {
-            bits = bits.saturating_sub(8);
+            bits -= 8;
             secret.push(u8::try_from((pending >> bits) & 0xff).ok()?);
         }
     }

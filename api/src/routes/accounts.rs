@@ -67,7 +67,7 @@ pub(super) async fn list(
         if may_see(&caller.account, account) && role.is_none_or(|role| role == account.role) {
             entries.push(AccountEntry::of(account));
         }
-        let last = position.saturating_add(1) == scanned.len();
+        let last = position + 1 == scanned.len();
         let ended = last && whole;
         if !ended && (last || entries.len() >= limit) {
             next = Some(account.username.clone());
@@ -105,7 +105,7 @@ pub(super) async fn sessions(
             alive && may_see(&caller.account, account)
         });
         entries.extend(account.map(|account| SessionEntry::of(session, &account)));
-        let last = position.saturating_add(1) == scanned.len();
+        let last = position + 1 == scanned.len();
         let ended = last && whole;
         if !ended && (last || entries.len() >= limit) {
             next = Some(tally::ids::hex(&SessionCursor::of(session.id).0));

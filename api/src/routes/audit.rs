@@ -29,7 +29,7 @@ pub(super) async fn read(
         return Err(Problem::new(Code::Forbidden));
     }
     let view = state.view(options).await?;
-    let records = view.audit(after, limit.saturating_add(1))?;
+    let records = view.audit(after, limit + 1)?;
     let more = records.len() > limit;
     let on_page = records.get(..limit.min(records.len())).unwrap_or_default();
     let next = on_page.last().filter(|_| more).map(|(place, _)| place.to_string());

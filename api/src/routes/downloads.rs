@@ -46,18 +46,16 @@ impl Download {
 
     /// Advances past a chunk. A client that reached the due offset gets a new deadline.
     fn advance(&mut self, part: &Bytes) {
-        let length = units::to_u64(part.len());
-        self.offset = self.offset.saturating_add(length);
+        self.offset += units::to_u64(part.len());
         if self.offset >= self.due {
-            self.due = self.offset.saturating_add(PACE_BYTES);
+            self.due = self.offset + PACE_BYTES;
             self.ends = next_check();
         }
     }
 }
 
 fn next_check() -> Instant {
-    let now = Instant::now();
-    now.checked_add(Duration::from_millis(DOWNLOAD_MS_MAX)).unwrap_or(now)
+    Instant::now() + Duration::from_millis(DOWNLOAD_MS_MAX)
 }
 
 /// The content as a body.
@@ -140,7 +138,7 @@ impl<T: Unpin> http_body::Body for GuardedBody<T> {
     fn size_hint(&self) -> SizeHint {
         let rest = units::to_u64(self.rest.len());
         let body = self.body.size_hint();
-        body.exact().map_or_else(SizeHint::default, |exact| SizeHint::with_exact(exact.saturating_add(rest)))
+        body.exact().map_or_else(SizeHint::default, |exact| SizeHint::with_exact(exact + rest))
     }
 }
 
@@ -161,7 +159,7 @@ mod tests {
 
     impl Content for Zeros {
         fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-            let left = usize::try_from(self.0.saturating_sub(offset)).unwrap();
+            let left = usize::try_from(self.0 - offset).unwrap();
             async move { Ok(Bytes::from(vec![0; length.min(left)])) }.boxed()
         }
     }

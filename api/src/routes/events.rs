@@ -48,7 +48,7 @@ pub(super) async fn events(
     match open_stream(state, params, request).await {
         Err(problem) if accepted && matches!(problem.code.status().as_u16(), 429 | 503) => {
             let spread_ms = getrandom::u32().unwrap_or_default() % BUSY_RETRY_MS;
-            Ok(event_stream(Body::from(format!("retry: {}\n\n", BUSY_RETRY_MS.saturating_add(spread_ms)))))
+            Ok(event_stream(Body::from(format!("retry: {}\n\n", BUSY_RETRY_MS + spread_ms))))
         }
         answer => answer,
     }
@@ -112,8 +112,7 @@ fn stream_of(
     place: SlotPermit,
     leaving: watch::Receiver<bool>,
 ) -> impl stream::Stream<Item = Result<Bytes, Infallible>> {
-    let now = Instant::now();
-    let ends = now.checked_add(Duration::from_millis(EVENTS_MS_MAX)).unwrap_or(now);
+    let ends = Instant::now() + Duration::from_millis(EVENTS_MS_MAX);
     let least = last_event_id.unwrap_or(0);
     let connection =
         Connection { follower, sent: None, least, retry_sent: false, ends, leaving, _place: place };

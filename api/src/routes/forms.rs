@@ -78,14 +78,13 @@ impl FormFilter {
         let count = |count: fn(&Aggregate) -> u64| sums.map_or(0, count);
         let (held, certified) = (count(|sums| sums.held), count(|sums| sums.certified));
         let reported = count(|sums| sums.reported);
-        let counted = reported.saturating_sub(held).saturating_sub(certified);
         let in_state = match self.state {
             None => true,
             Some(StateFilter::Absent) => reported < stations,
             Some(StateFilter::Of(TallyState::Held)) => held > 0,
             Some(StateFilter::Of(TallyState::Certified)) => certified > 0,
             Some(StateFilter::Of(TallyState::Reported | TallyState::Reviewed | TallyState::Disputed)) => {
-                counted > 0
+                reported > held + certified
             }
         };
         let flagged = self.flagged || self.rule.is_some() || self.approval;

@@ -26,7 +26,7 @@ pub(super) async fn invite(State(state): State<HandlerState>, request: Request) 
     let (secret, valid_s) =
         InvitationBody::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
     let now = state.ports().queries.now();
-    let expires_at = LogTime(now.0.saturating_add(u64::from(valid_s).saturating_mul(1_000)));
+    let expires_at = LogTime(now.0 + u64::from(valid_s) * 1_000);
     json(StatusCode::CREATED, &state.api.0.invitations.invite(secret, expires_at, now)?)
 }
 

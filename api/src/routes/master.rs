@@ -183,13 +183,13 @@ fn chunks<T>(items: Vec<T>, bytes: impl Fn(&T) -> usize) -> Vec<(usize, Vec<T>)>
     let mut chunk = Vec::new();
     let (mut offset, mut filled) = (0_usize, 0_usize);
     for (position, item) in items.into_iter().enumerate() {
-        let size = bytes(&item).saturating_add(DEFINITION_BYTES);
-        let full = chunk.len() >= CHUNK_ITEMS_MAX || filled.saturating_add(size) > CHUNK_BYTES_MAX;
+        let size = bytes(&item) + DEFINITION_BYTES;
+        let full = chunk.len() >= CHUNK_ITEMS_MAX || filled + size > CHUNK_BYTES_MAX;
         if full && !chunk.is_empty() {
             chunks.push((offset, std::mem::take(&mut chunk)));
             (offset, filled) = (position, 0);
         }
-        filled = filled.saturating_add(size);
+        filled += size;
         chunk.push(item);
     }
     if !chunk.is_empty() {
@@ -231,7 +231,7 @@ fn account_parts(accounts: Vec<AccountDefinition>) -> Vec<Part> {
             NewCredential::Password(hash) => hash.len(),
             NewCredential::Code(digest) => digest.len(),
         };
-        account.username.len().saturating_add(secret)
+        account.username.len() + secret
     };
     let accounts = chunks(accounts, bytes).into_iter();
     accounts
@@ -246,7 +246,7 @@ fn part_key(key: RequestKey, position: usize) -> RequestKey {
     }
     let mut hash = Sha256::new();
     hash.update(key.0);
-    hash.update(u64::try_from(position).unwrap_or(u64::MAX).to_be_bytes());
+    hash.update(tally::units::to_u64(position).to_be_bytes());
     RequestKey(hash.finalize().first_chunk().copied().unwrap_or_default())
 }
 
@@ -272,9 +272,9 @@ pub(super) async fn define(
         replay &= answer.replay;
         match answer.outcome {
             Outcome::Defined { created, changed, unchanged } => {
-                defined.created = defined.created.saturating_add(u64::from(created));
-                defined.changed = defined.changed.saturating_add(u64::from(changed));
-                defined.unchanged = defined.unchanged.saturating_add(u64::from(unchanged));
+                defined.created += u64::from(created);
+                defined.changed += u64::from(changed);
+                defined.unchanged += u64::from(unchanged);
             }
             Outcome::Refused(refusal) => {
                 return Err(Problem { replay: answer.replay, ..refused(&refusal, place) });
@@ -296,13 +296,8 @@ pub(super) fn refused(refusal: &Refusal, (list, offset): (&str, usize)) -> Probl
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {
         // A command holds one contest. The position of a malformed option is not an index into the body's list.
-        let position = if matches!(list, "contests" | "amendments") {
-            0
-        } else {
-            usize::try_from(position).unwrap_or(usize::MAX)
-        };
-        let position = position.saturating_add(offset);
-        format!("/{list}/{position}")
+        let position = if matches!(list, "contests" | "amendments") { 0 } else { position as usize };
+        format!("/{list}/{}", offset + position)
     };
     let (pointer, detail) = match conflict {
         DefinitionProblem::ParentUnknown { position } => (at(*position), texts::parent_unknown()),

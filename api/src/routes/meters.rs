@@ -71,7 +71,7 @@ const LISTENER_COUNTERS: [CounterDefinition; 5] = [
 
 impl ResponseCounters {
     fn note(&self, sample: ResponseSample) {
-        let class = usize::from(sample.status.as_u16()).div_euclid(100).saturating_sub(1);
+        let class = usize::from(sample.status.as_u16()) / 100 - 1;
         if let Some(count) = self.by_status.get(class).or(self.by_status.last()) {
             count.fetch_add(1, Ordering::Relaxed);
         }

@@ -43,7 +43,7 @@ pub(super) async fn stations(
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), named)?;
     // Fetch one extra entry to detect whether there is a next page.
-    let wanted = limit.saturating_add(1);
+    let wanted = limit + 1;
     let mut walk = Walk { view: view.as_ref(), contest: &contest, after, collected: Vec::new(), wanted };
     walk.scope(caller.account.scope)?;
     let more = walk.collected.len() > limit;
@@ -117,7 +117,7 @@ impl Walk<'_> {
     }
 
     fn take(&mut self, stations: impl IntoIterator<Item = Station>) {
-        let remaining = self.wanted.saturating_sub(self.collected.len());
+        let remaining = self.wanted - self.collected.len();
         let wanted = stations.into_iter().filter(|station| {
             elections::held_in(self.view, self.contest, station.code.village())
                 && self.after.is_none_or(|after| station.code > after)

@@ -61,8 +61,7 @@ impl Params {
 
     /// The page size of a list.
     pub(super) fn limit(&self) -> Result<usize, Problem> {
-        let most = u64::try_from(LIST_MAX).unwrap_or(u64::MAX);
-        let limit = self.number("limit", 1, most)?;
+        let limit = self.number("limit", 1, LIST_MAX as u64)?;
         Ok(limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(LIST_DEFAULT))
     }
 

@@ -28,14 +28,14 @@ impl SlowRequests {
     /// The number of lines suppressed before this one; `None` if this one is suppressed too.
     pub(super) fn admit(&self, now: Instant) -> Option<u64> {
         let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if counts.window.is_none_or(|began| now.saturating_duration_since(began) >= WINDOW) {
+        if counts.window.is_none_or(|began| now.duration_since(began) >= WINDOW) {
             (counts.window, counts.lines) = (Some(now), 0);
         }
         if counts.lines >= LINES_MAX {
-            counts.left_out = counts.left_out.saturating_add(1);
+            counts.left_out += 1;
             return None;
         }
-        counts.lines = counts.lines.saturating_add(1);
+        counts.lines += 1;
         Some(std::mem::take(&mut counts.left_out))
     }
 }

@@ -272,7 +272,7 @@ impl<T: Transport> Client<T> {
             if wait_ms > 0 {
                 transport.pause(wait_ms).await;
             }
-            attempts = attempts.saturating_add(1);
+            attempts += 1;
             let left_ms = ends_ms.saturating_sub(transport.now_ms()).min(attempt_ms);
             let outcome = self.attempt(call, position, left_ms).await?;
             self.connected.fetch_or(outcome.is_ok(), Ordering::Relaxed);
@@ -308,7 +308,7 @@ impl<T: Transport> Client<T> {
         if headers.contains_key("rakit-draining")
             && let Some(until_ms) = self.draining_until_ms.get(position)
         {
-            until_ms.store(self.transport.now_ms().saturating_add(DRAINING_MS), Ordering::Relaxed);
+            until_ms.store(self.transport.now_ms() + DRAINING_MS, Ordering::Relaxed);
         }
     }
 

@@ -39,7 +39,7 @@ impl Endpoints {
     /// The next node and the wait before trying it; `None` if there are no nodes.
     pub(super) fn next(&self, now_ms: u64) -> Option<(usize, u64)> {
         let count = self.states.len();
-        let in_turn = (0..count).filter_map(|step| self.turn.saturating_add(step).checked_rem(count));
+        let in_turn = (0..count).map(|step| (self.turn % count + step) % count);
         let soonest = in_turn.filter_map(|position| {
             let state = self.states.get(position)?;
             let wait_ms = state.not_before_ms.saturating_sub(now_ms);
@@ -52,14 +52,14 @@ impl Endpoints {
 
     /// Records a failure. The backoff doubles each time, with jitter in its upper half, and is at least `Retry-After`.
     pub(super) fn failed(&mut self, position: usize, now_ms: u64, retry_after_s: u64, random: u64) {
-        self.turn = position.saturating_add(1);
+        self.turn = position + 1;
         let Some(state) = self.states.get_mut(position) else { return };
-        let doubled = self.first_ms.saturating_mul(1_u64.checked_shl(state.failures.min(20)).unwrap_or(1));
+        let doubled = self.first_ms.saturating_mul(1 << state.failures.min(20));
         let pause_ms = doubled.min(self.ms_max).max(1);
         let half_ms = pause_ms / 2;
-        let jittered_ms = half_ms.saturating_add(random.checked_rem(half_ms.max(1)).unwrap_or(0));
+        let jittered_ms = half_ms + random % half_ms.max(1);
         let wait_ms = jittered_ms.max(retry_after_s.saturating_mul(1_000));
-        state.failures = state.failures.saturating_add(1);
+        state.failures += 1;
         state.not_before_ms = now_ms.saturating_add(wait_ms);
     }
 
