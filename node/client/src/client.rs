@@ -31,15 +31,11 @@ const ATTEMPT_MAX: Duration = Duration::from_secs(7);
 const MASTER_DATA_ATTEMPT_MAX: Duration = Duration::from_secs(30);
 /// Minimum overall timeout, enough for one attempt.
 const PATIENCE_MIN: Duration = Duration::from_secs(1);
-/// Maximum backoff, in milliseconds.
 const BACKOFF_MS_MAX: u64 = 1_000;
 
-/// Sign-in credentials.
 #[derive(Clone, Debug)]
 pub struct Credentials {
-    /// User name.
     pub username: String,
-    /// Password.
     pub password: String,
     /// Whether the password's file starts with a byte order mark. Releases before 0.3.0 stored it in the password.
     pub marked: bool,
@@ -54,20 +50,12 @@ pub struct Client {
     patience: Duration,
 }
 
-impl Client {
-    /// The first address it was given.
-    pub fn address(&self) -> String {
-        self.endpoints.first().cloned().unwrap_or_default()
-    }
-}
-
 impl std::fmt::Debug for Client {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.debug_struct("Client").field("endpoints", &self.endpoints).finish_non_exhaustive()
     }
 }
 
-/// Why a call failed.
 #[derive(Clone, Debug)]
 pub enum CallError {
     /// The cluster refused the request.
@@ -98,6 +86,11 @@ impl From<ClientError> for CallError {
     }
 }
 
+/// The failure that a command reports for an error of the typed client.
+pub fn failure(error: ClientError) -> Failure {
+    CallError::from(error).into()
+}
+
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         let problem = match error {
@@ -125,7 +118,7 @@ impl Client {
         credentials: Option<Credentials>,
         patience: Duration,
     ) -> Result<Self, Failure> {
-        Self::with_attempts(endpoints, ca, credentials, (patience, ATTEMPT_MAX))
+        Self::with_attempts(endpoints, ca, credentials, patience, ATTEMPT_MAX)
     }
 
     /// Like [`Self::new`], with longer attempts: a node hashes master data or splits it into many commands before it
@@ -136,36 +129,32 @@ impl Client {
         credentials: Option<Credentials>,
         patience: Duration,
     ) -> Result<Self, Failure> {
-        Self::with_attempts(endpoints, ca, credentials, (patience, MASTER_DATA_ATTEMPT_MAX))
+        Self::with_attempts(endpoints, ca, credentials, patience, MASTER_DATA_ATTEMPT_MAX)
     }
 
     fn with_attempts(
         endpoints: Vec<String>,
         ca: Option<&Path>,
         credentials: Option<Credentials>,
-        times: (Duration, Duration),
+        patience: Duration,
+        attempt: Duration,
     ) -> Result<Self, Failure> {
-        Ok(Self::over(HttpTransport::new(ca)?, endpoints, credentials, times))
-    }
-
-    fn over(
-        transport: HttpTransport,
-        endpoints: Vec<String>,
-        credentials: Option<Credentials>,
-        (patience, attempt): (Duration, Duration),
-    ) -> Self {
-        let milliseconds = |duration: Duration| units::millis(duration);
+        let transport = HttpTransport::new(ca)?;
         let settings = ClientSettings {
-            deadline_ms: milliseconds(patience.max(PATIENCE_MIN)),
-            attempt_ms: milliseconds(attempt),
+            deadline_ms: units::millis(patience.max(PATIENCE_MIN)),
+            attempt_ms: units::millis(attempt),
             backoff_ms_max: BACKOFF_MS_MAX,
             ..ClientSettings::new(endpoints.clone())
         };
         let inner = api_contract::client::Client::new(Arc::new(transport), settings);
-        Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience }
+        Ok(Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience })
     }
 
-    /// Sends a GET.
+    /// The first of its URLs.
+    pub fn address(&self) -> String {
+        self.endpoints.first().cloned().unwrap_or_default()
+    }
+
     pub async fn get<V: DeserializeOwned>(&self, path: &str) -> Result<CallResponse<V>, CallError> {
         self.call(&Call::new(Method::GET, path)).await
     }

@@ -26,41 +26,30 @@ type Officers = (Vec<String>, Option<PathBuf>, Option<Credentials>);
 /// Contents of `cluster.json`: the addresses of a cluster.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ClusterFile {
-    /// Identifier of the cluster.
     pub cluster: String,
     /// Certificate of its authority.
     pub ca: PathBuf,
-    /// Its first administrator.
     pub admin: AdminEntry,
-    /// Its nodes.
     pub nodes: Vec<NodeEntry>,
 }
 
 /// The administrator in a `cluster.json`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct AdminEntry {
-    /// User name.
     pub username: String,
-    /// Password.
     pub password: String,
 }
 
 /// A node in a `cluster.json`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct NodeEntry {
-    /// Its number.
     pub id: u64,
     /// The process that runs it.
     pub pid: u32,
-    /// Its directory.
     pub dir: PathBuf,
-    /// Public URL.
     pub public: String,
-    /// URL for officers.
     pub officer: String,
-    /// Address for peers.
     pub peer: String,
-    /// URL for operators.
     pub ops: String,
     /// Command line that restarts it.
     pub command: Vec<String>,

@@ -33,7 +33,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// Limit for the body of an error response, in bytes.
 const REFUSAL_BYTES_MAX: usize = 64 * 1024;
 
-/// A download request.
 #[derive(Clone, Copy, Debug)]
 pub struct DownloadRequest<'w> {
     /// Path and query.
@@ -48,7 +47,6 @@ pub struct DownloadRequest<'w> {
     pub patience: Duration,
 }
 
-/// A downloaded file.
 #[derive(Debug)]
 pub struct Download {
     pub headers: HeaderMap,
@@ -57,7 +55,6 @@ pub struct Download {
     pub packed: Option<NamedTempFile>,
 }
 
-/// Why a download failed.
 #[derive(Debug)]
 pub enum DownloadError {
     /// An error response that the other nodes gave too, or would give.
@@ -68,7 +65,6 @@ pub enum DownloadError {
     Failed(Failure),
 }
 
-/// Why an attempt failed.
 enum AttemptError {
     /// Another attempt may succeed.
     Unreachable(String),
@@ -237,7 +233,6 @@ async fn receive_body(
     Ok(Download { headers, file, packed })
 }
 
-/// Classifies an error response.
 async fn classify(mut response: reqwest::Response) -> AttemptError {
     let (status, headers) = (response.status(), response.headers().clone());
     let wait = headers.get(RETRY_AFTER).and_then(|wait| wait.to_str().ok()?.parse().ok());

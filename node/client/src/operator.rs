@@ -22,7 +22,6 @@ pub struct Operator {
     target: Target,
 }
 
-/// A client of ops listeners.
 pub type OperatorClient = Client<HttpTransport>;
 
 impl Operator {
@@ -31,12 +30,10 @@ impl Operator {
         Ok(self.target.context(Listener::Ops)?.nodes.into_iter().map(|node| (node.id, node.ops)).collect())
     }
 
-    /// URLs of the ops listeners.
     pub fn urls(&self) -> Result<Vec<String>, Failure> {
         Ok(self.endpoints()?.into_iter().map(|(_, url)| url).collect())
     }
 
-    /// The HTTP transport for the ops listeners.
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
         let context = self.target.context(Listener::Ops)?;
         let identity = context.certificate.as_deref().zip(context.key.as_deref());

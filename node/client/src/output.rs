@@ -3,12 +3,13 @@
 //! Invariant: with `--json`, standard output holds only JSON. A closed pipe does not end the command.
 
 use std::io::{IsTerminal as _, Write as _};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use node_setup::failure::Failure;
 use node_setup::text;
+use parking_lot::Mutex;
 use serde::Serialize;
 
 /// Most notes that are kept for the JSON.
@@ -24,12 +25,10 @@ pub struct Output {
 }
 
 impl Output {
-    /// As JSON, or as text for people.
     pub fn new(json: bool) -> Self {
         Self { json, notes: Arc::default() }
     }
 
-    /// Whether JSON was asked for.
     pub const fn json(&self) -> bool {
         self.json
     }
@@ -88,14 +87,14 @@ impl Output {
     }
 
     fn keep(&self, text: &str) {
-        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut notes = self.notes.lock();
         notes.push(text.to_owned());
         notes.truncate(NOTES_MAX);
     }
 
     /// The notes and warnings for a JSON summary.
     pub fn notes(&self) -> Vec<String> {
-        self.notes.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.notes.lock().clone()
     }
 }
 
@@ -110,7 +109,7 @@ pub fn progress(total: Option<u64>) -> ProgressBar {
             loop {
                 std::thread::park_timeout(LINE_INTERVAL);
                 let Some(bar) = weak.upgrade().filter(|bar| !bar.is_finished()) else { break };
-                let line = progress_line(&bar.message(), (bar.position(), bar.length()), bar.elapsed());
+                let line = progress_line(&bar.message(), bar.position(), bar.length(), bar.elapsed());
                 drop(writeln!(std::io::stderr(), "{line}"));
             }
         }));
@@ -118,7 +117,7 @@ pub fn progress(total: Option<u64>) -> ProgressBar {
     bar
 }
 
-fn progress_line(what: &str, (done, total): (u64, Option<u64>), elapsed: Duration) -> String {
+fn progress_line(what: &str, done: u64, total: Option<u64>, elapsed: Duration) -> String {
     let elapsed_ms = u128::max(elapsed.as_millis(), 1);
     let rate = u128::from(done) * 1_000 / elapsed_ms;
     let left_s = total.and_then(|total| {
@@ -157,14 +156,14 @@ mod tests {
 
     #[test]
     fn progress_line_shows_total_rate_and_time_left() {
-        let numbers = |amount| {
-            let line = progress_line("", amount, Duration::from_secs(20));
+        let numbers = |done, total| {
+            let line = progress_line("", done, total, Duration::from_secs(20));
             line.split(|letter: char| !letter.is_ascii_digit())
                 .filter_map(|part| part.parse().ok())
                 .collect::<Vec<u64>>()
         };
-        assert_eq!(numbers((2_000, Some(11_000))), [2_000, 11_000, 100, 1, 30]);
-        assert_eq!(numbers((0, Some(7))), [0, 7, 0]);
-        assert_eq!(numbers((40, None)), [40, 2]);
+        assert_eq!(numbers(2_000, Some(11_000)), [2_000, 11_000, 100, 1, 30]);
+        assert_eq!(numbers(0, Some(7)), [0, 7, 0]);
+        assert_eq!(numbers(40, None), [40, 2]);
     }
 }

@@ -38,7 +38,6 @@ pub fn read_text(path: &Path, bytes_max: u64) -> Result<String, Failure> {
 }
 
 impl TableFile {
-    /// Opens a file.
     pub fn open(path: &Path) -> Result<Self, Failure> {
         Self::of(path.display().to_string(), Input::open(path))
     }
@@ -53,7 +52,6 @@ impl TableFile {
         Ok(Self { name, input })
     }
 
-    /// A fault of this file.
     pub fn failure(&self, fault: &Fault) -> Failure {
         failure(&self.name, fault)
     }
@@ -63,7 +61,7 @@ impl TableFile {
         api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
 
-    /// What a JSON export says about itself.
+    /// A metadata field of a JSON export.
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.input.fact(name)
     }

@@ -10,14 +10,10 @@ use node_setup::text;
 
 use node_setup::context::{Context, ContextNode};
 
-/// A kind of listener.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Listener {
-    /// For readers.
     Public,
-    /// For accounts.
     Officer,
-    /// For operators.
     Ops,
 }
 
@@ -52,7 +48,6 @@ pub struct Target {
     /// Account for the officer listener
     #[arg(long, value_name = "NAME", display_order = 907)]
     pub username: Option<String>,
-    /// Where the password is.
     #[arg(
         long,
         value_name = "FILE",

@@ -20,7 +20,6 @@ use tokio::time::Instant;
 /// Connect timeout, after which the next node is tried. A lost SYN is retransmitted after one second (RFC 6298, section
 /// 2.1), and with socket activation a planned restart can delay a connection as long.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
-/// Idle connections kept to each node.
 const IDLE_CONNECTIONS_MAX: usize = 16;
 
 /// Default limit for a response body, in bytes: several times the largest one, an attachment.

@@ -13,7 +13,6 @@ use crate::transport::HttpTransport;
 
 /// Largest response: a log bundle with 256 items of the greatest length that it can frame.
 pub const BODY_BYTES_MAX: usize = 17 * 1024 * 1024;
-/// Timeout of one attempt.
 const ATTEMPT_MS: u64 = 20_000;
 /// Where Linux distributions keep the public certificate authorities.
 const SYSTEM_AUTHORITIES: [&str; 3] =

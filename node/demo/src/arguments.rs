@@ -4,47 +4,37 @@ use std::path::PathBuf;
 
 use node_setup::text;
 
-/// Arguments of `rakit demo`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Arguments {
-    /// How many nodes.
     #[arg(long, value_parser = parse_nodes, value_name = "3|5",
         help = text!("Banyaknya simpul, bila direktori baru (bawaan 3)", "Number of nodes, of a new directory (default 3)"))]
     pub nodes: Option<u16>,
-    /// Where everything is kept.
     #[arg(long, value_name = "DIR",
         help = text!("Direktori demo (bawaan $XDG_DATA_HOME/rakit/demo)", "Directory of the demo (default $XDG_DATA_HOME/rakit/demo)"))]
     pub dir: Option<PathBuf>,
-    /// The first port.
     #[arg(long, value_name = "P",
         help = text!("Porta pertama, bila direktori baru (bawaan 8080): simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)",
             "First port, of a new directory (default 8080): node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)"))]
     pub base_port: Option<u16>,
-    /// Whether only an empty cluster is wanted.
     #[arg(long, conflicts_with_all = ["stations", "speed", "data"],
         help = text!("Hanya menyalakan klaster kosong", "Only start an empty cluster"))]
     pub no_play: bool,
-    /// Whether the demo kills and restarts nodes by itself.
     #[arg(long, conflicts_with_all = ["no_play", "data"],
         help = text!("Mematikan pemimpin, menyalakannya lagi, menyalakan ulang semua simpul bergiliran, lalu mencocokkan tanda terima",
             "Kill the leader, bring it back, restart all nodes in turn, then check the receipts"))]
     pub faults: bool,
-    /// How many stations play.
     #[arg(long, value_name = "N", conflicts_with = "data", value_parser = clap::value_parser!(u64).range(1..),
         help = text!("Banyaknya TPS yang dimainkan, tersebar sebanding di semua provinsi; bawaan: {STATIONS_DEFAULT}, semua: 823366",
             "Stations that play, spread over the provinces; default: {STATIONS_DEFAULT}, all: 823366"))]
     pub stations: Option<u64>,
-    /// How many ballots each station counts.
     #[arg(long, value_name = "1|5", conflicts_with_all = ["data", "no_play"], value_parser = parse_ballots,
         help = text!("Surat suara: 1 untuk presiden (bawaan), 5 dengan DPR, DPD, dan kedua DPRD",
             "Ballots: 1 for the president (default), 5 with DPR, DPD and both DPRD"))]
     pub ballots: Option<u8>,
-    /// How fast.
     #[arg(long, value_name = "X", conflicts_with = "data", value_parser = clap::value_parser!(u64).range(1..=1_000_000),
         help = text!("Kecepatan: kali waktu nyata (bawaan {SPEED_DEFAULT}: sehari semalam dalam dua menit)",
             "Speed: times real time (default {SPEED_DEFAULT}: a day and a night in two minutes)"))]
     pub speed: Option<u64>,
-    /// Real rows to play.
     #[arg(long, value_name = "DIR",
         help = text!("Memainkan baris nyata dari direktori ini (wilayah_2024.csv.gz dan ppwp2024_tps.csv.gz)",
             "Play the real rows of this directory (wilayah_2024.csv.gz and ppwp2024_tps.csv.gz)"))]

@@ -43,12 +43,9 @@ enum Purpose {
     Start,
 }
 
-/// A station and its form.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct StationForm {
-    /// The station.
     pub(super) place: RegisterStation,
-    /// Its form.
     pub(super) form: Form,
 }
 

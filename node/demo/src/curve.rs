@@ -18,7 +18,6 @@ pub(super) struct Curve {
 }
 
 impl Curve {
-    /// Reads the shipped table.
     pub(super) fn shipped() -> Result<Self, BrokenAsset> {
         let mut arrived = Vec::new();
         let mut sum = 0_u64;
@@ -31,7 +30,6 @@ impl Curve {
         Ok(Self { arrived })
     }
 
-    /// Length of the night in milliseconds.
     pub(super) fn length_ms(&self) -> u64 {
         units::to_u64(self.arrived.len()) * STEP_S * 1000
     }

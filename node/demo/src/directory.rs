@@ -32,18 +32,13 @@ pub(super) const BASE_PORT_DEFAULT: u16 = 8080;
 pub(super) const ADMINISTRATOR: &str = "admin";
 /// Port offset between consecutive nodes.
 const PORTS_PER_NODE: u16 = 10;
-/// Bytes of the password.
 const PASSWORD_BYTES: usize = 16;
 
-/// Contents of the marker file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Marker {
-    /// Format of this file.
     pub(super) format: u32,
-    /// How many nodes.
     pub(super) nodes: u16,
-    /// First port.
     pub(super) base_port: u16,
     /// Password of [`ADMINISTRATOR`].
     pub(super) password: String,
@@ -56,11 +51,8 @@ pub(super) struct Marker {
 pub(super) struct Ports {
     /// Read only.
     pub(super) public: u16,
-    /// Officers.
     pub(super) officer: u16,
-    /// Other nodes.
     pub(super) peer: u16,
-    /// Operators.
     pub(super) ops: u16,
 }
 
@@ -69,7 +61,6 @@ pub(super) struct Ports {
 pub(super) struct Directory {
     /// Where it is, absolute.
     pub(super) path: PathBuf,
-    /// Contents of its marker file.
     pub(super) mark: Marker,
     /// The scanner that nodes are started with, where it is not the one in their settings.
     pub(super) scanner: Option<String>,
@@ -147,17 +138,14 @@ impl Directory {
         self.name(id.saturating_sub(1))
     }
 
-    /// The directory of a node.
     pub(super) fn node(&self, node: u16) -> PathBuf {
         self.path.join(self.name(node))
     }
 
-    /// The settings file of a node.
     pub(super) fn settings(&self, node: u16) -> PathBuf {
         self.node(node).join("rakit.toml")
     }
 
-    /// The file that names a node's process.
     pub(super) fn pid_file(&self, node: u16) -> PathBuf {
         self.node(node).join("rakit.pid")
     }
@@ -167,17 +155,14 @@ impl Directory {
         self.node(node).join("rakit.log")
     }
 
-    /// The directory of the certificate authority.
     pub(super) fn authority(&self) -> PathBuf {
         self.path.join("ca")
     }
 
-    /// The path of `cluster.json`.
     pub(super) fn cluster_file(&self) -> PathBuf {
         self.path.join("cluster.json")
     }
 
-    /// The ports of a node.
     pub(super) fn ports(&self, node: u16) -> Result<Ports, Failure> {
         ports(self.mark.base_port, node)
     }

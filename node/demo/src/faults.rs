@@ -22,7 +22,6 @@ const STEP_PAUSE: Duration = Duration::from_secs(5);
 const STEP_MAX: Duration = Duration::from_mins(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Takes all steps.
 pub(super) async fn inject(
     directory: &Directory,
     screen: &Screen,

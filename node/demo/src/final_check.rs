@@ -16,12 +16,10 @@ use super::remote::Remote;
 const AGREE_MAX: Duration = Duration::from_secs(30);
 /// How long to wait for a node that does not respond.
 const ALL_MAX: Duration = Duration::from_secs(5);
-/// Poll interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Hashes kept of each node.
 const HASHES_MAX: usize = 256;
 
-/// One node's final result.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct NodeResult {
     /// The node's position.
@@ -32,12 +30,10 @@ pub(super) struct NodeResult {
     pub(super) hash: Option<String>,
 }
 
-/// The final results of all nodes.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct FinalComparison {
     /// The index that the hashes are of.
     pub(super) index: u64,
-    /// The nodes.
     pub(super) nodes: Vec<NodeResult>,
 }
 

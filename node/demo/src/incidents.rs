@@ -30,7 +30,6 @@ pub(super) struct Incident {
     pub(super) picture: Option<String>,
 }
 
-/// The incidents of a play.
 pub(super) type Incidents = BTreeMap<StationCode, Incident>;
 
 /// The incidents among these stations, in their order. Misreadings and wrong sums take turns.
@@ -49,7 +48,6 @@ pub(super) fn plan(stations: impl Iterator<Item = StationForm>) -> Vec<(StationC
 }
 
 impl Incident {
-    /// The form that is sent first.
     pub(super) fn first_form(&self) -> &Form {
         self.misread.as_ref().unwrap_or(&self.paper)
     }

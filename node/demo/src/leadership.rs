@@ -29,7 +29,7 @@ pub(super) fn follow(
     mut last: u64,
 ) -> Leader {
     let (sender, receiver) = watch::channel(Some(last));
-    drop(tokio::spawn(async move {
+    tokio::spawn(async move {
         let mut answered = Instant::now();
         while !sender.is_closed() {
             let found = remote.confirmed_leader().await;
@@ -52,6 +52,6 @@ pub(super) fn follow(
             sender.send_replace(found);
             sleep(PROBE_INTERVAL).await;
         }
-    }));
+    });
     receiver
 }

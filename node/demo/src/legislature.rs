@@ -62,7 +62,6 @@ pub(super) struct Legislature {
     by_region: BTreeMap<RegionCode, Vec<usize>>,
 }
 
-/// The shipped table of constituencies.
 pub(super) fn constituencies_table() -> Result<Vec<u8>, Failure> {
     let mut table = Vec::new();
     let mut packed = flate2::read::GzDecoder::new(&include_bytes!("../../assets/constituencies.csv.gz")[..]);

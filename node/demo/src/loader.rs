@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 
 use super::count::{SEED, StationForm};
 use super::play::Play;
-use super::register::{BrokenAsset, Register};
+use super::register::Register;
 use super::remote::Remote;
 use super::screen::{Screen, figure};
 
@@ -22,7 +22,6 @@ use super::screen::{Screen, figure};
 const CHUNK: usize = 2_000;
 /// Contests in one call: about a megabyte.
 const CONTESTS_CHUNK: usize = 50;
-/// Concurrent calls.
 const CALLS_MAX: usize = 6;
 /// Sends definitions concurrently and reports progress.
 pub(super) struct Loader {
@@ -56,11 +55,11 @@ impl Loader {
         let turn = self.calls;
         self.calls = turn + 1;
         let remote = Arc::clone(&self.remote);
-        drop(self.in_flight.spawn(async move {
+        self.in_flight.spawn(async move {
             let rows = body.regions.len() + body.stations.len();
             remote.define(turn, "regions", &body).await?;
             Ok(units::to_u64(rows))
-        }));
+        });
         Ok(())
     }
 
@@ -161,10 +160,10 @@ pub(super) async fn stations(
     remote: &Arc<Remote>,
     screen: &Screen,
     register: &Register,
-    (from, until): (u64, u64),
+    from: u64,
+    until: u64,
 ) -> Result<(), Failure> {
-    let mut entries: Vec<StationEntry> = Play::new(register, SEED)
-        .map_err(|error: BrokenAsset| Failure::failed(error.to_string()))?
+    let mut entries: Vec<StationEntry> = Play::new(register, SEED)?
         .take(usize::try_from(until).unwrap_or(usize::MAX))
         .skip(usize::try_from(from).unwrap_or(usize::MAX))
         .map(|station| entry(&station))

@@ -56,7 +56,6 @@ fn rows() -> Result<Vec<(Vec<u64>, Votes)>, BrokenAsset> {
     Ok(rows)
 }
 
-/// Adds votes to a sum.
 pub(super) fn add(sum: &mut Votes, votes: &[u32]) {
     for (total, vote) in sum.iter_mut().zip(votes) {
         *total += u64::from(*vote);

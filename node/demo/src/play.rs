@@ -52,7 +52,6 @@ impl Lane<'_> {
 }
 
 impl<'register> Play<'register> {
-    /// The play of a register.
     pub(super) fn new(register: &'register Register, seed: u64) -> Result<Self, BrokenAsset> {
         let official = official::per_province(register)?;
         let lanes = register.provinces.iter().zip(official).map(|(province, totals)| Lane {

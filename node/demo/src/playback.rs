@@ -2,7 +2,7 @@
 //!
 //! Invariant: at the end, every node's result is compared with the submitted forms and those of visitors.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use node_setup::durable::{self, Access};
@@ -25,7 +25,7 @@ use super::play::Play;
 use super::player::{ArrivalSchedule, PlayProgress, Player};
 use super::progress::Progress;
 use super::recount::{Balance, Recount};
-use super::register::{BrokenAsset, Register};
+use super::register::Register;
 use super::remote::{Remote, contest};
 use super::scanner::AllowList;
 use super::screen::{Screen, figure};
@@ -50,10 +50,6 @@ pub(super) struct Playback<'a> {
     pub(super) pictures: &'a AllowList,
 }
 
-fn broken(error: &BrokenAsset) -> Failure {
-    Failure::failed(error.to_string())
-}
-
 impl Playback<'_> {
     /// Plays what the arguments ask for, and compares the nodes at the end. It may be dropped at any time.
     pub(super) async fn play(&self) -> Result<(), Failure> {
@@ -64,21 +60,21 @@ impl Playback<'_> {
             None => None,
         };
         let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
-        let receipts = || remote.receipts.lock().unwrap_or_else(PoisonError::into_inner);
         if arguments.faults {
             // A finished demo sends its forms again, so that there are writes to disturb and receipts to check.
-            (*receipts(), progress.played) = (Some(Vec::new()), 0);
+            *remote.receipts.lock() = Some(Vec::new());
+            progress.played = 0;
         }
         let mut expected = match data {
             Some(data) => real_rows::play(directory, screen, &data, &mut progress).await.map(|()| None)?,
             None => Some(self.synthetic(&mut progress, wanted).await?),
         };
-        let mut recount = Recount::new(receipts().take().unwrap_or_default());
+        let mut recount = Recount::new(remote.receipts.lock().take().unwrap_or_default());
         let mut visitors = 0;
         let with_visitors = async || {
             remote.read_feed(&mut recount).await?;
-            let register = Register::shipped().map_err(|error| broken(&error))?;
-            let play = Play::new(&register, SEED).map_err(|error| broken(&error))?;
+            let register = Register::shipped()?;
+            let play = Play::new(&register, SEED)?;
             let sent = play.take(usize::try_from(progress.stations).unwrap_or(usize::MAX));
             let sum;
             (sum, visitors) = recount.sum(sent.map(|station| remote.final_form(station)));
@@ -102,21 +98,21 @@ impl Playback<'_> {
     /// Plays the synthetic forms. Returns their sum.
     async fn synthetic(&self, progress: &mut Progress, wanted: u64) -> Result<Votes, Failure> {
         let Self { arguments, directory, screen, remote, leader, .. } = *self;
-        let register = Register::shipped().map_err(|error| broken(&error))?;
+        let register = Register::shipped()?;
         let whole = wanted.min(register.stations());
         self.load(&register, progress, whole).await?;
-        let play = || Play::new(&register, SEED).map_err(|error| broken(&error));
+        let play = || Play::new(&register, SEED);
         let tour = Tour::prepare(directory, remote, play()?, self.specimen).await?;
         let mut planned = incidents::plan(play()?.staggered(whole, SEED));
         self.upload_pictures(&mut planned).await;
         tour.print(directory, screen, *leader.borrow(), planned.first().map(|(station, _)| *station))?;
         remote.incidents.get_or_init(|| planned.into_iter().collect());
-        let curve = Curve::shipped().map_err(|error| broken(&error))?;
+        let curve = Curve::shipped()?;
         let pace = ArrivalSchedule { curve, speed: arguments.speed.unwrap_or(SPEED_DEFAULT) };
         let shown = figure(whole);
         screen.line(&text!("memainkan {shown} TPS", "playing {shown} stations"));
         let player =
-            Player::new(Arc::clone(remote), play()?.staggered(whole, SEED), pace, (whole, progress.played));
+            Player::new(Arc::clone(remote), play()?.staggered(whole, SEED), pace, whole, progress.played);
         let (sent, mut playing) = watch::channel(0);
         let forms = async {
             // The sender is dropped at the end, which tells the other two that all forms are in.
@@ -159,13 +155,13 @@ impl Playback<'_> {
                 let table = directory.path.join("dapil.csv");
                 durable::write(&table, &constituencies_table()?, Access::Owner)
                     .map_err(|error| unusable(&table, &error))?;
-                real_rows::import(directory, screen, (&["seats"], &table), &[], || false).await?;
+                real_rows::import(directory, screen, &["seats"], &table, &[], || false).await?;
             }
             progress.loaded = true;
             progress.write(&directory.path)?;
         }
         if progress.stations < whole {
-            loader::stations(remote, screen, register, (progress.stations, whole)).await?;
+            loader::stations(remote, screen, register, progress.stations, whole).await?;
             progress.stations = whole;
             progress.write(&directory.path)?;
         }

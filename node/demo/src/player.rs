@@ -16,21 +16,17 @@ use super::count::StationForm;
 use super::curve::Curve;
 use super::official::{self, Votes};
 
-/// Forms in one batch at most.
 const BATCH_FORMS_MAX: usize = 250;
 /// Stations that are sorted together. An interrupted demo sends them again.
 const QUEUED_MAX: usize = 300_000;
-/// Concurrent batches.
 const BATCHES_MAX: usize = 6;
 /// Interval for checking the simulated clock.
 const TICK: Duration = Duration::from_millis(50);
-/// How often a report is made.
 const REPORT_EVERY: Duration = Duration::from_secs(2);
 /// Waits between two attempts.
 const RETRY_MIN: Duration = Duration::from_millis(50);
 const RETRY_MAX: Duration = Duration::from_secs(1);
 
-/// The outcome of submitting a form.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Ending {
     /// Stored, by this attempt or an earlier one.
@@ -41,23 +37,19 @@ pub(super) enum Ending {
     Refused(String),
 }
 
-/// The destination of forms.
 pub(super) trait FormSink: Send + Sync + 'static {
     /// Submits forms to the node selected by `turn`. Returns one outcome per form, in order, or none if the node did
     /// not respond.
     fn submit(&self, turn: usize, forms: &[StationForm]) -> impl Future<Output = Option<Vec<Ending>>> + Send;
 }
 
-/// The progress of a play.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct PlayProgress {
     /// Forms in the play.
     pub(super) whole: u64,
-    /// Forms stored.
     pub(super) played: u64,
     /// Length of the gapless prefix of stored forms.
     pub(super) frontier: u64,
-    /// Forms refused.
     pub(super) refused: u64,
     /// Reason for the first refusal.
     pub(super) refusal: Option<String>,
@@ -69,10 +61,8 @@ pub(super) struct PlayProgress {
     pub(super) votes: Votes,
 }
 
-/// When forms arrive.
 #[derive(Clone, Debug)]
 pub(super) struct ArrivalSchedule {
-    /// The curve they follow.
     pub(super) curve: Curve,
     /// Multiple of real time.
     pub(super) speed: u64,
@@ -85,7 +75,6 @@ struct BatchDelivery {
     refusal: Option<String>,
 }
 
-/// A running play.
 pub(super) struct Player<C, F> {
     sink: Arc<C>,
     forms: F,
@@ -104,7 +93,7 @@ pub(super) struct Player<C, F> {
 
 impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
     /// A play of `whole` forms, of which the first `done` are already stored.
-    pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, (whole, done): (u64, u64)) -> Self {
+    pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, whole: u64, done: u64) -> Self {
         let mut player = Self {
             sink,
             forms,
@@ -193,7 +182,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
             }
             let turn = self.batches;
             self.batches += 1;
-            drop(self.in_flight.spawn(deliver(Arc::clone(&self.sink), turn, self.next, batch)));
+            self.in_flight.spawn(deliver(Arc::clone(&self.sink), turn, self.next, batch));
         }
     }
 
@@ -255,9 +244,8 @@ async fn deliver<C: FormSink>(
 
 #[cfg(test)]
 mod tests {
+    use parking_lot::Mutex;
     use std::collections::BTreeSet;
-    use std::sync::Mutex;
-
     use tally::region::StationCode;
 
     use super::super::count::SEED;
@@ -274,7 +262,7 @@ mod tests {
 
     impl FormSink for FlakySink {
         async fn submit(&self, turn: usize, forms: &[StationForm]) -> Option<Vec<Ending>> {
-            let mut taken = self.taken.lock().unwrap();
+            let mut taken = self.taken.lock();
             let mut take = |form: &StationForm| {
                 if Some(form.place.code) == self.refused {
                     return Ending::Refused("not-found".to_owned());
@@ -308,7 +296,7 @@ mod tests {
     async fn play(sink: Arc<FlakySink>, played: u64) -> PlayProgress {
         let register = Register::shipped().unwrap();
         let forms = Play::new(&register, SEED).unwrap().take(1_000);
-        Player::new(sink, forms, pace(), (1_000, played)).play(|_| Ok::<(), ()>(())).await.unwrap()
+        Player::new(sink, forms, pace(), 1_000, played).play(|_| Ok::<(), ()>(())).await.unwrap()
     }
 
     fn expected() -> Votes {
@@ -326,7 +314,7 @@ mod tests {
         let status = play(Arc::clone(&sink), 0).await;
         assert_eq!((status.whole, status.played, status.frontier), (1_000, 1_000, 1_000));
         assert_eq!(status.votes, expected());
-        assert_eq!(sink.taken.lock().unwrap().len(), 1_000);
+        assert_eq!(sink.taken.lock().len(), 1_000);
     }
 
     #[tokio::test]
@@ -346,6 +334,6 @@ mod tests {
         assert_eq!((again.played, again.votes), (1_000, expected()));
         let register = Register::shipped().unwrap();
         let rest = Play::new(&register, SEED).unwrap().take(1_000).skip(400);
-        assert_eq!(*sink.taken.lock().unwrap(), rest.map(|station| station.place.code).collect());
+        assert_eq!(*sink.taken.lock(), rest.map(|station| station.place.code).collect());
     }
 }

@@ -20,7 +20,6 @@ use super::directory::{Directory, unusable};
 
 /// How long a node may take to stop by itself.
 const STOP_MAX: Duration = Duration::from_secs(15);
-/// Interval for polling pid files and processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Attempts to read the command line of a process from a pid file before it counts as empty.
 const POLLS_MAX: usize = 2_000;
@@ -78,7 +77,7 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     let pid = child.id().unwrap_or(0);
     write_pid(directory, node, pid)?;
     // Reaps the child, so that it does not stay as a zombie.
-    drop(tokio::spawn(async move { child.wait().await }));
+    tokio::spawn(async move { child.wait().await });
     Ok(pid)
 }
 
@@ -93,7 +92,6 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     })
 }
 
-/// The pid in a node's pid file.
 fn pid_in_file(directory: &Directory, node: u16) -> Option<u32> {
     fs::read_to_string(directory.pid_file(node)).ok()?.trim().parse().ok()
 }

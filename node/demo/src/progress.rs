@@ -49,7 +49,6 @@ impl Progress {
         })
     }
 
-    /// Writes the file.
     pub(super) fn write(&self, directory: &Path) -> Result<(), Failure> {
         write_json(&directory.join("progress.json"), self)
     }

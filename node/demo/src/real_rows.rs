@@ -33,8 +33,8 @@ pub(super) async fn play(
         progress.write(&directory.path)?;
         let ballot = directory.path.join("contest-ppwp.json");
         write_json(&ballot, &contest(true)?.0)?;
-        import(directory, screen, (&["regions"], &data.join(REGIONS_FILE)), &[], || false).await?;
-        import(directory, screen, (&["contests"], &ballot), &[], || false).await?;
+        import(directory, screen, &["regions"], &data.join(REGIONS_FILE), &[], || false).await?;
+        import(directory, screen, &["contests"], &ballot, &[], || false).await?;
         progress.loaded = true;
         progress.write(&directory.path)?;
     }
@@ -50,14 +50,15 @@ pub(super) async fn play(
     }
     let (verb, file) = (["tallies", "--contest", "ppwp"], data.join(TALLIES_FILE));
     // The real data has some rows that nodes refuse.
-    import(directory, screen, (&verb, &file), &more, || rejects.is_file()).await
+    import(directory, screen, &verb, &file, &more, || rejects.is_file()).await
 }
 
 /// Runs one `rakit import` and waits for its end; it dies with this demo.
 pub(super) async fn import(
     directory: &Directory,
     screen: &Screen,
-    (verb, file): (&[&str], &Path),
+    verb: &[&str],
+    file: &Path,
     more: &[PathBuf],
     has_rejects: impl Fn() -> bool,
 ) -> Result<(), Failure> {

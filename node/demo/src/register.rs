@@ -6,6 +6,7 @@
 
 use std::io::Read as _;
 
+use node_setup::failure::Failure;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
@@ -21,16 +22,13 @@ pub(super) const ABROAD: u64 = 99;
 /// Number of the first station at a special location.
 const SPECIAL_FIRST: u64 = 901;
 
-/// A region with its name.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct NamedRegion {
-    /// Its code.
     pub(super) code: RegionCode,
     /// Its name as the source writes it.
     pub(super) name: String,
 }
 
-/// A village and its stations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 struct Village {
     code: RegionCode,
@@ -42,21 +40,16 @@ struct Village {
     before: u64,
 }
 
-/// A station of the register.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct RegisterStation {
-    /// Its code.
     pub(super) code: StationCode,
-    /// The kind of station.
     pub(super) kind: StationKind,
 }
 
-/// A province and its stations.
 #[derive(Clone, Debug)]
 pub(super) struct Province {
     /// Its two digits.
     pub(super) code: u64,
-    /// How many stations it has.
     pub(super) stations: u64,
     villages: Vec<Village>,
 }
@@ -85,7 +78,6 @@ impl Province {
     }
 }
 
-/// All regions and stations.
 #[derive(Clone, Debug)]
 pub(super) struct Register {
     /// Every region below the nation, parents before children.
@@ -98,14 +90,18 @@ pub(super) struct Register {
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("berkas bawaan {file} rusak: {what}")]
 pub(super) struct BrokenAsset {
-    /// Which file.
     pub(super) file: &'static str,
     /// The line or the reason.
     pub(super) what: String,
 }
 
+impl From<BrokenAsset> for Failure {
+    fn from(error: BrokenAsset) -> Self {
+        Self::failed(error.to_string())
+    }
+}
+
 impl Register {
-    /// Unpacks the shipped files.
     pub(super) fn shipped() -> Result<Self, BrokenAsset> {
         let mut regions = Vec::new();
         for packed in REGIONS {
@@ -118,7 +114,6 @@ impl Register {
         Ok(Self { regions, provinces })
     }
 
-    /// All stations.
     pub(super) fn stations(&self) -> u64 {
         self.provinces.iter().map(|province| province.stations).sum()
     }

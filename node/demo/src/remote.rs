@@ -4,7 +4,7 @@
 //! work.
 
 use std::future::ready;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use api_contract::client::Call;
@@ -26,6 +26,7 @@ use node_client::client::{CallError, Client, Credentials};
 use node_client::connection::ClusterFile;
 use node_setup::failure::{Exit, Failure};
 use node_setup::text;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use tally::contest::Contest;
@@ -47,12 +48,9 @@ const BATCH_PATIENCE: Duration = Duration::from_secs(10);
 const BATCH_STATIONS_MAX: usize = 50;
 /// How long a definition is tried.
 const DEFINE_PATIENCE: Duration = Duration::from_mins(1);
-/// Timeout of one upload, in milliseconds.
 const UPLOAD_MS_MAX: u64 = 10_000;
-/// Timeout of a read.
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The clients of one node.
 struct Node {
     /// Client of the officer listeners, starting with this node.
     batches: Client,
@@ -75,7 +73,6 @@ pub(super) struct Remote {
 }
 
 impl Remote {
-    /// Creates the clients for a cluster's nodes.
     pub(super) fn new(
         file: &ClusterFile,
         contest: Contest,
@@ -221,7 +218,6 @@ impl Remote {
         get(&self.nodes.get(node)?.ops, "/api/v1/state-hash").await
     }
 
-    /// How many nodes there are.
     pub(super) fn nodes(&self) -> usize {
         self.nodes.len()
     }
@@ -288,7 +284,7 @@ impl Remote {
 
     /// Interprets one result of a batch, and keeps its receipt.
     fn ending(&self, result: BatchResult, is_misread: bool) -> Ending {
-        if let Some(receipts) = self.receipts.lock().unwrap_or_else(PoisonError::into_inner).as_mut() {
+        if let Some(receipts) = self.receipts.lock().as_mut() {
             receipts.extend(result.receipt);
         }
         match result.problem {

@@ -5,9 +5,10 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::net::Ipv4Addr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -23,26 +24,23 @@ pub(super) struct AllowList(Arc<Mutex<BTreeSet<[u8; 32]>>>);
 
 impl AllowList {
     pub(super) fn allow(&self, picture: &[u8]) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(Sha256::digest(picture).into());
+        self.0.lock().insert(Sha256::digest(picture).into());
     }
 
     fn allows(&self, bytes: &[u8]) -> bool {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .contains::<[u8; 32]>(&Sha256::digest(bytes).into())
+        self.0.lock().contains::<[u8; 32]>(&Sha256::digest(bytes).into())
     }
 
     /// Serves in the background. Returns the value for `scanner.address`.
     pub(super) async fn listen(&self) -> io::Result<String> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (address, list) = (format!("tcp:{}", listener.local_addr()?), self.clone());
-        drop(tokio::spawn(async move {
+        tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 // The node reports a session that breaks.
                 drop(timeout(SESSION_MAX, list.serve(stream)).await);
             }
-        }));
+        });
         Ok(address)
     }
 

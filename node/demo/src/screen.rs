@@ -34,7 +34,6 @@ impl Screen {
         });
     }
 
-    /// Whether the progress bar is visible.
     pub(super) fn has_bar(&self) -> bool {
         !self.bar.is_hidden()
     }
@@ -54,7 +53,6 @@ impl Screen {
         self.bar.set_message(text.to_owned());
     }
 
-    /// Takes the bar away.
     pub(super) fn clear(&self) {
         self.bar.finish_and_clear();
     }

@@ -31,7 +31,6 @@ use super::{leadership, real_rows};
 
 /// How long the nodes may take until a leader answers and the first account is there.
 const READY_MAX: Duration = Duration::from_mins(1);
-/// Interval for polling readiness.
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Interval for checking whether nodes exited or came back.
 const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -64,7 +63,7 @@ pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(),
             Some(pictures.listen().await.map_err(|error| Failure::failed(error.to_string()))?);
     }
     let directory = Arc::new(directory);
-    let result = start_and_wait(arguments, &directory, &screen, (specimen, &pictures), stopping).await;
+    let result = start_and_wait(arguments, &directory, &screen, specimen, &pictures, stopping).await;
     screen.clear();
     screen.line(&text!("menghentikan semua simpul", "stopping all nodes"));
     // Remove the file before stopping the nodes, so that a script waiting for the next run does not read it.
@@ -96,7 +95,7 @@ fn signals() -> Result<watch::Receiver<bool>, Failure> {
     let mut terminate = listen(SignalKind::terminate())?;
     let mut hangup = listen(SignalKind::hangup())?;
     let (sender, receiver) = watch::channel(false);
-    drop(tokio::spawn(async move {
+    tokio::spawn(async move {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
@@ -105,7 +104,7 @@ fn signals() -> Result<watch::Receiver<bool>, Failure> {
         sender.send_replace(true);
         // Keep the channel open for the remaining receivers.
         sender.closed().await;
-    }));
+    });
     Ok(receiver)
 }
 
@@ -114,7 +113,8 @@ async fn start_and_wait(
     arguments: &Arguments,
     directory: &Arc<Directory>,
     screen: &Screen,
-    (specimen, pictures): (Specimen, &AllowList),
+    specimen: Specimen,
+    pictures: &AllowList,
     mut stopping: watch::Receiver<bool>,
 ) -> Result<(), Failure> {
     let five_ballots =

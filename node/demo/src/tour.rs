@@ -31,7 +31,6 @@ fn open_stations() -> [String; 5] {
     OPEN_NUMBERS.map(|number| format!("{VILLAGE}{number}"))
 }
 
-/// The visitor's credentials.
 pub(super) struct Tour {
     code: String,
     password: String,

@@ -25,11 +25,9 @@ const CODE_DIGITS_MAX: usize = 10;
 pub struct ConstituencyEntry {
     /// Identifier of its contest.
     pub id: String,
-    /// The kind of election.
     pub kind: &'static Kind,
     /// Its name, such as `ACEH I`.
     pub name: String,
-    /// The regions it is made of.
     pub regions: Vec<RegionCode>,
     /// Its seats, if the table has them.
     pub seats: Option<u32>,
@@ -37,12 +35,9 @@ pub struct ConstituencyEntry {
     pub line: u64,
 }
 
-/// A party.
 #[derive(Debug)]
 pub struct Party {
-    /// Ballot number.
     pub number: u32,
-    /// Name.
     pub name: String,
     /// The region of a local party.
     pub region: Option<RegionCode>,

@@ -56,7 +56,6 @@ fn encode(contest: Contest) -> Vec<u8> {
 }
 
 impl Spool {
-    /// An empty spool.
     pub fn new() -> Result<Self, Failure> {
         let file = tempfile::tempfile().map_err(io_failure)?;
         Ok(Self { file, ids: Vec::new(), digests: BTreeMap::new(), regions: BTreeMap::new() })
@@ -228,7 +227,6 @@ pub async fn catalog(client: &Client) -> Result<Vec<CatalogEntry>, Failure> {
     Ok(entries)
 }
 
-/// One stored contest.
 pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
     let missing = || {
         Failure::failed(text!(

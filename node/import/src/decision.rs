@@ -10,13 +10,9 @@ use super::summary::RowStatus;
 /// The next step for a row after a response.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum RowDecision {
-    /// The row has ended.
     Ended {
-        /// Its outcome.
         ending: RowStatus,
-        /// The code, when refused.
         code: Option<String>,
-        /// Rules that it broke.
         rules: Vec<String>,
     },
     /// The outcome is unknown. Resend the same item with the same key.

@@ -20,7 +20,6 @@ const NUMBER_MAX: u32 = 999;
 /// The contestants of each region, in the order of the file.
 pub type Totals = BTreeMap<RegionCode, Vec<EarlierContestant>>;
 
-/// The columns.
 pub fn shape() -> Shape {
     let columns = vec![
         Column::required(&["kode_wilayah", "kode", "code"]),

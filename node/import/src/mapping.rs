@@ -11,18 +11,14 @@ const FILE_BYTES_MAX: u64 = 32 << 20;
 /// Separates the cells of a key that has several columns.
 pub(super) const JOINT: &str = " / ";
 
-/// One name or several.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Names {
-    /// `"a"`.
     One(String),
-    /// `["a", "b"]`.
     Several(Vec<String>),
 }
 
 impl Names {
-    /// All of them.
     pub fn all(&self) -> &[String] {
         match self {
             Self::One(name) => std::slice::from_ref(name),
@@ -70,7 +66,6 @@ pub struct KeyedRows {
 }
 
 impl Mapping {
-    /// Reads a TOML file.
     pub fn read(path: &Path) -> Result<Self, Failure> {
         let text = read_text(path, FILE_BYTES_MAX)?;
         toml::from_str(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))

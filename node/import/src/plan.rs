@@ -4,15 +4,12 @@ use std::time::Duration;
 
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The contest.
     pub contest: String,
-    /// Whether to confirm what needs it.
     pub confirm: bool,
     /// With a reason, forms that differ from the stored ones are sent as corrections.
     pub correction_reason: Option<String>,
     /// Whether the forms are sent as those of a rehearsal. The cluster takes these only during one.
     pub rehearsal: bool,
-    /// Whether to compare only.
     pub dry_run: bool,
     /// Concurrent batches.
     pub in_flight: usize,

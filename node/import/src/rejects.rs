@@ -17,16 +17,13 @@ use table::{Fault, Row};
 /// Rows that are kept for `--json`.
 const LISTED_MAX: usize = 10_000;
 
-/// One refused row.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reject {
-    /// Its line in the file.
     pub line: u64,
     /// Its station, region or account, as the file writes it.
     pub key: String,
     /// The column at fault, if one is.
     pub column: Option<String>,
-    /// The cell there.
     pub value: Option<String>,
     /// The expected value or format.
     pub expected: String,
@@ -39,7 +36,6 @@ pub struct Reject {
 }
 
 impl Reject {
-    /// A row with its fault.
     pub fn of(row: &Row, fault: &Fault) -> Self {
         let (column, value) = fault.cell.as_deref().cloned().unzip();
         let key: String = row.cell(0).chars().filter(|letter| !letter.is_control()).take(64).collect();
@@ -62,7 +58,6 @@ impl Reject {
     }
 }
 
-/// The refused rows of one import.
 pub struct Rejects {
     /// Paths for the file, best first. Empty: no file is written.
     paths: Vec<PathBuf>,
@@ -107,7 +102,6 @@ impl Rejects {
         Ok(Self { paths, file: None, listed: Vec::new(), count: 0 })
     }
 
-    /// Refuses a row.
     pub fn add(&mut self, row: &Row, fault: &Fault) -> Result<(), Failure> {
         self.add_rows(std::slice::from_ref(row), Reject::of(row, fault))
     }
@@ -141,7 +135,6 @@ impl Rejects {
         Ok(Some((path, writer)))
     }
 
-    /// The number of refused rows.
     pub const fn count(&self) -> u64 {
         self.count
     }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-/// The outcome of one row.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum RowStatus {
     /// It has no votes.
@@ -22,7 +21,6 @@ pub enum RowStatus {
     Held,
     /// The station had this form already.
     Unchanged,
-    /// Not stored.
     Refused,
 }
 
@@ -33,16 +31,12 @@ pub struct RuleCounts {
     pub accepted: u64,
     /// Stored and counted after a confirmation.
     pub confirmed: u64,
-    /// Held.
     pub held: u64,
-    /// Not stored.
     pub refused: u64,
 }
 
-/// The closing summary.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Summary {
-    /// Rows read.
     pub read: u64,
     /// Rows without votes.
     pub skipped: u64,
@@ -52,11 +46,9 @@ pub struct Summary {
     pub confirmed: u64,
     /// Rows stored and counted in place of an earlier form.
     pub corrected: u64,
-    /// Rows stored and held.
     pub held: u64,
     /// Rows whose form was there already.
     pub unchanged: u64,
-    /// Rows not stored.
     pub refused: u64,
     /// Rows not stored, by error code (`docs/using/api.md`). Adds up to `refused`.
     pub by_code: BTreeMap<String, u64>,

@@ -31,7 +31,6 @@ const BATCH_BOXES_MAX: usize = 50_000;
 /// The result of a first pass over the file.
 #[derive(Debug, Default)]
 pub struct Survey {
-    /// The number of forms.
     pub forms: u64,
     /// Stations abroad that have a form.
     pub abroad: BTreeSet<StationCode>,
@@ -71,7 +70,6 @@ pub fn survey(
 
 /// Collects the outcomes. They remain available if the import fails halfway.
 pub struct Import<'i> {
-    /// The counts.
     pub summary: Summary,
     /// The first corrected boxes.
     pub changes: Vec<Change>,
@@ -85,7 +83,6 @@ pub struct Import<'i> {
 }
 
 impl<'i> Import<'i> {
-    /// Begins with no outcome.
     pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
         let (summary, changes, stored, repeated) = Default::default();
         Self { summary, changes, rejects, progress, stored, repeated }
@@ -97,7 +94,8 @@ impl<'i> Import<'i> {
         client: &Client,
         plan: &Plan,
         contest: &Contest,
-        (file, layout): (&TableFile, &Layout),
+        file: &TableFile,
+        layout: &Layout,
     ) -> Result<(), Failure> {
         let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
         let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());

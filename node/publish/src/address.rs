@@ -22,7 +22,6 @@ const OWN_NAME: &str = "index.";
 const ATTACHMENTS: &str = "/api/v1/attachments/";
 /// The manifest's name in the directory of its version.
 pub(super) const MANIFEST_FILE: &str = "manifest.json";
-/// Path prefix of results by region.
 const RESULTS: &str = "/api/v1/results/";
 /// Extensions of each region's downloads.
 const DOWNLOADS: [(&str, Media); 7] = [
@@ -120,7 +119,6 @@ impl SitePath {
         hash.then(|| Self::of(format!("{ATTACHMENTS}{sha256}"), media))
     }
 
-    /// The paths of a region's downloads.
     pub fn downloads(contest: ContestId, region: RegionCode) -> impl Iterator<Item = Self> {
         let path = move |extension: &str| format!("/api/v1/exports/{contest}/{region}.{extension}");
         DOWNLOADS.into_iter().map(move |(extension, media)| Self::of(path(extension), media))
@@ -137,27 +135,22 @@ impl SitePath {
         Self { text, media }
     }
 
-    /// The home page.
     pub fn home() -> Self {
         Self::of("/".to_owned(), Media::Html)
     }
 
-    /// The page of a region.
     pub fn page(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("/{contest}/{region}"), Media::Html)
     }
 
-    /// A region's results as JSON.
     pub fn results(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("{RESULTS}{contest}/{region}"), Media::Json)
     }
 
-    /// A region's list of anomalies.
     pub fn anomalies(contest: ContestId, region: RegionCode) -> Self {
         Self::of(format!("/janggal/{contest}/{region}"), Media::Html)
     }
 
-    /// A region of the register.
     pub fn region(region: RegionCode) -> Self {
         Self::of(format!("/api/v1/regions/{region}"), Media::Json)
     }
@@ -167,17 +160,14 @@ impl SitePath {
         Self::of(format!("/tps/{station}"), Media::Html)
     }
 
-    /// The page of a form.
     pub fn form_page(station: StationCode, contest: ContestId) -> Self {
         Self::of(format!("/tps/{station}/{contest}"), Media::Html)
     }
 
-    /// A station of the register.
     pub fn station(station: StationCode) -> Self {
         Self::of(format!("/api/v1/stations/{station}"), Media::Json)
     }
 
-    /// A form as JSON.
     pub fn form(station: StationCode, contest: ContestId) -> Self {
         Self::of(format!("/api/v1/stations/{station}/{contest}"), Media::Json)
     }
@@ -194,7 +184,6 @@ impl SitePath {
         Self::of(format!("/wilayah/pemilu/{contest}/{below}.json"), Media::Json)
     }
 
-    /// Sirekap's file of a form.
     pub fn sirekap_form(contest: ContestId, station: StationCode) -> Self {
         let below = steps(station.village()).unwrap_or_default();
         Self::of(format!("/pemilu/hhcw/{contest}/{below}/{station}.json"), Media::Json)
@@ -212,7 +201,6 @@ impl SitePath {
         Self::of(format!("/pemilu/caleg/{list}/{code}.json"), Media::Json)
     }
 
-    /// Sirekap's file of a contest's options.
     pub fn sirekap_options(contest: ContestId) -> Self {
         Self::of(format!("/pemilu/{contest}.json"), Media::Json)
     }
@@ -222,7 +210,6 @@ impl SitePath {
         &self.text
     }
 
-    /// Its media type.
     pub const fn media(&self) -> Media {
         self.media
     }

@@ -32,7 +32,6 @@ pub(super) struct Backlog {
     failed: BTreeSet<String>,
     /// Paths of downloads postponed for lack of time.
     postponed: BTreeSet<String>,
-    /// The last fetch error.
     last_error: String,
     /// When all files were last requested.
     last_full_check: Option<Instant>,
@@ -60,9 +59,9 @@ impl Backlog {
             self.last_error.clear();
         }
         let (quiet, budget) = (draft.fresh() == 0, FetchBudget::new(plan.files_max));
-        self.fetch_attachments((source, draft), plan.in_flight, &budget).await?;
+        self.fetch_attachments(source, draft, plan.in_flight, &budget).await?;
         if let Some(lowest) = plan.downloads.filter(|_| everything || quiet || !self.postponed.is_empty()) {
-            self.fetch_downloads((source, draft), lowest, &budget).await?;
+            self.fetch_downloads(source, draft, lowest, &budget).await?;
         }
         if everything {
             self.last_full_check = Some(Instant::now());
@@ -72,7 +71,8 @@ impl Backlog {
 
     async fn fetch_attachments(
         &mut self,
-        (source, draft): (&Source, &mut Draft<'_>),
+        source: &Source,
+        draft: &mut Draft<'_>,
         in_flight: usize,
         budget: &FetchBudget,
     ) -> Result<(), Failure> {
@@ -101,12 +101,13 @@ impl Backlog {
     /// Fetches the missing downloads of the regions down to a level.
     async fn fetch_downloads(
         &mut self,
-        (source, draft): (&Source, &mut Draft<'_>),
+        source: &Source,
+        draft: &mut Draft<'_>,
         lowest: Level,
         budget: &FetchBudget,
     ) -> Result<(), Failure> {
         let due = std::mem::take(&mut self.postponed);
-        let regions = outdated(draft, lowest, (&due, &self.failed));
+        let regions = outdated(draft, lowest, &due, &self.failed);
         if regions.is_empty() {
             return Ok(());
         }
@@ -175,7 +176,6 @@ mod tests {
     const BROKEN: &str = "500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     const PHOTO: &str = "200 OK\r\nContent-Length: 4\r\nConnection: close\r\nContent-Type: image/png\r\n\
                          ETag: \"a\"\r\nRakit-Index: 7\r\nRakit-Leader-Age-Ms: 0\r\n\r\nisi\n";
-    /// Hash of the test file's contents.
     const SHA256: &str = "8e00a429e99e48f2cbd487612d8249888f208cfa6a5504d8cc998584bc01cfea";
 
     /// A mock node that fails once and then serves the attachment. Returns its URL and a request counter.

@@ -12,7 +12,6 @@ pub(super) const FAILURE_BUDGET: Duration = Duration::from_mins(5);
 pub(super) struct FetchBudget {
     /// No fetch starts after this.
     ends: Option<Instant>,
-    /// Remaining budget for failed fetches.
     failure_budget: Cell<Duration>,
 }
 

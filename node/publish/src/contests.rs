@@ -56,7 +56,7 @@ impl ContestList {
         };
         let tag = before.and_then(|before| before.metadata.etag.as_deref());
         let answer =
-            source.fetch_changed(&format!("{CONTESTS}?min_index={floor}"), Media::Json, (tag, floor)).await?;
+            source.fetch_changed(&format!("{CONTESTS}?min_index={floor}"), Media::Json, tag, floor).await?;
         let answer = answer.ok_or_else(|| Failure::failed(format!("{CONTESTS}: 404")))?;
         let Some(body) = answer.body else {
             return before
@@ -65,7 +65,7 @@ impl ContestList {
         };
         // Releases before 0.3.0 have no elections, and answer 404.
         let ballots =
-            source.fetch_changed("/api/v1/ballots/0", Media::Json, (None, answer.metadata.index)).await?;
+            source.fetch_changed("/api/v1/ballots/0", Media::Json, None, answer.metadata.index).await?;
         let ballots = ballots.and_then(|answer| answer.body);
         let members = members(source, answer.metadata.index).await?;
         let held = in_order(&body, ballots.as_deref(), &members).ok_or_else(invalid)?;
@@ -84,8 +84,7 @@ impl ContestList {
         let unlisted = logged.filter(|id| !listed.contains(id));
         let paths = unlisted.filter_map(|id| SitePath::parse(&format!("{CONTESTS}/{id}")));
         for path in paths.filter(|path| !draft.entries().contains_key(path)).collect::<Vec<_>>() {
-            let answer =
-                source.fetch_changed(path.as_str(), Media::Json, (None, self.metadata.index)).await?;
+            let answer = source.fetch_changed(path.as_str(), Media::Json, None, self.metadata.index).await?;
             if let Some((body, metadata)) = answer.and_then(|answer| Some((answer.body?, answer.metadata))) {
                 draft.put(&path, &Content::pack(body), &metadata)?;
             }
@@ -100,7 +99,7 @@ async fn members(source: &Source, floor: u64) -> Result<BTreeSet<String>, Failur
     loop {
         let address = format!("/api/v1/catalog/0?limit=1000&min_index={floor}{next}");
         let body =
-            source.fetch_changed(&address, Media::Json, (None, floor)).await?.and_then(|answer| answer.body);
+            source.fetch_changed(&address, Media::Json, None, floor).await?.and_then(|answer| answer.body);
         let Some(body) = body else { return Ok(members) };
         let page: CatalogPage =
             serde_json::from_slice(&body).map_err(|error| Failure::failed(format!("{address}: {error}")))?;

@@ -9,9 +9,7 @@ use tally::region::Level;
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Depth {
-    /// The nation alone.
     Nation,
-    /// Provinces.
     Province,
     /// Kabupaten and kota.
     Regency,
@@ -24,7 +22,6 @@ pub enum Depth {
 }
 
 impl Depth {
-    /// All of them, from the top.
     const ALL: [Self; 6] =
         [Self::Nation, Self::Province, Self::Regency, Self::District, Self::Village, Self::Station];
 
@@ -38,7 +35,7 @@ impl Depth {
         }
     }
 
-    /// Reads a name; what may be written where it is none.
+    /// Parses a name. The error lists the valid names.
     pub fn parse(text: &str) -> Result<Self, String> {
         let known = || Self::ALL.map(Self::name).join(", ");
         Self::ALL.into_iter().find(|depth| depth.name() == text).ok_or_else(known)
@@ -55,7 +52,6 @@ impl Depth {
         }
     }
 
-    /// Whether the pages of stations are published.
     pub const fn stations(self) -> bool {
         match self {
             Self::Station => true,

@@ -78,7 +78,6 @@ impl Directory {
         Ok(directory)
     }
 
-    /// The directory's path.
     pub fn root(&self) -> &Path {
         &self.root
     }
@@ -102,7 +101,6 @@ impl Directory {
         Ok(Some(shown))
     }
 
-    /// The path of a version.
     pub fn version(&self, number: u64) -> PathBuf {
         self.root.join(VERSIONS).join(name(number))
     }
@@ -112,7 +110,6 @@ impl Directory {
         self.root.join(PARTIAL)
     }
 
-    /// Removes the version that is being made.
     pub fn discard(&self) -> Result<(), Failure> {
         let partial = self.partial();
         ignore_missing(fs::remove_dir_all(&partial), &partial)

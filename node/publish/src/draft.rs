@@ -21,9 +21,7 @@ use super::variants::{Content, Packing, sha256};
 /// The current version, on which the next one is based.
 #[derive(Clone, Debug)]
 pub struct Base {
-    /// Its directory.
     pub folder: PathBuf,
-    /// Its manifest.
     pub manifest: Manifest,
 }
 
@@ -41,11 +39,9 @@ impl Base {
 /// Metadata of a node's response for a file.
 #[derive(Clone, Debug)]
 pub struct ResponseMetadata {
-    /// Log index of the response.
     pub index: u64,
     /// Whether the node had been without leader contact for long.
     pub late: bool,
-    /// The `ETag`.
     pub etag: Option<String>,
 }
 
@@ -54,7 +50,6 @@ pub(super) struct StagedFile {
     pub(super) file: NamedTempFile,
     /// Its size and hash.
     pub(super) content: FileDigest,
-    /// Its gzip variant.
     pub(super) packed: Option<(NamedTempFile, FileDigest)>,
 }
 
@@ -75,7 +70,6 @@ impl<'d> Draft<'d> {
         Ok(Self { directory, base, entries, fresh: BTreeSet::new() })
     }
 
-    /// The files in it.
     pub const fn entries(&self) -> &Entries {
         &self.entries
     }
@@ -201,7 +195,6 @@ impl<'d> Draft<'d> {
         }
     }
 
-    /// Removes a file from the draft.
     pub(super) fn forget(&mut self, path: &SitePath) {
         self.entries.remove(path);
     }
@@ -280,7 +273,6 @@ fn entry(content: &Content, metadata: &ResponseMetadata) -> Entry {
     }
 }
 
-/// The path of a compressed variant.
 fn packed_path(place: &Path, packing: Packing) -> PathBuf {
     let mut name = place.as_os_str().to_owned();
     name.push(packing.extension());

@@ -40,15 +40,16 @@ pub(super) enum Outcome {
         /// `None` if the local file is unchanged.
         staged: Option<StagedFile>,
     },
-    /// The file does not exist.
     Missing(Option<SitePath>),
-    /// The fetch failed.
-    Failed { address: String, previous: Option<SitePath>, why: String },
+    Failed {
+        address: String,
+        previous: Option<SitePath>,
+        why: String,
+    },
     /// The fetch was postponed for lack of time.
     Postponed(Option<SitePath>),
 }
 
-/// Size and hash of a file.
 fn measure(file: &mut NamedTempFile) -> io::Result<FileDigest> {
     file.rewind()?;
     let (mut digest, mut size, mut piece) = (Sha256::new(), 0_u64, vec![0; PIECE_BYTES]);
@@ -101,7 +102,8 @@ pub(super) struct Region {
 pub(super) fn outdated(
     draft: &Draft<'_>,
     lowest: Level,
-    (due, excluded): (&BTreeSet<String>, &BTreeSet<String>),
+    due: &BTreeSet<String>,
+    excluded: &BTreeSet<String>,
 ) -> Vec<Region> {
     let asked = |path: SitePath| FileRequest { tag: draft.tag(&path), path };
     let mut regions = Vec::new();
@@ -145,13 +147,12 @@ pub(super) async fn fetch_region(
             continue;
         };
         let began = Instant::now();
-        // Require at least the pages' index: names and stations can change without a form.
-        let wanted = (tag.as_deref(), seen);
         let late = |path: SitePath, why| {
             budget.spend(began.elapsed());
             Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        outcomes.push(match source.fetch(path.as_str(), wanted, folder, limit).await? {
+        // Require at least the pages' index: names and stations can change without a form.
+        outcomes.push(match source.fetch(path.as_str(), tag.as_deref(), seen, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
                 if !path.media().matches(&media_type) =>
             {
@@ -170,7 +171,7 @@ pub(super) async fn fetch_region(
     }
     // If the results are unchanged afterwards, they did not change during the fetch.
     let FileRequest { path, tag } = results;
-    let later = source.fetch_changed(path.as_str(), Media::Json, (tag.as_deref(), newest)).await?;
+    let later = source.fetch_changed(path.as_str(), Media::Json, tag.as_deref(), newest).await?;
     let same = later.is_some_and(|later| match later.body {
         None => true,
         Some(body) => {
@@ -180,7 +181,6 @@ pub(super) async fn fetch_region(
     Ok((outcomes, same.then_some(shown)))
 }
 
-/// An attachment to fetch.
 pub(super) struct Attachment {
     sha256: String,
     /// Log index at which a form referenced it.
@@ -199,7 +199,6 @@ impl Attachment {
         Media::ATTACHMENTS.into_iter().filter_map(|media| Some((media, SitePath::attachment(sha256, media)?)))
     }
 
-    /// Whether a draft has it.
     pub(super) fn is_in(draft: &Draft<'_>, sha256: &str) -> bool {
         Self::paths(sha256).any(|(_, path)| draft.entries().contains_key(&path))
     }
@@ -231,7 +230,7 @@ impl Attachment {
         let Some(limit) = budget.next(ATTACHMENT_TIMEOUT) else { return Ok(Outcome::Postponed(previous)) };
         let (began, address) = (Instant::now(), Self::address(&self.sha256));
         let (metadata, media_type, download) =
-            match source.fetch(&address, (tag, self.floor), folder, limit).await? {
+            match source.fetch(&address, tag, self.floor, folder, limit).await? {
                 FileResponse::File { metadata, media_type, download } => (metadata, media_type, download),
                 FileResponse::Missing => return Ok(Outcome::Missing(previous)),
                 FileResponse::Failed(why) => {

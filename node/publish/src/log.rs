@@ -27,7 +27,6 @@ const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);
 const TOTALS_WAIT: Duration = Duration::from_secs(15);
 pub(super) const OPTION_LISTS: &str = "/log/contests/";
 
-/// The inputs of one copy.
 pub(super) struct LogCopy<'r> {
     pub(super) site: &'r Site,
     /// Whether no further round follows.

@@ -17,9 +17,7 @@ pub const FORMAT: u32 = 1;
 /// Which state of the count a version shows.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct State {
-    /// Identifier of the cluster.
     pub cluster: String,
-    /// Epoch of its history.
     pub epoch: u64,
     /// The log index up to which it is complete: the minimum over its contests.
     pub index: u64,
@@ -28,18 +26,14 @@ pub struct State {
     /// Whether all pages of each contest have the same index, so that they are consistent with each other. Each single
     /// page adds up in any case.
     pub whole: bool,
-    /// The deepest level published.
     pub depth: Depth,
-    /// Whether Sirekap's files are in it.
     pub sirekap: bool,
-    /// The contests.
     pub contests: Vec<ContestState>,
 }
 
 /// Which state of a contest a version shows.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContestState {
-    /// The contest.
     pub contest: String,
     /// The log index at which its pages are valid.
     pub index: u64,
@@ -54,7 +48,6 @@ pub struct ContestState {
 /// Size and hash of a compressed variant of a file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct FileDigest {
-    /// Bytes.
     pub size: u64,
     /// SHA-256, hexadecimal.
     pub sha256: String,
@@ -69,10 +62,8 @@ pub struct ResultsVersion {
     pub changed: u64,
 }
 
-/// A file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Entry {
-    /// Bytes.
     pub size: u64,
     /// SHA-256, hexadecimal.
     pub sha256: String,
@@ -96,7 +87,6 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// A compressed variant.
     pub const fn variant(&self, packing: Packing) -> Option<&FileDigest> {
         match packing {
             Packing::Gzip => self.gzip.as_ref(),
@@ -111,7 +101,6 @@ impl Entry {
     }
 }
 
-/// Files by path.
 pub type Entries = BTreeMap<SitePath, Entry>;
 
 /// The serialised form of an entry.
@@ -138,12 +127,10 @@ struct Document {
 pub struct Manifest {
     /// The state of the count that it shows.
     pub state: State,
-    /// Its files.
     pub entries: Entries,
 }
 
 impl Manifest {
-    /// Serialises the manifest.
     pub fn encode(&self) -> Result<Vec<u8>, serde_json::Error> {
         let line = |(path, entry): (&SitePath, &Entry)| Line {
             path: path.to_string(),

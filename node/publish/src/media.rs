@@ -5,27 +5,18 @@
 /// The media type of a published file.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Media {
-    /// An HTML page.
     Html,
-    /// A JSON document.
     Json,
-    /// A style sheet.
     Style,
-    /// A script.
     Script,
-    /// A drawing.
     Svg,
-    /// A JPEG photo.
     Jpeg,
-    /// A PNG photo.
     Png,
-    /// A WebP photo.
     Webp,
     /// A scan, or results to print.
     Pdf,
     /// Results as CSV, one row per station.
     Csv,
-    /// Results as a workbook.
     Workbook,
     /// A checkpoint, key list or option list of the transparency log.
     Text,
@@ -34,7 +25,6 @@ pub enum Media {
 }
 
 impl Media {
-    /// The allowed types of attachments.
     pub const ATTACHMENTS: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
 
     /// The media type (RFC 9110, section 8.3) that a file server should send.
@@ -56,7 +46,6 @@ impl Media {
         }
     }
 
-    /// The file extension.
     pub(super) const fn extension(self) -> &'static str {
         match self {
             Self::Html => "html",

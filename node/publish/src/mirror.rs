@@ -25,7 +25,6 @@ const MANIFEST_BYTES_MAX: u64 = 4 << 30;
 const PAGE_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
 const ATTACHMENT_CACHE: &str = "public, max-age=31536000, immutable";
 
-/// The site in a bucket.
 pub struct Mirror {
     bucket: Bucket,
     /// What the last round uploaded, if it succeeded.

@@ -21,7 +21,6 @@ use super::station::FormVisit;
 use super::sums;
 use super::walk::{FetchedPage, Page, SiteContest, Walk, contract_violation, fetch_page, fetch_pages};
 
-/// A region to visit.
 #[derive(Clone, Copy)]
 struct RegionVisit {
     region: RegionCode,
@@ -182,7 +181,7 @@ impl Walk<'_, '_> {
             let ResultChild::Region(line) = child else { continue };
             let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region));
             let code = code.ok_or_else(|| contract_violation(&SitePath::results(held.contest, region)))?;
-            if self.is_full_check || !self.is_unchanged(held.contest, (code, line), former) {
+            if self.is_full_check || !self.is_unchanged(held.contest, code, line, former) {
                 below.push(RegionVisit { region: code, version: Some(line.version) });
             }
         }
@@ -193,7 +192,8 @@ impl Walk<'_, '_> {
     fn is_unchanged(
         &self,
         contest: ContestId,
-        (code, line): (RegionCode, &ResultRegionLine),
+        code: RegionCode,
+        line: &ResultRegionLine,
         former: Option<&ResultsPage>,
     ) -> bool {
         let same = |child: &ResultChild| match child {

@@ -40,10 +40,8 @@ const SIREKAP_LISTS: [&str; 2] = ["/pemilu/partai.json", "/wilayah/pemilu/pdpr/d
 /// The page that file servers show for a 404.
 const MISSING_PAGE: &str = "/404.html";
 
-/// The result of a round.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The directory.
     pub dir: PathBuf,
     /// Number of the current version.
     pub version: u64,
@@ -66,7 +64,6 @@ pub struct Report {
     /// The last fetch error among them.
     #[serde(skip)]
     pub why_missing: String,
-    /// Versions that were removed.
     pub removed: Vec<String>,
     /// Files that this round uploaded, if it changed a bucket.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -95,7 +92,6 @@ pub struct Publication {
     contests: Option<ContestList>,
 }
 
-/// The inputs of a round.
 struct RoundInputs {
     status: Status,
     contests: ContestList,
@@ -120,12 +116,10 @@ impl Publication {
         })
     }
 
-    /// The current version.
     pub const fn current(&self) -> Option<&Base> {
         self.base.as_ref()
     }
 
-    /// Runs one round.
     pub async fn round(&mut self) -> Result<Report, Failure> {
         let done = self.attempt(true).await;
         if done.is_err() {

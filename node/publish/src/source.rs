@@ -13,7 +13,7 @@ use api_contract::dto::status::Status;
 use api_contract::limits::LEADER_AGE_MS_MAX;
 use bytes::Bytes;
 use http::{HeaderMap, Method, Response, StatusCode};
-use node_client::client::CallError;
+use node_client::client::failure;
 use node_client::download::{Download, DownloadError, DownloadRequest, Downloads};
 use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
@@ -36,7 +36,6 @@ const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 /// A node's response for a page.
 #[derive(Clone, Debug)]
 pub struct PageResponse {
-    /// Its metadata.
     pub metadata: ResponseMetadata,
     /// Its body; `None` if the `ETag` matched.
     pub body: Option<Bytes>,
@@ -45,17 +44,13 @@ pub struct PageResponse {
 /// The outcome of fetching a file that may not fit into memory.
 #[derive(Debug)]
 pub(super) enum FileResponse {
-    /// The file exists.
     File {
         metadata: ResponseMetadata,
-        /// The media type that the node sent.
         media_type: String,
         /// The file; `None` if the `ETag` matched.
         download: Option<Download>,
     },
-    /// The file does not exist.
     Missing,
-    /// The fetch failed for this reason.
     Failed(String),
 }
 
@@ -67,10 +62,6 @@ pub struct Source {
     pub(super) log: Site,
     nodes: usize,
     turn: AtomicUsize,
-}
-
-fn failure(error: api_contract::client::ClientError) -> Failure {
-    Failure::from(CallError::from(error))
 }
 
 fn header<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
@@ -96,7 +87,8 @@ impl Source {
     pub(super) async fn fetch(
         &self,
         address: &str,
-        (tag, floor): (Option<&str>, u64),
+        tag: Option<&str>,
+        floor: u64,
         folder: &Path,
         patience: Duration,
     ) -> Result<FileResponse, Failure> {
@@ -125,7 +117,6 @@ impl Source {
         Ok(FileResponse::File { metadata, media_type, download })
     }
 
-    /// The cluster's status.
     pub async fn status(&self) -> Result<Status, Failure> {
         Ok(self.client.status().await.map_err(failure)?.value)
     }
@@ -136,7 +127,8 @@ impl Source {
         &self,
         address: &str,
         media: Media,
-        (tag, floor): (Option<&str>, u64),
+        tag: Option<&str>,
+        floor: u64,
     ) -> Result<Option<PageResponse>, Failure> {
         let mut call = Call::new(Method::GET, address);
         if let Some(tag) = tag {

@@ -50,7 +50,6 @@ async fn fetch_changed(
 }
 
 impl Walk<'_, '_> {
-    /// Fetches the pages of these forms.
     pub(super) async fn forms(&mut self, held: SiteContest, forms: Vec<FormVisit>) -> Result<(), Failure> {
         let requests: Vec<FormRequests> =
             forms.into_iter().map(|visit| self.form_requests(held, visit)).collect();

@@ -4,7 +4,6 @@
 
 use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 
-/// Sums over rows.
 #[derive(Default)]
 struct Sums {
     votes: Vec<u64>,

@@ -24,10 +24,8 @@ pub enum Packing {
 }
 
 impl Packing {
-    /// Both.
     pub const ALL: [Self; 2] = [Self::Gzip, Self::Brotli];
 
-    /// The file extension.
     pub const fn extension(self) -> &'static str {
         match self {
             Self::Gzip => ".gz",
@@ -48,7 +46,6 @@ pub struct Content {
 }
 
 impl Content {
-    /// Compresses a page.
     pub fn pack(plain: Bytes) -> Self {
         let smaller = |packed: &Vec<u8>| packed.len() < plain.len();
         let gzip = packing::gzip(&plain, GZIP_LEVEL).filter(smaller);

@@ -15,18 +15,14 @@ use super::draft::{Draft, ResponseMetadata};
 use super::source::Source;
 use super::variants::Content;
 
-/// Publishing options.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// The deepest level to publish.
     pub depth: Depth,
-    /// Whether Sirekap's files are wanted.
     pub sirekap: bool,
     /// Whether the attachments of published forms are wanted.
     pub attachments: bool,
     /// The deepest level whose downloads are published.
     pub downloads: Option<Level>,
-    /// Number of versions to keep.
     pub keep: usize,
     /// Concurrent page requests.
     pub in_flight: usize,
@@ -36,7 +32,6 @@ pub struct Plan {
     pub files_max: Option<Duration>,
 }
 
-/// A contest to publish.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct SiteContest {
     pub(super) contest: ContestId,
@@ -96,7 +91,6 @@ pub(super) struct Page {
     tag: Option<String>,
 }
 
-/// A fetched page.
 pub(super) struct FetchedPage {
     pub(super) path: SitePath,
     pub(super) metadata: ResponseMetadata,
@@ -110,7 +104,7 @@ pub(super) async fn fetch_page(
     floor: u64,
 ) -> Result<Option<FetchedPage>, Failure> {
     let Page { path, tag } = page;
-    let seen = source.fetch_changed(path.as_str(), path.media(), (tag.as_deref(), floor)).await?;
+    let seen = source.fetch_changed(path.as_str(), path.media(), tag.as_deref(), floor).await?;
     let Some(seen) = seen else { return Ok(None) };
     let content = match seen.body {
         None => None,
@@ -146,7 +140,6 @@ impl Walk<'_, '_> {
         (!self.draft.entries().contains_key(&path)).then(|| self.page(path))
     }
 
-    /// Stores a response in the draft.
     pub(super) fn accept(&mut self, answer: &FetchedPage) -> Result<(), Failure> {
         if let Some(content) = &answer.content {
             return self.draft.put(&answer.path, content, &answer.metadata);

@@ -63,7 +63,6 @@ impl Event {
     }
 }
 
-/// The gateway's state and files.
 pub struct Engine {
     journal: Journal,
     messages: Messages,

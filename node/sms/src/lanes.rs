@@ -15,7 +15,6 @@ const BACKOFF_MS_MAX: u64 = 5_000;
 /// The longest `Retry-After` that is obeyed.
 const DELAY_MS_MAX: u64 = WINDOW_MS;
 
-/// How an attempt ended.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Attempt<T> {
     /// With a final response.

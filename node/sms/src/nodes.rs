@@ -15,7 +15,7 @@ use api_contract::error::ProblemBody;
 use bytes::Bytes;
 use http::header::RETRY_AFTER;
 use http::{Method, Response, StatusCode};
-use node_client::client::CallError;
+use node_client::client::{CallError, failure};
 use node_client::transport::HttpTransport;
 use node_client::web;
 use node_setup::failure::{Exit, Failure};
@@ -55,10 +55,6 @@ pub struct Nodes {
     username: String,
     password: String,
     session: Mutex<Session>,
-}
-
-fn failure(error: ClientError) -> Failure {
-    CallError::from(error).into()
 }
 
 fn refusal(response: &Response<Bytes>) -> String {

@@ -36,13 +36,11 @@ pub(super) enum Format {
     Json,
     /// The text alone, as Kannel expects it.
     Plain,
-    /// Twilio's markup language.
     Twiml,
     /// The provider ignores the response's body.
     Silent,
 }
 
-/// Why a request holds no message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum PostError {
     /// It reports another event, such as a delivery.
@@ -51,7 +49,6 @@ pub(super) enum PostError {
     Incomplete,
 }
 
-/// The fields of a request.
 #[derive(Default)]
 struct Fields {
     /// By lower-case name. The first value of a name counts.
@@ -175,7 +172,6 @@ fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
     (fields, Format::Plain)
 }
 
-/// The message of a request.
 pub(super) fn parse(head: &Parts, body: &[u8], now: u64) -> Result<(Message, Format), PostError> {
     let (fields, format) = fields(head, body);
     let has = |name: &str| fields.texts.contains_key(name);

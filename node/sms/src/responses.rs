@@ -15,7 +15,6 @@ const WAIT_MS: u64 = 5_000;
 /// Receives a post's answer once its message is on disk. It is dropped if the message was not stored.
 pub(super) type Responder = oneshot::Sender<Option<String>>;
 
-/// A provider's request.
 pub(super) struct Post {
     pub(super) message: Message,
     /// Whether its response can carry an answer.

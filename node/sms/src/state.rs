@@ -142,7 +142,6 @@ pub(super) enum Record {
     Totals(Totals),
 }
 
-/// All rows.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub(super) struct State {
     pub(super) arrivals: BTreeMap<Identity, Arrival>,

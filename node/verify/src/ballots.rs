@@ -35,7 +35,6 @@ struct ContestList<'j> {
     disqualified: Vec<DisqualifiedOption>,
 }
 
-/// A site's contests.
 #[derive(Default)]
 pub struct Ballots {
     etag: Option<String>,

@@ -40,7 +40,6 @@ pub const NOT_COMPARED: [&str; 10] = [
     "count-kinds",
 ];
 
-/// The check of one site.
 pub struct SiteCheck<'c> {
     pub(crate) site: &'c Site,
     pub ballots: &'c mut Ballots,
@@ -115,7 +114,7 @@ impl<'c> SiteCheck<'c> {
     /// Compares the pages up to a log index. The recount must hold every entry up to it.
     pub fn reach(&mut self, index: u64, replay: &mut Replay, log: &Statement) {
         while let Some(page) = self.collection.pages.pop_if(|page| page.index <= index) {
-            compare(&page, self.ballots, (replay, log.is_rehearsal()), &mut self.findings);
+            compare(&page, self.ballots, replay, log.is_rehearsal(), &mut self.findings);
             self.compared.push(page);
         }
     }

@@ -158,7 +158,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
 pub(crate) fn compare(
     page: &Page,
     ballots: &Ballots,
-    (replay, is_rehearsal): (&mut Replay, bool),
+    replay: &mut Replay,
+    is_rehearsal: bool,
     findings: &mut Findings,
 ) {
     if page.is_rehearsal != is_rehearsal && page.index > 0 {
@@ -180,7 +181,7 @@ pub(crate) fn compare(
             let numbers = |region| recounted(replay, ballots, page.contest, RowPlace::Region(region));
             let result = match ballots.contest(page.contest) {
                 Some(contest) => {
-                    html::compare(text, (contest, catalog.election(&page.contest)), page.region, numbers)
+                    html::compare(text, contest, catalog.election(&page.contest), page.region, numbers)
                 }
                 None => Err((
                     FindingKind::Missing,

@@ -9,7 +9,6 @@ use tally::units;
 
 const BROTLI_BUFFER_BYTES: usize = 4_096;
 
-/// A content encoding of HTTP.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Encoding {
     Identity,

@@ -133,7 +133,6 @@ impl Findings {
         }
     }
 
-    /// Records a notice, once.
     pub fn notice(&mut self, kind: FindingKind, text: String) {
         if self.notices.len() < NOTICES_MAX && self.notices.iter().all(|notice| notice.text != text) {
             self.notices.push(Finding::new(kind, &self.url, text));
@@ -158,7 +157,6 @@ impl Findings {
     }
 }
 
-/// Why a check did not pass.
 #[derive(Debug)]
 pub enum AuditError {
     /// The files contradict each other or their signatures.

@@ -46,7 +46,6 @@ const SPACED_PERCENT: (&str, &str) = ("\u{a0}%", "%");
 const ENTITIES: [(&str, &str); 6] =
     [SPACED_PERCENT, ("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
 
-/// The texts of a page.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct PageText {
     /// The log index that the page names.

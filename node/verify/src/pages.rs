@@ -69,7 +69,6 @@ impl Numbers {
     }
 }
 
-/// One page of results.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Page {
     /// A contest or an election.
@@ -84,7 +83,6 @@ pub struct Page {
     pub(crate) content: Content,
 }
 
-/// What a page shows.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Content {
     Json(Rows),
@@ -92,7 +90,6 @@ pub(crate) enum Content {
 }
 
 impl Page {
-    /// Its URL path.
     pub fn path(&self) -> String {
         match &self.content {
             Content::Json(_) => json_path(self.contest, self.region),
@@ -186,7 +183,8 @@ fn push_row(
     rows: &mut Vec<u8>,
     start: [u64; 5],
     totals: Option<&Totals>,
-    (options, has_counted): (&[String], bool),
+    options: &[String],
+    has_counted: bool,
 ) -> Option<()> {
     let numbers = totals.map_or([0; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout]);
     start.into_iter().chain(numbers).for_each(|number| push_varint(rows, number));
@@ -215,7 +213,7 @@ impl Rows {
         let has_counted = below.chain([&page.totals]).any(|totals| totals.counted_votes.is_some());
         let start =
             |code: RegionCode, of: &Progress| [code.number(), of.reported, of.held, of.certified, of.partial];
-        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), (&options, has_counted))?;
+        push_row(&mut rows, start(region, &page.progress), Some(&page.totals), &options, has_counted)?;
         for child in &page.children {
             match child {
                 ResultChild::Region(line) => {
@@ -224,7 +222,8 @@ impl Rows {
                         &mut rows,
                         start(code, &line.progress),
                         Some(&line.totals),
-                        (&options, has_counted),
+                        &options,
+                        has_counted,
                     )?;
                     children.push(code);
                 }
@@ -235,7 +234,7 @@ impl Rows {
                     let (reported, held) = (state.is_some().into(), (state == Some(TallyState::Held)).into());
                     let state = state.map_or(0, TallyState::number).into();
                     let start = [code.number(), reported, held, state, line.revision.into()];
-                    push_row(&mut rows, start, line.totals.as_ref(), (&options, has_counted))?;
+                    push_row(&mut rows, start, line.totals.as_ref(), &options, has_counted)?;
                 }
             }
         }

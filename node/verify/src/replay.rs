@@ -79,7 +79,6 @@ struct Bundle {
     hashes: Bytes,
 }
 
-/// The recount of one log.
 #[derive(Default)]
 pub struct Replay {
     /// The log time up to which a site's pages are expected to include the entries.
@@ -142,7 +141,6 @@ async fn logged_contest(site: &Site, contest: ContestId) -> Result<LoggedContest
 }
 
 impl Replay {
-    /// The number of entries so far.
     pub const fn size(&self) -> u64 {
         self.recount.size()
     }

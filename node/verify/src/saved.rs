@@ -38,7 +38,6 @@ fn normalise(bytes: &[u8]) -> String {
     text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
 }
 
-/// Reads a text file.
 pub fn read(path: &Path) -> Result<String, Failure> {
     let shown = path.display();
     let bytes = read_limited(path, FILE_BYTES_MAX).map_err(|error| {

@@ -30,7 +30,6 @@ const LIST_ATTEMPT_MS: u64 = 300_000;
 /// Retries, and the pause between them, while a rate limit answers 429.
 const THROTTLED_RETRIES_MAX: u32 = 60;
 const THROTTLED_PAUSE: Duration = Duration::from_secs(1);
-/// Concurrent requests to one site.
 pub const IN_FLIGHT_MAX: usize = 8;
 
 enum Backend {
@@ -55,13 +54,11 @@ pub(crate) enum Presence {
     Optional,
 }
 
-/// A source of public files.
 pub struct Site {
     name: String,
     backend: Backend,
 }
 
-/// The response to a request.
 pub(crate) enum SiteResponse {
     Unchanged,
     Missing,
@@ -121,7 +118,6 @@ impl Site {
         }
     }
 
-    /// The site at one URL.
     pub fn at(url: &str, ca: Option<&Path>, patience: Duration) -> Result<Self, Failure> {
         Ok(Self::web(&transport(url, ca)?, &[url.to_owned()], patience))
     }

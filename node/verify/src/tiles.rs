@@ -38,7 +38,6 @@ impl TileFile {
         tile
     }
 
-    /// Its URL path.
     pub fn path(self) -> String {
         match self {
             Self::Tile(tile) => format!("/log/{}", tile.path()),

@@ -31,7 +31,6 @@ const SAMPLE_PAGES: usize = 48;
 /// A contest or an election, and one of its regions.
 pub(crate) type Place = (ContestId, RegionCode);
 
-/// Which pages to collect.
 #[derive(Clone, Copy, Debug)]
 pub enum Selection<'s> {
     /// All down to this level.
@@ -42,7 +41,6 @@ pub enum Selection<'s> {
 }
 
 impl Selection<'_> {
-    /// Keeps the selected items.
     pub(crate) fn select<T: Hash>(self, items: &mut Vec<T>) {
         if let Self::Sample(state) = self {
             items.sort_by_cached_key(|item| state.hash_one(item));
@@ -68,7 +66,6 @@ pub(crate) enum Reason {
     Top,
 }
 
-/// The regions to visit.
 #[derive(Default)]
 pub(crate) struct Visits(BTreeMap<Place, Reason>);
 
@@ -86,7 +83,6 @@ pub(crate) struct SirekapMismatch {
     pub(crate) mismatch: sirekap::Mismatch,
 }
 
-/// The results of walks.
 #[derive(Default)]
 pub struct Collection {
     pub pages: Vec<Page>,
@@ -143,7 +139,6 @@ async fn fetch(
     Ok(RegionFiles { sirekap, json, html })
 }
 
-/// One walk.
 pub(crate) struct Walk<'w> {
     pub(crate) site: &'w Site,
     pub(crate) ballots: &'w Ballots,

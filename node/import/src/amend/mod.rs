@@ -17,7 +17,6 @@ use tally::amendment::AMENDMENTS_LEVEL;
 
 /// Sends amendments with one reason.
 pub struct Amender<'a> {
-    /// Client of the officer listener.
     pub client: &'a Client,
     reason: &'a str,
 }
@@ -40,7 +39,6 @@ impl<'a> Amender<'a> {
         Ok(Self { client, reason })
     }
 
-    /// Sends one request.
     pub async fn send(&self, amendments: Vec<AmendmentEntry>) -> Result<Defined, Failure> {
         let body = AmendmentsBody { reason: self.reason.to_owned(), amendments };
         Ok(self.client.post("/api/v1/master/amendments", &body, None).await?.value)

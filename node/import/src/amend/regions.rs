@@ -21,7 +21,6 @@ use super::Amender;
 /// The kind of region that the new code must name.
 #[derive(Clone, Copy, Debug)]
 pub enum Target<'a> {
-    /// A region that exists.
     Existing,
     /// A new region with this name; `None` keeps the old name.
     New(Option<&'a str>),

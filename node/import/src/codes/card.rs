@@ -3,16 +3,14 @@
 //! Invariant: the QR code has the one-time code in the URL fragment, so a browser never sends it to a server.
 
 use api_contract::loading::accounts::AccountRow;
-use tally::account::{Role, Scope};
+use tally::account::Scope;
 use tally::region::Level;
 
 use super::places::{PlaceNames, region_of};
 use super::sms_codes::SmsCodes;
 
-/// A card.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Card {
-    /// Name of the account.
     pub(super) username: String,
     /// Its role, in words.
     pub(super) role: &'static str,
@@ -24,7 +22,6 @@ pub(super) struct Card {
     pub(super) code: String,
     /// The URL in the QR code.
     pub(super) address: String,
-    /// The URL of the entry app.
     pub(super) app: String,
     /// For an officer, while SMS is on.
     pub(super) sms: Option<SmsSection>,
@@ -57,12 +54,11 @@ impl SmsSection {
 }
 
 impl Card {
-    /// The card of an account.
     pub(super) fn of(row: &AccountRow, code: &str, url: &str, names: &PlaceNames) -> Self {
         let app = format!("{}/entri/", url.trim_end_matches('/').trim_end_matches("/entri"));
         Self {
             username: row.username.clone(),
-            role: role(row.role),
+            role: api_contract::words::role(row.role),
             place: place(row.scope),
             names: names.get(&region_of(row.scope)).cloned().unwrap_or_default(),
             code: code.to_owned(),
@@ -70,18 +66,6 @@ impl Card {
             app,
             sms: None,
         }
-    }
-}
-
-const fn role(role: Role) -> &'static str {
-    match role {
-        Role::SuperAdmin => "super admin",
-        Role::Admin => "admin",
-        Role::Certifier => "pengesah",
-        Role::Reviewer => "pemeriksa",
-        Role::Officer => "petugas KPPS",
-        Role::Auditor => "pengawas",
-        Role::SmsGateway => "gerbang SMS",
     }
 }
 
@@ -94,6 +78,8 @@ fn place(scope: Scope) -> String {
 
 #[cfg(test)]
 mod tests {
+    use tally::account::Role;
+
     use super::*;
 
     #[test]

@@ -12,7 +12,6 @@ mod store;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use api_contract::credentials::code;
 use api_contract::loading::accounts::AccountRow;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
@@ -31,7 +30,9 @@ pub fn print(
     rows: &[AccountRow],
     issued: &CodeStore,
     directory: &Path,
-    (url, names, sms): (&str, &PlaceNames, &SmsCodes),
+    url: &str,
+    names: &PlaceNames,
+    sms: &SmsCodes,
 ) -> Result<u64, Failure> {
     let mut districts: BTreeMap<String, Vec<Card>> = BTreeMap::new();
     for row in rows {
@@ -98,7 +99,9 @@ mod tests {
                 &rows,
                 &issued,
                 directory.path(),
-                ("https://petugas.contoh", &PlaceNames::new(), &SmsCodes::default())
+                "https://petugas.contoh",
+                &PlaceNames::new(),
+                &SmsCodes::default()
             )
             .expect("prints"),
             3

@@ -45,7 +45,6 @@ impl Numbers {
     }
 }
 
-/// A document with all cards.
 pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
     let mut numbers = Numbers(0);
     let (catalog, tree) = (numbers.next(), numbers.next());
@@ -105,17 +104,17 @@ fn draw_page(cards: &[Card], height: f32) -> io::Result<Vec<u8>> {
     Ok(content.finish().to_vec())
 }
 
-fn show(content: &mut Content, (font, size): (Name<'static>, f32), (left, line): (f32, f32), text: &str) {
+fn show(content: &mut Content, font: Name<'static>, size: f32, (left, line): (f32, f32), text: &str) {
     content.begin_text().set_font(font, size).next_line(left, line).show(Str(&encode(text))).end_text();
 }
 
 fn draw_sms(content: &mut Content, sms: &SmsSection, (left, top): (f32, f32)) {
     let mut line = top - 11.0;
-    show(content, (BOLD, 8.0), (left, line), "Tanpa internet: kode SMS");
-    show(content, (FIXED, 12.0), (left + 106.0, line), &sms.code);
+    show(content, BOLD, 8.0, (left, line), "Tanpa internet: kode SMS");
+    show(content, FIXED, 12.0, (left + 106.0, line), &sms.code);
     let mut write = |font: Name<'static>, text: &str| {
         line -= 10.5;
-        show(content, (font, 9.5), (left, line), text);
+        show(content, font, 9.5, (left, line), text);
     };
     write(PLAIN, "Ketik kode SMS, suara tiap calon menurut nomor urut,");
     write(PLAIN, "suara tidak sah, lalu jumlah seluruh suara, dengan spasi:");
@@ -130,7 +129,7 @@ fn draw(content: &mut Content, card: &Card, (left, top): (f32, f32)) -> io::Resu
     let text_left = left + PADDING;
     let mut line = top - PADDING - 8.0;
     let mut write = |font: Name<'static>, size: f32, step: f32, text: &str| {
-        show(content, (font, size), (text_left, line), text);
+        show(content, font, size, (text_left, line), text);
         line -= step;
     };
     let [own, above] =

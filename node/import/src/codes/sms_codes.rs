@@ -16,7 +16,6 @@ use super::store::CodeStore;
 /// What the cards need for SMS. Empty while SMS is off.
 #[derive(Debug, Default)]
 pub struct SmsCodes {
-    /// The gateways' phone numbers.
     pub(super) numbers: Vec<String>,
     /// The printed codes, by name of the account.
     pub(super) codes: BTreeMap<String, String>,

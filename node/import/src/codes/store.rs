@@ -12,7 +12,6 @@ use node_setup::text;
 use table::{Column, Shape};
 use tally::ids::hex;
 
-/// Name of the file with all codes.
 pub(super) const CODES_FILE: &str = "kode.csv";
 
 /// The codes of a directory, by name of the account.
@@ -65,12 +64,11 @@ impl CodeStore {
         self.codes.remove(username);
     }
 
-    /// The code of an account.
     pub fn code(&self, username: &str) -> Option<&str> {
         self.codes.get(username).map(String::as_str)
     }
 
-    /// Forgets codes that the cluster did not take.
+    /// Drops the codes that the cluster did not take.
     pub fn withdraw(&mut self, usernames: &[String]) {
         for username in usernames {
             self.forget(username);

@@ -22,7 +22,6 @@ const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOX
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
 #[derive(Debug)]
 pub struct Layout {
-    /// The columns to read.
     pub shape: Shape,
     boxes: Vec<BoxColumn>,
     /// For each box, the columns that are added. Empty in a feed with a row for each box.
@@ -105,7 +104,6 @@ impl Layout {
         ambiguity.map_or(Ok(()), |cause| Err(file.failure(&Fault::of_line(line, cause))))
     }
 
-    /// The columns of a mapping.
     pub fn mapped(
         contest: &Contest,
         mapping: &Mapping,
@@ -314,7 +312,6 @@ impl Layout {
         self.spelling(row.header(), position).or_else(own).unwrap_or_default()
     }
 
-    /// A fault in a box.
     pub fn fault(&self, row: &Row, position: usize, cause: Cause) -> Fault {
         match self.sources.get(position).and_then(|columns| columns.first()) {
             Some(column) if row.header().spelling(*column).is_some() => row.fault(*column, cause),

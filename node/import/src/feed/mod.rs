@@ -28,7 +28,6 @@ const FORM_ROWS_MAX: usize = 4_096;
 /// The result of parsing one station's rows.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Content {
-    /// A form.
     Form(StationCode, Form),
     /// No vote is known: the form has not come in yet.
     WithoutVotes,
@@ -48,7 +47,6 @@ pub enum Content {
 pub struct Entry {
     /// One row, or one for each box.
     pub rows: Vec<Row>,
-    /// Their parsed content.
     pub content: Content,
 }
 
@@ -64,7 +62,6 @@ pub struct Feed<'f> {
 }
 
 impl<'f> Feed<'f> {
-    /// Starts at the first row.
     pub fn open(file: &'f TableFile, layout: &'f Layout) -> Result<Self, Failure> {
         layout.check_numbering(file)?;
         let table: Table = file.table(&layout.shape)?;

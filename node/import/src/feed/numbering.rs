@@ -10,7 +10,6 @@ use tally::contest::ContestOption;
 /// Options that a message lists.
 const LISTED_MAX: usize = 5;
 
-/// The operator's choice.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Numbering {
     Position,

@@ -33,9 +33,7 @@ use super::plan::Plan;
 use super::rejects::Reject;
 use super::summary::RowStatus;
 
-/// The reason recorded with a confirmation.
 const CONFIRMATION_REASON: &str = "impor";
-/// The reason recorded with a release.
 const RELEASE_REASON: &str = "impor: dijumlahkan di sumbernya";
 /// Pause before forms with an unknown outcome are sent again.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(50);
@@ -50,7 +48,6 @@ pub(super) struct Submission {
     changes: Vec<Change>,
 }
 
-/// How a form ended.
 pub(super) struct Outcome {
     pub(super) ending: RowStatus,
     /// Its station, unless the form was refused.

@@ -30,7 +30,6 @@ const ROWS_MAX: usize = 1_000_000;
 
 const ROLES: &str = "What it may do: officer, reviewer, certifier, auditor, admin, super_admin, sms_gateway";
 
-/// Arguments of `rakit accounts`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -113,7 +112,6 @@ fn parse_segment(text: &str) -> Result<String, String> {
     fits.then(|| text.to_owned()).ok_or_else(|| "a-z, 0-9, . - _".to_owned())
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::List { prefix, role, connection } => {
@@ -186,7 +184,6 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     }
 }
 
-/// One call about an account.
 async fn call_account<B, V>(
     client: &Client,
     one: &OneAccount,
@@ -208,7 +205,6 @@ where
     Ok(client.call(&call).await?.value)
 }
 
-/// All pages of a list.
 async fn all_pages<P, T>(
     client: &Client,
     query: &str,

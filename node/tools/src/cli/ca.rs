@@ -21,7 +21,6 @@ use tally::ids::{NodeId, hex};
 /// Longest wait for a node's handshake.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 
-/// Arguments of `rakit ca`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -116,7 +115,6 @@ struct OperatorArguments {
     out: PathBuf,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Init { dir, cluster } => {

@@ -14,7 +14,6 @@ use super::rollout::concerns;
 use crate::rollout::{NodePoller, messages};
 use crate::upgrade::{self, Concern, RolloutError};
 
-/// Arguments of `rakit cluster`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -33,7 +32,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let Verb::Check { without, operator } = &arguments.verb;
     let survey = block_on(async { Ok(NodePoller::new(operator)?.poll().await.survey()) })?;

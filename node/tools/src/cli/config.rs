@@ -25,7 +25,6 @@ use tally::ids::hex;
 /// Longest wait for the running node's list of members.
 const ANSWER_MAX: Duration = Duration::from_secs(1);
 
-/// Arguments of `rakit config`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -50,7 +49,6 @@ struct File {
     set: Vec<String>,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Check(File { file, set }) => return check(file, set, output),

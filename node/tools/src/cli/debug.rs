@@ -15,6 +15,7 @@ use clap::{Args, Subcommand};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::{Request, Response};
+use node_client::download::write_failure;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_client::transport::HttpTransport;
@@ -43,7 +44,6 @@ const JOURNAL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 /// Prefixes of account names in a node's log: the `account` field and the paths of slow requests.
 const BEFORE_ACCOUNTS: [&str; 4] = ["account=", "\"account\":\"", "/accounts/", "/meja/akun/"];
 
-/// Arguments of `rakit debug`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -70,7 +70,6 @@ enum Verb {
     Profile(super::profile::Arguments),
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let (out, config, unit, operator) = match &arguments.verb {
         Verb::Bundle { out, config, unit, operator } => (out, config, unit, operator),
@@ -86,9 +85,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     entries.push(("journal.txt".to_owned(), block_on(async { Ok(journal(unit).await) })?));
     entries.extend(block_on(collect_responses(operator))?);
     let shown = out.display();
-    let failed = |error: std::io::Error| {
-        Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))
-    };
+    let failed = |error| write_failure(out, &error);
     let packed = pack(&entries).map_err(failed)?;
     durable::write(out, &packed, Access::Owner).map_err(failed)?;
     let names: Vec<&str> = entries.iter().map(|(name, _)| name.as_str()).collect();

@@ -17,7 +17,6 @@ use node_setup::{durable, text};
 use serde_json::json;
 use tempfile::NamedTempFile;
 
-/// Arguments of `rakit export`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// The contest
@@ -72,14 +71,12 @@ fn word(text: &str) -> Result<String, String> {
     fits.then(|| text.to_owned()).ok_or_else(|| "a-z, 0-9, -".to_owned())
 }
 
-/// A downloaded export.
 struct ExportDownload {
     file: NamedTempFile,
     index: Option<u64>,
     bytes: u64,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let Arguments { contest, region, format, .. } = arguments;
     let to_standard_output = arguments.output.as_deref() == Some(Path::new("-"));
@@ -123,7 +120,6 @@ fn copy_to_stdout(fetched: ExportDownload) -> Result<(), Failure> {
     }
 }
 
-/// Downloads the file into `folder`.
 async fn fetch(arguments: &Arguments, folder: &Path) -> Result<ExportDownload, Failure> {
     let (endpoints, ca) = arguments.target.endpoints(Listener::Public)?;
     let Arguments { contest, region, format, .. } = arguments;

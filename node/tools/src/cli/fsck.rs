@@ -13,7 +13,6 @@ use store::fsck::{Check, Report};
 use tally::ids::hex;
 use tally::units;
 
-/// Arguments of `rakit fsck`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Data directory of the node
@@ -21,7 +20,7 @@ pub struct Arguments {
     directory: PathBuf,
 }
 
-/// Runs the command. Exits 3 on any finding, 5 if there is no data or a node has it open.
+/// Exits 3 on any finding, 5 if there is no data or a node has it open.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let report = store::fsck::fsck(&arguments.directory);
     let mut report = report.map_err(|error| Failure::precondition(error.to_string()))?;

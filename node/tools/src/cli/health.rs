@@ -29,7 +29,7 @@ struct NodeHealth {
 }
 
 impl NodeHealth {
-    fn of((member, own): (&Member, Option<&Cluster>), answers: &Answers) -> Self {
+    fn of(member: &Member, own: Option<&Cluster>, answers: &Answers) -> Self {
         let node = NodeId(member.id);
         let asked = !answers.unasked().contains(&node);
         let reasons: Vec<String> = match own {
@@ -73,7 +73,7 @@ impl NodeHealth {
     }
 }
 
-/// Runs the command. Exits 3 when a member is unhealthy, 4 when no node answers.
+/// Exits 3 when a member is unhealthy, 4 when no node answers.
 pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let answers = block_on(async { Ok(NodePoller::new(operator)?.poll().await) })?;
     let Some(cluster) = answers.newest() else {
@@ -83,7 +83,8 @@ pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
             "no node answers ({why}); start the nodes, open their tunnels, or check --ops"
         )));
     };
-    let nodes: Vec<_> = answers.members().into_iter().map(|line| NodeHealth::of(line, &answers)).collect();
+    let nodes: Vec<_> =
+        answers.members().into_iter().map(|(member, own)| NodeHealth::of(member, own, &answers)).collect();
     let (unhealthy, advice) = (nodes.iter().filter(|node| !node.healthy).count(), answers.advice());
     let leader = cluster.leader.filter(|_| api_contract::advice::has_majority(cluster));
     let healthy = unhealthy == 0 && leader.is_some();

@@ -16,7 +16,6 @@ use node_setup::tls::{self, NodeTls};
 use node_setup::{data, file_system, settings, text};
 use serde_json::json;
 
-/// Arguments of `rakit init`.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("where").required(true))]
 pub struct Arguments {
@@ -57,7 +56,6 @@ pub struct Arguments {
     admin_password_file: Option<PathBuf>,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let password = password::read(arguments.admin_password_file.as_deref(), None)?;
     if let Some(config) = &arguments.config {

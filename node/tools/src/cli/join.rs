@@ -35,7 +35,6 @@ const ASK_PAUSE: Duration = Duration::from_millis(500);
 /// Longest wait for the operator's answer.
 const ANSWER_MAX: Duration = Duration::from_mins(10);
 
-/// Arguments of `rakit join`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Invitation made by `rakit node invite`
@@ -52,7 +51,6 @@ pub struct Arguments {
     again: bool,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let settings = settings::load(&arguments.config, &[])?;
     let invitation = InvitationFile::load(&arguments.invitation)?;
@@ -63,7 +61,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let receipt = Receipt::load(&settings).filter(|receipt| receipt.invitation_sha256 == invitation_sha256);
     let (id, moved_paths) = match receipt {
         Some(receipt) => (receipt.id, Vec::new()),
-        None => join(arguments, (&settings, &directory), &invitation, invitation_sha256, output)?,
+        None => join(arguments, &settings, &directory, &invitation, invitation_sha256, output)?,
     };
     Progress::remove(&settings)?;
     let shown = arguments.config.display();
@@ -83,7 +81,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 /// Begins or resumes. Returns the node's number and the directories that were set aside.
 fn join(
     arguments: &Arguments,
-    (settings, directory): (&Settings, &PathBuf),
+    settings: &Settings,
+    directory: &PathBuf,
     invitation: &InvitationFile,
     invitation_sha256: String,
     output: &Output,

@@ -19,7 +19,6 @@ use crate::rollout::{Answers, NodePoller};
 /// A raise waits for a majority.
 const RAISE_MAX: Duration = Duration::from_secs(15);
 
-/// Arguments of `rakit level`.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct Arguments {
@@ -44,7 +43,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         None => show(&arguments.operator, output),

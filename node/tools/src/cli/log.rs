@@ -19,7 +19,6 @@ use crate::rollout::NodePoller;
 const PATH: &str = "/api/v1/log";
 const ANSWER_MAX: Duration = Duration::from_secs(1);
 
-/// Arguments of `rakit log`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Number of the node; default: all nodes
@@ -35,7 +34,7 @@ pub struct Arguments {
     operator: Operator,
 }
 
-/// Runs the command. Every node that answers is changed, also when another one fails.
+/// Every node that answers is changed, also when another one fails.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     arguments.filter.as_deref().map_or(Ok(()), check_filter)?;
     let change = LogSettings { filter: arguments.filter.clone(), format: arguments.format.clone() };

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Command};
 use clap_complete::Shell;
+use node_client::download::write_failure;
 use node_client::output::Output;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use node_setup::text;
 
-/// Arguments of `rakit completions`.
 #[derive(Debug, Args)]
 pub struct CompletionsArguments {
     /// The shell
@@ -19,7 +19,6 @@ pub struct CompletionsArguments {
     shell: Shell,
 }
 
-/// Arguments of `rakit man`.
 #[derive(Debug, Args)]
 pub struct ManArguments {
     /// Directory for the pages; created if missing
@@ -27,7 +26,6 @@ pub struct ManArguments {
     dir: PathBuf,
 }
 
-/// Writes completions to standard output.
 pub fn completions(arguments: &CompletionsArguments, mut command: Command) -> Result<(), Failure> {
     let mut written = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, "rakit", &mut written);
@@ -40,9 +38,7 @@ pub fn completions(arguments: &CompletionsArguments, mut command: Command) -> Re
 pub fn man(arguments: &ManArguments, command: Command, output: &Output) -> Result<(), Failure> {
     let directory = &arguments.dir;
     let shown = directory.display();
-    let failed = |error: std::io::Error| {
-        Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))
-    };
+    let failed = |error| write_failure(directory, &error);
     std::fs::create_dir_all(directory).map_err(failed)?;
     // Subcommands get their own and the global flags only when the command is built.
     let mut command = command;

@@ -19,7 +19,6 @@ use crate::rollout::NodePoller;
 /// Longer than the node's listener allows for a request.
 const ANSWER_MS_MAX: u64 = 40_000;
 
-/// Arguments of `rakit debug profile`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     /// Number of the node

@@ -25,7 +25,6 @@ const FILES_MAX: Duration = Duration::from_mins(1);
 /// Limit for concurrent page requests. More would use up capacity that nodes reserve for readers.
 const IN_FLIGHT_MAX: u16 = 64;
 
-/// Arguments of `rakit publish`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Directory of the site; a web server's root is DIR/current
@@ -125,7 +124,6 @@ impl Publisher {
     }
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<(), Failure> {
     if let Some(url) = bucket_address(&arguments.dir) {
         return Err(Failure::usage(text!(

@@ -21,7 +21,6 @@ use tally::ids::{NodeId, hex};
 use super::backup::{BackupCheck, Place, attachments, check};
 use super::init::finding_hint;
 
-/// Arguments of `rakit restore`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Directory of backups, or an S3 address
@@ -59,7 +58,6 @@ pub struct Arguments {
     names_from_zero: bool,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     Place::with(&arguments.dir, |place| restore(place, arguments, output))
 }
@@ -84,7 +82,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let epoch = manifest.meta.epoch.saturating_add(1);
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
-    let sums = make(&checked, &name, (&planned, &identities), arguments.end_sessions)?;
+    let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions)?;
     // One copy is enough: the other nodes fetch them.
     let copy_to =
         |node: &PlannedNode| attachments::for_all(place, |dir| attachments::copy(dir, &node.data, output));
@@ -189,7 +187,8 @@ pub(super) fn sessions_line(ended: bool) -> String {
 fn make(
     checked: &BackupCheck,
     name: &str,
-    (planned, identities): (&[PlannedNode], &[Identity]),
+    planned: &[PlannedNode],
+    identities: &[Identity],
     end_sessions: bool,
 ) -> Result<store::Sums, Failure> {
     let nodes = planned.iter().zip(identities);

@@ -19,12 +19,10 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, messages};
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
-/// Interval for polling the nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// An unfinished rollout of this age may belong to another change.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
-/// Arguments of `rakit rollout`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("mode").required(true).args(["plan", "apply", "back"]))]
 #[expect(clippy::struct_excessive_bools, reason = "switches of a command line")]
@@ -44,7 +42,6 @@ pub struct Arguments {
     /// The target release; default: this command's own
     #[arg(long, value_name = "X.Y.Z")]
     release: Option<String>,
-    /// The restart hook.
     #[arg(
         long,
         value_name = "COMMAND",
@@ -82,7 +79,7 @@ enum RolloutKind {
     Certificates,
 }
 
-/// Runs the command. Exits 3 if the rollout halts, 4 if no node responds, 5 if the request is impossible.
+/// Exits 3 if the rollout halts, 4 if no node responds, 5 if the request is impossible.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
         let mut poller = NodePoller::new(&arguments.operator)?;

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// Arguments of `rakit serve`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Settings file (TOML)

@@ -19,7 +19,6 @@ use node_sms::nodes::Nodes;
 use node_sms::send_url::SendOptions;
 use serde_json::json;
 
-/// Arguments of `rakit sms`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").args(["gammu", "listen"]).required(true).multiple(true)))]
 #[command(mut_arg("username", |arg| arg.required(true).help("The gateway's own account")))]
@@ -47,7 +46,6 @@ pub struct Arguments {
     target: Target,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let target = &arguments.target;
     let password = password::read(target.password_file.as_deref(), None)?;

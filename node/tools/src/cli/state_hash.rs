@@ -21,10 +21,8 @@ use tokio::time::Instant;
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Timeout for finding a common index: slightly more than two hash points.
 const COMMON_MAX: Duration = Duration::from_secs(25);
-/// Poll interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Arguments of `rakit state-hash`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Query all nodes and compare; default: one node
@@ -37,7 +35,7 @@ pub struct Arguments {
 /// A node's URL and its response or error.
 type NodeHashes = (String, Result<HashPoints, Failure>);
 
-/// Runs the command. Exits 3 if a node differs, is quarantined or does not respond, 4 if nothing could be compared.
+/// Exits 3 if a node differs, is quarantined or does not respond, 4 if nothing could be compared.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let mut clients = arguments.operator.each(ANSWER_MAX)?;
     if !arguments.all {
@@ -81,7 +79,6 @@ fn common_index(reports: &[&HashPoints]) -> Option<u64> {
     indexes.fold(first, |common, other| &common & &other).pop_last()
 }
 
-/// The result of comparing the hashes.
 #[derive(Debug, Eq, PartialEq)]
 struct HashComparison {
     index: Option<u64>,

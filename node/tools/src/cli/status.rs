@@ -28,7 +28,6 @@ const PACE_INTERVAL: Duration = Duration::from_millis(500);
 /// Between two screens of `--watch`.
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Arguments of `rakit status`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Show it again every two seconds until Ctrl-C
@@ -38,7 +37,7 @@ pub struct Arguments {
     operator: Operator,
 }
 
-/// Runs the command. Exits 3 when something is wrong that stops a rollout, 4 when all are silent.
+/// Exits 3 when something is wrong that stops a rollout, 4 when all are silent.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
         let mut poller = NodePoller::new(&arguments.operator)?;
@@ -63,7 +62,6 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     })
 }
 
-/// The data of one status screen.
 struct Screen {
     answers: Answers,
     /// Members whose addresses were not named.

@@ -17,7 +17,6 @@ use node_verify::witness::state::State;
 use serde_json::json;
 use transparency::keys::KeyList;
 
-/// Arguments of `rakit witness`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// URL of the result site; repeat it to compare several nodes, edges or copies
@@ -72,7 +71,6 @@ impl Arguments {
     }
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     if arguments.print_key {
         let key = State::verifier(&arguments.state, &arguments.name)?.to_string();

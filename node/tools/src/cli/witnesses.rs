@@ -18,7 +18,6 @@ use tlog::key::{KeyRole, VerifierKey};
 /// A change waits for a majority.
 const CALL_MAX: Duration = Duration::from_secs(15);
 
-/// Arguments of `rakit witnesses`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -47,7 +46,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::List(target) => list(target, output),

@@ -25,12 +25,10 @@ use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
 /// Interval for polling whether the hook has exited.
 const HOOK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The hook that restarts a node.
 #[derive(Clone, Debug)]
 pub struct Restarter {
     /// A command for `sh -c`.
     pub command: String,
-    /// Its timeout.
     pub patience: Duration,
 }
 

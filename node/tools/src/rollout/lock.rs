@@ -15,7 +15,6 @@ use tokio::time::Instant;
 
 use super::state::StateFile;
 
-/// Interval for polling the lock.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// An exclusive lock on a rollout's state file.

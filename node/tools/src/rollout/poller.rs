@@ -37,10 +37,8 @@ pub struct NodePoller {
     found: BTreeMap<NodeId, NodeAddress>,
 }
 
-/// The addresses of a node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeAddress {
-    /// URL of its ops listener.
     pub ops: String,
     /// The host under which the others reach it.
     pub host: String,
@@ -70,7 +68,6 @@ impl NodePoller {
         Ok(Self { transport, endpoints, clients, notified, found: BTreeMap::new() })
     }
 
-    /// Queries all nodes.
     pub async fn poll(&mut self) -> Answers {
         let asked = self.clients.iter().map(async |client| client.cluster().await);
         let answered = futures_util::future::join_all(asked).await;

@@ -18,7 +18,6 @@ use crate::upgrade::{Goal, NodeBaseline, Rollout};
 /// Version of the file that this release writes. Version 1 does not record whether a node is being restarted.
 const VERSION: u32 = 2;
 
-/// The path of a rollout's state file.
 #[derive(Clone, Debug)]
 pub struct StateFile(pub PathBuf);
 
@@ -45,7 +44,6 @@ struct AddressRecord {
     host: String,
 }
 
-/// Node addresses by id.
 pub type Addresses = BTreeMap<NodeId, NodeAddress>;
 
 #[derive(Deserialize, Serialize)]
@@ -106,12 +104,10 @@ impl StateFile {
         })
     }
 
-    /// Saves the rollout.
     pub fn save(&self, rollout: &Rollout, addresses: &Addresses) -> Result<(), Failure> {
         self.write(rollout, addresses, false)
     }
 
-    /// Saves the rollout as finished.
     pub fn finish(&self, rollout: &Rollout) -> Result<(), Failure> {
         self.write(rollout, &Addresses::new(), true)
     }

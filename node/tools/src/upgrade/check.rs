@@ -15,73 +15,39 @@ use super::survey::{NodeReport, Survey};
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Concern {
     /// A member does not answer.
-    Silent {
-        /// The member.
-        node: NodeId,
-        /// The reason, if known.
-        why: String,
-        /// Whether it votes.
-        votes: bool,
-    },
+    Silent { node: NodeId, why: String, votes: bool },
     /// No leader is recognized by a majority of the voters.
     NoLeader,
     /// Too few healthy voters would remain.
     NoMajority {
         /// Healthy voters, without the stopping node.
         sound: usize,
-        /// Size of a majority.
         needed: usize,
     },
     /// No remaining voter could take over leadership.
     NoSuccessor,
     /// A member is not ready.
-    NotReady {
-        /// The member.
-        node: NodeId,
-        /// The reason it reports.
-        why: String,
-        /// Whether it votes.
-        votes: bool,
-    },
+    NotReady { node: NodeId, why: String, votes: bool },
     /// A member has not caught up.
-    Behind {
-        /// The member.
-        node: NodeId,
-        /// Its lag in log entries.
-        entries: u64,
-        /// Whether it votes.
-        votes: bool,
-    },
+    Behind { node: NodeId, entries: u64, votes: bool },
     /// A member is low on disk space.
-    Disk {
-        /// The member.
-        node: NodeId,
-        /// Its disk space level.
-        disk: DiskState,
-    },
+    Disk { node: NodeId, disk: DiskState },
     /// A certificate expires soon or has expired.
     Certificate {
-        /// The member.
         node: NodeId,
-        /// The name of the certificate.
         name: String,
         /// Whole days left.
         days: i64,
     },
     /// A member's release does not support the active feature level.
     Level {
-        /// The member.
         node: NodeId,
         /// The active feature level.
         level: u32,
-        /// The levels its release supports.
         levels: Levels,
     },
     /// A voter's key for the transparency log is damaged.
-    LogKey {
-        /// The voter.
-        node: NodeId,
-    },
+    LogKey { node: NodeId },
     /// Members run different releases.
     Releases(Vec<String>),
 }
@@ -103,7 +69,6 @@ impl Concern {
     }
 }
 
-/// Lists all current problems of the cluster.
 pub fn current_concerns(survey: &Survey) -> Vec<Concern> {
     let mut concerns = Vec::new();
     if survey.leader().is_none() {

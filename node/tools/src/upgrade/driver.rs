@@ -32,7 +32,6 @@ pub trait Fleet: Send {
     ) -> impl Future<Output = Result<(), String>> + Send;
     /// Saves the rollout state durably.
     fn save(&mut self, rollout: &Rollout) -> Result<(), String>;
-    /// Reports progress.
     fn notify(
         &mut self,
         rollout: &Rollout,
@@ -41,14 +40,12 @@ pub trait Fleet: Send {
     ) -> impl Future<Output = ()> + Send;
 }
 
-/// Progress of a rollout.
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'a> {
     /// Checking whether the cluster can do without this node.
     Checking(NodeId),
     /// Waiting for blocking concerns to clear.
     Holding(NodeId, &'a [Concern]),
-    /// Draining the node.
     Draining(NodeId),
     /// Waiting for load balancers to notice the drain.
     Settling(NodeId),
@@ -56,28 +53,23 @@ pub enum Event<'a> {
     Restarting(NodeId),
     /// Waiting for the node to become ready.
     Awaiting(NodeId),
-    /// A node is done.
     Done(NodeId),
     /// The rollout stopped on an error.
     Halted(&'a RolloutError),
-    /// All nodes are done.
     Finished,
 }
 
-/// Delays and limits of a rollout.
 #[derive(Clone, Copy, Debug)]
 pub struct RolloutTiming {
     /// Delay between draining a node and restarting it.
     pub settle: Duration,
     /// Timeout for a node to come back, or for the other nodes to become healthy.
     pub patience: Duration,
-    /// Polling interval.
     pub poll_interval: Duration,
     /// Pause after this many nodes, so that the operator can inspect them.
     pub pause_after: Option<usize>,
 }
 
-/// Result of a successful run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum RolloutOutcome {
     /// All nodes have reached the goal.
@@ -86,12 +78,10 @@ pub enum RolloutOutcome {
     Paused,
 }
 
-/// Why a rollout stopped.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RolloutError {
     /// The other nodes did not become healthy in time.
     Unhealthy(NodeId, Vec<Concern>),
-    /// No member answers.
     NoResponse,
     /// The next node does not answer, and this rollout did not cause that.
     Silent(NodeId, String),
@@ -105,7 +95,6 @@ pub enum RolloutError {
     NotRecovered(NodeId, String),
     /// The node was drained and may still be drained.
     StillDrained(NodeId, String),
-    /// Saving the rollout state failed.
     Save(String),
     /// The operator aborted the rollout. No node is left drained.
     Aborted,

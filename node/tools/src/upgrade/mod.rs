@@ -3,8 +3,8 @@
 //! Invariant: one node is drained at a time, and only while all other voters are healthy. An interrupted run resumes
 //! from its saved state and a new survey. Any unexpected state stops the run before it touches the next node.
 //!
-//! [`Survey`] is the observed state of the cluster, [`concerns_without`] checks whether a node may stop, and [`Rollout`] tracks
-//! order and progress. [`run`] executes a rollout on a [`Fleet`], which reaches the nodes.
+//! [`Survey`] is the observed state of the cluster, [`concerns_without`] checks whether a node may stop, and
+//! [`Rollout`] tracks order and progress. [`run`] executes a rollout on a [`Fleet`], which reaches the nodes.
 
 mod check;
 mod driver;

@@ -13,7 +13,6 @@ use super::survey::{NodeReport, Survey};
 /// The target state of every node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Goal {
-    /// This release.
     Release(String),
     /// The previous release (rollback). Applies only to nodes that the rollout has touched.
     Back,
@@ -28,7 +27,6 @@ pub enum Goal {
 pub struct NodeBaseline {
     /// Run id of the process to replace. A later attempt or a rollback updates it.
     pub run: String,
-    /// Its release.
     pub release: String,
     /// Feature levels that the release supports.
     pub levels: Levels,
@@ -54,13 +52,10 @@ fn certificates(report: &NodeReport) -> Vec<String> {
 /// The saved state of a rollout.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Rollout {
-    /// The cluster.
     pub cluster: String,
-    /// The target state.
     pub goal: Goal,
     /// The earlier state of each node whose turn has begun.
     pub before: BTreeMap<NodeId, NodeBaseline>,
-    /// Nodes that are done.
     pub done: BTreeSet<NodeId>,
     /// The node in progress.
     pub current: Option<NodeId>,
@@ -69,7 +64,6 @@ pub struct Rollout {
 }
 
 impl Rollout {
-    /// Creates a rollout that has not started.
     pub const fn new(cluster: String, goal: Goal) -> Self {
         Self {
             cluster,
@@ -114,7 +108,6 @@ impl Rollout {
         }
     }
 
-    /// Whether the goal requires restarts.
     pub const fn restarts(&self) -> bool {
         match self.goal {
             Goal::Release(_) | Goal::Back | Goal::Settings => true,
@@ -139,7 +132,6 @@ impl Rollout {
         self.before.get(&report.node).is_some_and(|before| before.run == report.run)
     }
 
-    /// Whether the node has reached the goal.
     pub fn has_reached_goal(&self, report: &NodeReport) -> bool {
         let before = self.before.get(&report.node);
         match &self.goal {
@@ -214,7 +206,6 @@ impl Rollout {
         }
     }
 
-    /// Ends a node's turn.
     pub(super) fn finish(&mut self, node: NodeId) {
         self.done.insert(node);
         self.current = None;

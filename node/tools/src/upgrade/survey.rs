@@ -12,35 +12,27 @@ use tally::ids::NodeId;
 /// The status that one node reports.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeReport {
-    /// Its id.
     pub node: NodeId,
-    /// The cluster it belongs to.
     pub cluster: String,
     /// Run id of its process. Changes with every restart.
     pub run: String,
-    /// The release it runs.
     pub release: String,
     /// Feature levels that the release supports.
     pub levels: Levels,
     /// The active feature level in its applied state.
     pub level: u32,
-    /// Its term.
     pub term: u64,
-    /// The leader, if known.
     pub leader: Option<NodeId>,
     /// Last index it has applied.
     pub applied: u64,
     /// Last index it knows to be committed.
     pub committed: u64,
-    /// Whether it is drained.
     pub draining: bool,
     /// Reasons why it is not ready, one line each.
     pub not_ready: Vec<String>,
     /// Whether its key for the transparency log is damaged.
     pub log_key_damaged: bool,
-    /// Its disk space level.
     pub disk: DiskState,
-    /// Its certificates.
     pub certificates: Vec<Certificate>,
     /// Its view of the membership, including itself.
     pub members: Vec<Peer>,
@@ -51,7 +43,6 @@ pub struct NodeReport {
 pub struct Certificate {
     /// `authority`, `peer` or `server`.
     pub name: String,
-    /// Its fingerprint.
     pub sha256: String,
     /// Whole days until it expires. Negative after expiry.
     pub days: i64,
@@ -60,9 +51,7 @@ pub struct Certificate {
 /// A member as listed by another member.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Peer {
-    /// Its id.
     pub node: NodeId,
-    /// Its role.
     pub role: NodeRole,
     /// Whether that member reaches it.
     pub reachable: bool,

@@ -31,7 +31,8 @@ const PREVIEW_OPTIONS_MAX: usize = 4;
 /// Compares the page of a region above the villages. `election` is set if `contest` is its summary.
 pub(crate) fn compare(
     page: &PageText,
-    (contest, election): (&Contest, Option<&Election>),
+    contest: &Contest,
+    election: Option<&Election>,
     region: RegionCode,
     mut recounted: impl FnMut(RegionCode) -> Result<Numbers, Mismatch>,
 ) -> Result<(), Mismatch> {

@@ -2,7 +2,7 @@
 
 use api_contract::client::{Call, Client};
 use http::{Method, StatusCode};
-use node_client::client::CallError;
+use node_client::client::failure;
 use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -16,7 +16,8 @@ const ATTEMPT_MS: u64 = 10_000;
 
 /// Cosigns the checkpoint at the officer listener `url`. A refusal is a failed precondition.
 pub(super) async fn send(
-    (url, client): &(String, Client<HttpTransport>),
+    url: &str,
+    client: &Client<HttpTransport>,
     key: &SigningKey,
     checkpoint: &SignedCheckpoint,
 ) -> Result<(), AuditError> {
@@ -26,8 +27,7 @@ pub(super) async fn send(
     note.signatures.push(key.sign(&note.text, now_s));
     let call = Call::new(Method::POST, COSIGNATURES);
     let call = call.with_bytes("text/plain; charset=utf-8", note.to_string().into(), ATTEMPT_MS);
-    let (response, _) =
-        client.send_for_any(&call).await.map_err(|error| Failure::from(CallError::from(error)))?;
+    let (response, _) = client.send_for_any(&call).await.map_err(failure)?;
     let verifier = key.verifier();
     match response.status() {
         StatusCode::OK => Ok(()),

@@ -12,7 +12,6 @@ use crate::signed::SignedCheckpoint;
 /// Faults that the text lists. The evidence has all.
 const LINES_MAX: usize = 20;
 
-/// How a round ended.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Outcome {
@@ -24,7 +23,6 @@ pub(crate) enum Outcome {
     Refused,
 }
 
-/// One round.
 #[derive(Debug, Default, Serialize)]
 pub struct RoundReport {
     pub(crate) outcome: Outcome,

@@ -34,7 +34,6 @@ const UNCOVERED_MAX: Duration = Duration::from_mins(10);
 /// Least time between two recounts from entry 0 for old pages of the sample.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
-/// The connections and limits of a witness.
 pub struct WitnessSettings {
     pub sites: Vec<Site>,
     /// The URL and client of the officer listener.
@@ -47,7 +46,6 @@ pub struct WitnessSettings {
     pub trusted_origin: Option<String>,
 }
 
-/// A running witness.
 pub struct Witness {
     settings: WitnessSettings,
     state: State,
@@ -94,9 +92,9 @@ impl Witness {
                 self.state.advance(&checkpoint, &keys)?;
                 self.settings.accept_new_log = false;
                 match &self.settings.officer {
-                    Some(officer) => {
-                        cosign::send(officer, self.state.key(), &checkpoint).await.map(|()| Outcome::Cosigned)
-                    }
+                    Some((url, client)) => cosign::send(url, client, self.state.key(), &checkpoint)
+                        .await
+                        .map(|()| Outcome::Cosigned),
                     None => Ok(Outcome::Verified),
                 }
             }

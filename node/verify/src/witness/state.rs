@@ -42,7 +42,6 @@ struct Document {
     former_origins: Vec<String>,
 }
 
-/// The open and locked state file.
 pub struct State {
     path: PathBuf,
     document: Document,
@@ -168,7 +167,6 @@ impl State {
         self.keys.as_ref()
     }
 
-    /// The last verified checkpoint.
     pub(super) const fn last(&self) -> Option<&SignedCheckpoint> {
         self.last.as_ref()
     }

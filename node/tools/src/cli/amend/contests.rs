@@ -20,7 +20,6 @@ use tally::region::RegionCode;
 use super::super::import::Report;
 use super::{AmendmentArguments, disqualify};
 
-/// Arguments of `rakit contests`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -59,7 +58,6 @@ struct OneContest {
     why: AmendmentArguments,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let (one, amendment) = match &arguments.verb {
         Verb::Retire(one) => {

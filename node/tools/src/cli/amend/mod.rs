@@ -20,7 +20,6 @@ use super::import::{Report, parse_reason};
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_mins(2);
 
-/// Arguments common to all amendments.
 #[derive(Debug, Args)]
 struct AmendmentArguments {
     /// The reason; it is kept in the audit log and shown to the public

@@ -14,7 +14,6 @@ use tally::region::{RegionCode, StationCode};
 use super::AmendmentArguments;
 use crate::cli::import::Report;
 
-/// Arguments of `rakit stations`.
 #[derive(Debug, Args)]
 pub struct StationsArguments {
     #[command(subcommand)]
@@ -52,7 +51,6 @@ struct OneStation {
     why: AmendmentArguments,
 }
 
-/// Arguments of `rakit regions`.
 #[derive(Debug, Args)]
 pub struct RegionsArguments {
     #[command(subcommand)]
@@ -106,7 +104,6 @@ fn parse_region(text: &str) -> Result<RegionCode, String> {
     code.ok_or_else(|| text!("harus 2, 4, 6, atau 10 angka", "must be 2, 4, 6 or 10 digits"))
 }
 
-/// Runs `rakit stations`.
 pub fn stations(arguments: &StationsArguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
         match &arguments.verb {
@@ -144,7 +141,6 @@ async fn move_station(one: &OneStation, to: StationCode, output: &Output) -> Res
     Ok(())
 }
 
-/// Runs `rakit regions`.
 pub fn regions(arguments: &RegionsArguments, output: &Output) -> Result<(), Failure> {
     let (one, to, target) = match &arguments.verb {
         RegionsVerb::Merge { one, into } => (one, *into, Target::Existing),

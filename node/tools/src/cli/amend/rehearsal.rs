@@ -14,7 +14,6 @@ use super::AmendmentArguments;
 /// Cleanup steps per request when a rehearsal ends. Each removes up to 500 forms.
 const STEPS_AT_ONCE: usize = 2;
 
-/// Arguments of `rakit rehearsal`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -35,7 +34,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Begin(why) => block_on(begin(why, output)),

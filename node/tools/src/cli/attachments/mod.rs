@@ -17,10 +17,8 @@ use serde_json::json;
 
 /// Longest wait for one answer of a node.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
-/// Interval for polling a node's progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Arguments of `rakit attachments`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -48,7 +46,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Rescan { operator } => rescan_all(operator, output),

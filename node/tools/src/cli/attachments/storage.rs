@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use api_contract::client::{Call, ClientError};
+use api_contract::client::Call;
 use api_contract::dto::roles::NodeRole;
 use api_contract::dto::storage::{BucketScrub, StorageBody, StorageStatus, storage_name};
 use clap::{Args, ValueEnum};
 use futures_util::future::join_all;
 use http::Method;
-use node_client::client::CallError;
+use node_client::client::failure;
 use node_client::operator::{Operator, OperatorClient};
 use node_client::output::{Output, progress};
 use node_setup::failure::Failure;
@@ -22,7 +22,6 @@ use tally::storage::Storage;
 use tokio::time::Instant;
 
 const PATH: &str = "/api/v1/attachments/storage";
-/// Longest wait for a node's status.
 const STATUS_MAX: Duration = Duration::from_secs(3);
 /// Longest wait for a call that reaches the bucket.
 const BUCKET_MAX: Duration = Duration::from_secs(30);
@@ -30,7 +29,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a node may fail or be silent while no attachment moves. A restart takes less.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
-/// Arguments of `rakit attachments move`.
 #[derive(Debug, Args)]
 pub(super) struct MoveArguments {
     /// Where the attachments go: bucket or nodes
@@ -54,12 +52,8 @@ enum Place {
 
 type Statuses = Vec<(String, Result<StorageStatus, Failure>)>;
 
-fn failed(error: ClientError) -> Failure {
-    CallError::from(error).into()
-}
-
 async fn status(client: &OperatorClient) -> Result<StorageStatus, Failure> {
-    Ok(client.call(&Call::new(Method::GET, PATH)).await.map_err(failed)?.value)
+    Ok(client.call(&Call::new(Method::GET, PATH)).await.map_err(failure)?.value)
 }
 
 async fn statuses(clients: &[(String, OperatorClient)]) -> Statuses {
@@ -72,8 +66,8 @@ async fn choose(
     take_over: bool,
 ) -> Result<StorageStatus, Failure> {
     let body = StorageBody { storage: storage_name(storage).to_owned(), take_over };
-    let call = Call::new(Method::PUT, PATH).with_json(&body).map_err(failed)?;
-    Ok(client.call(&call).await.map_err(failed)?.value)
+    let call = Call::new(Method::PUT, PATH).with_json(&body).map_err(failure)?;
+    Ok(client.call(&call).await.map_err(failure)?.value)
 }
 
 /// Whether all attachments of this node are in the bucket.
@@ -81,7 +75,6 @@ pub(super) async fn has_only_bucket(client: &OperatorClient) -> bool {
     status(client).await.is_ok_and(|status| status.storage == storage_name(Storage::Bucket) && status.done)
 }
 
-/// Runs `rakit attachments move`.
 pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Result<(), Failure> {
     let MoveArguments { to, take_over, abandon, operator } = arguments;
     if (*abandon && *to == Place::Bucket) || (*take_over && *to == Place::Nodes) {
@@ -118,7 +111,7 @@ pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Resu
 
 /// A voter or learner that is not among `reached`.
 async fn unreached(any: &OperatorClient, reached: &BTreeSet<u64>) -> Result<Option<u64>, Failure> {
-    let members = any.cluster().await.map_err(failed)?.value.nodes.into_iter();
+    let members = any.cluster().await.map_err(failure)?.value.nodes.into_iter();
     Ok(members
         .filter(|member| member.role != NodeRole::Edge)
         .map(|member| member.id)
@@ -139,7 +132,7 @@ async fn check_all(operator: &Operator, any: &OperatorClient) -> Result<(), Fail
     for ((_, client), (_, status)) in operator.each(BUCKET_MAX)?.iter().zip(statuses) {
         let Ok(StorageStatus { node, configured_url, .. }) = status else { continue };
         let checked = client.call_for_nothing(&Call::new(Method::POST, format!("{PATH}/check"))).await;
-        checked.map_err(failed).map_err(|failure| Failure {
+        checked.map_err(failure).map_err(|failure| Failure {
             text: text!("simpul {node}: {failure}", "node {node}: {failure}"),
             ..failure
         })?;

@@ -14,9 +14,7 @@ use super::scratch::Scratch;
 
 /// A backup that was verified, and the directory it is in.
 pub struct BackupCheck {
-    /// The directory.
     pub directory: BackupDirectory<RocksDisk>,
-    /// The backup.
     pub verified: VerifiedBackup,
 }
 

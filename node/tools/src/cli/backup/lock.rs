@@ -11,7 +11,6 @@ use node_setup::text;
 
 use crate::cli::recover::attachments::is_hexadecimal;
 
-/// The folder of the locks.
 pub(super) const LOCKS: &str = "locks";
 /// A lock of this age, on the store's clock, is left from a command that was killed.
 const STALE_S: i64 = 30 * 60;

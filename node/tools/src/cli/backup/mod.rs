@@ -22,7 +22,6 @@ pub use self::place::Place;
 use node_client::operator::Operator;
 use node_client::output::Output;
 
-/// Arguments of `rakit backup`.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub struct Arguments {
@@ -72,7 +71,6 @@ enum Verb {
     },
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Some(Verb::List { dir }) => Place::with(dir, |place| list::list(place, output)),
@@ -81,12 +79,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         }
         Some(Verb::Verify { dir, id }) => Place::with(dir, |place| verify::run(place, id.as_deref(), output)),
         None => Place::with(&arguments.dir.clone().unwrap_or_default(), |place| {
-            take::run(
-                place,
-                arguments.photos.as_deref(),
-                (&arguments.operator, arguments.allow_stale),
-                output,
-            )
+            take::run(place, arguments.photos.as_deref(), &arguments.operator, arguments.allow_stale, output)
         }),
     }
 }

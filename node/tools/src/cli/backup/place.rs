@@ -70,7 +70,6 @@ impl Place {
         })
     }
 
-    /// The directory to work in.
     pub fn dir(&self) -> &Path {
         self.remote.as_ref().map_or(&self.name, |(_, scratch)| &scratch.0)
     }

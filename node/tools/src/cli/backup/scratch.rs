@@ -1,4 +1,4 @@
-//! A temporary directory that only its owner can read, because backups contain password hashes.
+//! A temporary directorythat only its owner can read, because backups contain password hashes.
 
 use std::path::PathBuf;
 
@@ -23,7 +23,6 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // Best effort: it holds only copies and references.
-        drop(std::fs::remove_dir_all(&self.0));
+        // Best effort: it holds only copies and references.drop(std::fs::remove_dir_all(&self.0));
     }
 }

@@ -30,14 +30,11 @@ const PREPARING_ROUNDS_MAX: usize = 600;
 const ATTEMPTS_MAX: usize = 5;
 /// Releases up to 0.3.0 confirm nothing. Their backup counts as current if they heard the leader this recently.
 const LEADER_AGE_MS_MAX: u64 = 5_000;
-/// Pause between attempts.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Why fetching a chunk failed.
 enum ChunkError {
     /// The node does not offer this backup any more.
     Gone,
-    /// For another reason.
     Failed(Failure),
 }
 
@@ -55,7 +52,6 @@ pub(super) struct Source {
     pub(super) may_be_stale: bool,
 }
 
-/// How current a backup is.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Freshness {
     /// It has every write that was acknowledged before this run.

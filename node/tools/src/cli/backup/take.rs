@@ -19,11 +19,11 @@ use super::place::Place;
 use super::source::{Backup, Freshness, Source};
 use crate::rollout::NodePoller;
 
-/// Runs the command.
 pub(super) fn run(
     place: &mut Place,
     photos: Option<&Path>,
-    (operator, may_be_stale): (&Operator, bool),
+    operator: &Operator,
+    may_be_stale: bool,
     output: &Output,
 ) -> Result<(), Failure> {
     if let Some(data) = photos.filter(|data| !data.join("IDENTITY").exists()) {

@@ -10,7 +10,7 @@ use tally::ids::hex;
 use super::check::check;
 use super::place::Place;
 
-/// Runs the command. Exits 1 and names the file or row if one is damaged.
+/// Exits 1 and names the file or row if one is damaged.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
     let checked = check(place, id)?;
     let photos = super::attachments::for_all(place, super::attachments::verify)?;
@@ -20,7 +20,6 @@ pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Resul
     Ok(())
 }
 
-/// Describes a verified backup as JSON.
 fn describe(verified: &VerifiedBackup, photos: u64) -> Value {
     let manifest = &verified.manifest;
     let applied = manifest.meta.applied.unwrap_or_default();

@@ -31,7 +31,6 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Levels from the nation to a village.
 const LEVELS: usize = 5;
 
-/// Arguments of `rakit bench cluster`.
 #[derive(Debug, clap::Args)]
 pub(super) struct Arguments {
     #[command(flatten)]
@@ -53,7 +52,6 @@ enum Kind {
     Read { path: String },
 }
 
-/// The result of a measurement.
 #[derive(Default)]
 struct BenchMeasurement {
     times: Times,
@@ -62,7 +60,7 @@ struct BenchMeasurement {
     why: Option<String>,
 }
 
-/// Runs the command. Exits 3 when a call failed.
+/// Exits 3 when a call failed.
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     output.confirm(
         arguments.yes,

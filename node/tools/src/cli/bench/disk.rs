@@ -18,7 +18,6 @@ const BLOCK: [u8; 4_096] = [0x5a; 4_096];
 /// Flushes between two updates of the progress bar.
 const PROGRESS_EVERY: usize = 64;
 
-/// Arguments of `rakit bench disk`.
 #[derive(Debug, clap::Args)]
 pub(super) struct Arguments {
     /// A directory on that disk; a file without a name is written there
@@ -29,7 +28,6 @@ pub(super) struct Arguments {
     seconds: u16,
 }
 
-/// Runs the command.
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let times = flush(arguments).map_err(|error| {
         let shown = arguments.directory.display();

@@ -10,7 +10,6 @@ use clap::{Args, Subcommand};
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-/// Arguments of `rakit bench`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -25,7 +24,6 @@ enum Verb {
     Cluster(Box<cluster::Arguments>),
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Disk(arguments) => disk::run(arguments, output),

@@ -98,5 +98,5 @@ async fn store(
     let common = client.get::<Status>("/api/v1/status").await?.value.common_url;
     let url = arguments.url.clone().or(common).unwrap_or_else(|| client.address());
     let sms = SmsCodes::read(client, &list.rows, &issued).await?;
-    print(&list.rows, &issued, directory, (&url, &place_names(client, &list.rows).await?, &sms))
+    print(&list.rows, &issued, directory, &url, &place_names(client, &list.rows).await?, &sms)
 }

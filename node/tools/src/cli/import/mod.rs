@@ -16,7 +16,6 @@ use node_setup::failure::Failure;
 pub(super) use self::report::Report;
 pub(super) use self::tallies::parse_reason;
 
-/// Arguments of `rakit import`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -43,7 +42,6 @@ enum Verb {
     Accounts(accounts::Arguments),
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
         match &arguments.verb {

@@ -14,7 +14,6 @@ use serde_json::{Value, json};
 /// Maximum number of refused rows, and of changes, shown on the terminal.
 const SHOWN_MAX: usize = 20;
 
-/// The outcome of an import.
 pub(in crate::cli) struct Report {
     pub(super) summary: Value,
     pub(super) changes: Vec<Change>,

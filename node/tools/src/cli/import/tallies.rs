@@ -121,7 +121,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     };
     let bar = progress(Some(survey.forms));
     let mut import = Import::new(&mut rejects, &bar);
-    let result = import.run(&client, &plan, &contest, (&file, &layout)).await;
+    let result = import.run(&client, &plan, &contest, &file, &layout).await;
     bar.finish_and_clear();
     import.summary.seconds = begun.elapsed().as_secs_f64();
     let mut report = Report::of(&import.summary, import.changes, plan.dry_run);

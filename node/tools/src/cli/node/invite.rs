@@ -24,10 +24,8 @@ use tally::ids::{NodeId, hex};
 
 /// Longest single call.
 const CALL_MAX: Duration = Duration::from_secs(15);
-/// Interval for polling for the join request.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Arguments of `rakit node invite`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     #[command(flatten)]
@@ -46,7 +44,6 @@ pub(super) struct Arguments {
     minutes: u32,
 }
 
-/// Runs the command.
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let mut authority = Authority::open(&arguments.ca_dir)?;
     if Authority::predecessor(&arguments.ca_dir)?.is_some() {

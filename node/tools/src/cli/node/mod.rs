@@ -9,7 +9,6 @@ use node_client::operator::Operator;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-/// Arguments of `rakit node`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -66,7 +65,6 @@ enum Verb {
     ReplaceKey(OptionalNode),
 }
 
-/// A node id and the connection flags.
 #[derive(Debug, Args)]
 struct OneNode {
     /// Number of the node
@@ -86,7 +84,6 @@ struct OptionalNode {
     operator: Operator,
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::List(operator) => list::run(operator, output),

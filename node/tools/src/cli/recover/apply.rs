@@ -26,7 +26,6 @@ use super::attachments::carry_over;
 use super::plan::{cost, majority_lives, none_is_sound};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 
-/// Arguments of `rakit recover apply`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     /// Data directory to recover from; it is only read
@@ -49,7 +48,6 @@ pub(super) struct Arguments {
     end_sessions: bool,
 }
 
-/// Runs the command.
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let directories: Vec<PathBuf> =
         std::iter::once(&arguments.from).chain(&arguments.survivor).cloned().collect();

@@ -8,7 +8,6 @@ use node_setup::{data, text};
 use store::RocksDisk;
 use store::restore::{Survivor, SurvivorReport};
 
-/// All survivors and the recovery proposal.
 pub(super) struct RecoveryAssessment {
     pub(super) survivors: Vec<Survivor<RocksDisk>>,
     pub(super) plan: RecoveryPlan,

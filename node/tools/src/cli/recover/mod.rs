@@ -14,7 +14,6 @@ use clap::{Args, Subcommand};
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-/// Arguments of `rakit recover`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -33,7 +32,6 @@ enum Verb {
     Apply(apply::Arguments),
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Plan { dir } => plan::run(dir, output),

@@ -13,7 +13,7 @@ use tally::ids::hex;
 use super::assessment::{RecoveryAssessment, assess, known, shown};
 use crate::cli::restore::lost_attachments_line;
 
-/// Runs the command. Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
+/// Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
 pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {
     let assessment = assess(directories)?;
     let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();

@@ -8,7 +8,6 @@ use clap::{Args, Subcommand};
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-/// Arguments of `rakit verify`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(subcommand)]
@@ -23,7 +22,6 @@ enum Verb {
     Results(results::Arguments),
 }
 
-/// Runs the command.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     match &arguments.verb {
         Verb::Receipt(arguments) => receipt::run(arguments, output),

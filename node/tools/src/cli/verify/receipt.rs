@@ -26,7 +26,6 @@ use transparency::totals::{self, ProvenTotals, Sums, TotalsProof};
 
 use super::verdict::keys_required;
 
-/// Arguments of `rakit verify receipt`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     /// The saved proof

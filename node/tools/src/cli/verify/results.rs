@@ -31,7 +31,6 @@ use transparency::keys::KeyList;
 
 use super::verdict::Report;
 
-/// Arguments of `rakit verify results`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     /// A directory of rakit publish, or the URL of the result site
@@ -68,7 +67,8 @@ async fn verified_view(site: &Site, keys: Option<&KeyList>) -> Result<LogView, A
 /// Checks the site once. Returns whether a second check must confirm the report.
 async fn recount(
     site: &Site,
-    (arguments, depth): (&Arguments, Option<Level>),
+    arguments: &Arguments,
+    depth: Option<Level>,
     keys: Option<&KeyList>,
     report: &mut Report,
 ) -> Result<bool, AuditError> {
@@ -173,12 +173,12 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let checks = async {
         // All pages can take hours. A reader at a terminal first gets the recount and the nation's pages.
         if !output.json() && depth != Some(Level::Nation) {
-            Box::pin(recount(&site, (arguments, Some(Level::Nation)), keys.as_ref(), &mut report)).await?;
+            Box::pin(recount(&site, arguments, Some(Level::Nation), keys.as_ref(), &mut report)).await?;
             output.note(&report.first_lines());
         }
-        if Box::pin(recount(&site, (arguments, depth), keys.as_ref(), &mut report)).await? {
+        if Box::pin(recount(&site, arguments, depth, keys.as_ref(), &mut report)).await? {
             tokio::time::sleep(RECHECK_PAUSE).await;
-            Box::pin(recount(&site, (arguments, depth), keys.as_ref(), &mut report)).await?;
+            Box::pin(recount(&site, arguments, depth, keys.as_ref(), &mut report)).await?;
         }
         Ok::<_, AuditError>(())
     };

@@ -10,7 +10,6 @@ use serde::Serialize;
 /// Differences, and faults, that the text lists.
 const LINES_MAX: usize = 200;
 
-/// The result of a recount.
 #[derive(Default, Serialize)]
 pub(super) struct Report {
     pub(super) verified: bool,
@@ -213,7 +212,6 @@ impl Report {
     }
 }
 
-/// The failure of `--strict` without `--keys`.
 pub(super) fn keys_required() -> Failure {
     Failure::unhealthy(text!(
         "--strict memerlukan daftar kunci tepercaya; berikan dengan --keys",

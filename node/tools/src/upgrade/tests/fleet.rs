@@ -49,7 +49,6 @@ pub(super) struct Model {
     pub(super) disk: DiskState,
 }
 
-/// Feature levels that a release supports.
 pub(super) fn levels(release: &str) -> Levels {
     Levels { oldest: 1, newest: if release == OLD { 1 } else { 2 } }
 }
@@ -72,7 +71,6 @@ pub(super) struct SimulatedFleet {
     pub(super) dies: Option<u64>,
     /// Nodes that have crashed by themselves.
     pub(super) crashed: Vec<u64>,
-    /// Whether resume requests fail.
     pub(super) resume_fails: bool,
     /// Number of saves that succeed before the disk is full.
     pub(super) saves_left: u32,
