@@ -5,10 +5,10 @@
 //! refused immediately.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 
 use api_contract::error::{Code, Problem};
 use api_http::address::subscriber;
+use parking_lot::Mutex;
 use tally::ids::LogTime;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -47,7 +47,7 @@ impl ComplaintLimiter {
     pub(crate) fn enter(&self, address: IpAddr, now: LogTime) -> Result<SemaphorePermit<'_>, Problem> {
         let busy = || Problem { retry_after_s: Some(RETRY_AFTER_S), ..Problem::new(Code::Overloaded) };
         let place = self.slots.try_acquire().map_err(|_| busy())?;
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.counts.lock();
         let Counts { node, addresses } = &mut *counts;
         let Some(kept) = addresses.cell(&[&subscriber(address).to_string()]) else { return Err(busy()) };
         let (all, own) = (node.at(now, WINDOW_MS), kept.at(now, WINDOW_MS));
@@ -66,7 +66,7 @@ impl ComplaintLimiter {
 
     /// Uncounts a complaint that was admitted here and shed later.
     pub(crate) fn refund(&self, address: IpAddr) {
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.counts.lock();
         counts.node = counts.node.decremented();
         if let Some(kept) = counts.addresses.counted(&[&subscriber(address).to_string()]) {
             *kept = kept.decremented();

@@ -3,11 +3,12 @@
 //! An invitation is single-use: only its first request is accepted and answered. Only a hash of the secret is stored.
 //! Invitations live in the issuing node's memory and are lost when it stops.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api_contract::dto::joining::{Invitation, JoinAnswer, JoinBody, JoinStep};
 use api_contract::error::{Code, Problem};
+use parking_lot::{Mutex, MutexGuard};
 use sha2::{Digest as _, Sha256};
 use tally::ids::LogTime;
 
@@ -36,7 +37,7 @@ pub(crate) struct Invitations(Mutex<Vec<Entry>>);
 
 impl Invitations {
     fn entries(&self, now: LogTime) -> MutexGuard<'_, Vec<Entry>> {
-        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.lock();
         entries.retain(|entry| now < entry.expires_at);
         entries
     }

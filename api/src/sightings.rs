@@ -6,10 +6,11 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_reads::ports::Commands;
+use parking_lot::Mutex;
 use tally::account::USERNAME_BYTES_MAX;
 use tally::audit::{Address, Observation, RejectionKind};
 use tally::command::{Command, Item, OBSERVATIONS_MAX, Principal, RequestIdentity};
@@ -51,7 +52,7 @@ impl Sightings {
         from: IpAddr,
     ) {
         let first = {
-            let mut table = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut table = self.0.lock();
             table.count(sighting, truncate_username(username), address(from));
             !std::mem::replace(&mut table.writer_running, true)
         };
@@ -78,7 +79,7 @@ impl Sightings {
 
     /// Takes the pending batch and gives it a new key. `None` ends the flush task; the next sighting starts a new one.
     fn take(&self) -> Option<Item> {
-        let mut table = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut table = self.0.lock();
         if table.counts.is_empty() {
             table.writer_running = false;
             return None;
@@ -137,7 +138,7 @@ mod tests {
             _: Principal,
             mut items: Vec<Item>,
         ) -> BoxFuture<'_, Vec<Result<Answer, SubmitError>>> {
-            let mut sent = self.sent.lock().unwrap();
+            let mut sent = self.sent.lock();
             sent.append(&mut items);
             let answer = if sent.len() > self.lost {
                 Ok(Answer { outcome: Outcome::Done, replay: false })
@@ -166,7 +167,7 @@ mod tests {
         // A new sighting goes into the next batch, not into the one being retried.
         record_rejection("b");
         tokio::time::sleep(Duration::from_millis(10 * GATHER_MS)).await;
-        let sent = cluster.sent.lock().unwrap().clone();
+        let sent = cluster.sent.lock().clone();
         let written: Vec<_> = sent.iter().map(counts).collect();
         let (first, next) = (vec![("a".to_owned(), 2)], vec![("b".to_owned(), 1)]);
         assert_eq!(written, [first.clone(), first.clone(), first, next]);
@@ -175,7 +176,7 @@ mod tests {
         // A sighting after the flush task has ended starts a new task.
         record_rejection("c");
         tokio::time::sleep(Duration::from_millis(2 * GATHER_MS)).await;
-        assert_eq!(cluster.sent.lock().unwrap().len(), 5);
+        assert_eq!(cluster.sent.lock().len(), 5);
     }
 
     #[test]

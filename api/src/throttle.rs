@@ -3,10 +3,10 @@
 //! Invariant: a table has a fixed size. When two callers fall into one cell, the later one takes it.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use api_contract::limits::{AddressLimits, FAILURE_WINDOW_MS};
 use api_http::address::subscriber;
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tally::ids::LogTime;
 
@@ -21,9 +21,13 @@ pub(crate) struct Window {
 }
 
 impl Window {
+    const fn ends_ms(self, length_ms: u64) -> u64 {
+        self.began.0.saturating_add(length_ms)
+    }
+
     /// This window, or a new one if it has expired by `now`.
     pub(crate) fn at(self, now: LogTime, length_ms: u64) -> Self {
-        let over = self.count == 0 || now.0 >= self.began.0 + length_ms;
+        let over = self.count == 0 || now.0 >= self.ends_ms(length_ms);
         if over { Self { began: now, count: 0 } } else { self }
     }
 
@@ -37,7 +41,7 @@ impl Window {
 
     /// Seconds until it ends, at least one.
     pub(crate) fn ends_in_s(self, now: LogTime, length_ms: u64) -> u32 {
-        let left_ms = (self.began.0 + length_ms).saturating_sub(now.0);
+        let left_ms = self.ends_ms(length_ms).saturating_sub(now.0);
         u32::try_from(left_ms.div_ceil(1_000).max(1)).unwrap_or(u32::MAX)
     }
 }
@@ -51,7 +55,6 @@ pub(crate) struct Windows {
 }
 
 impl Windows {
-    /// Creates an empty table.
     pub(crate) fn new(secret: [u8; 16]) -> Self {
         Self { secret, cells: vec![(0, Window::default()); WINDOW_CELLS] }
     }
@@ -110,7 +113,7 @@ impl FailureTable {
     /// Seconds until this address may try this account again; `None` if it may now.
     pub(crate) fn wait_s(&self, username: &str, address: IpAddr, now: LogTime) -> Option<u32> {
         let address = subscriber(address).to_string();
-        let failures = self.failures();
+        let failures = self.0.lock();
         let of_account = failures.accounts.window_of(&[username, &address]);
         let of_address = failures.addresses.window_of(&[&address]);
         let remaining_s = |seen: Window, failures_max: u32| {
@@ -120,10 +123,9 @@ impl FailureTable {
         remaining_s(of_account, self.1.failures_per_account).max(remaining_s(of_address, self.1.failures))
     }
 
-    /// Counts a failure.
     pub(crate) fn failed(&self, username: &str, address: IpAddr, now: LogTime) {
         let address = subscriber(address).to_string();
-        let Failures { accounts, addresses } = &mut *self.failures();
+        let Failures { accounts, addresses } = &mut *self.0.lock();
         let windows = [accounts.cell(&[username, &address]), addresses.cell(&[&address])];
         for window in windows.into_iter().flatten() {
             *window = window.at(now, FAILURE_WINDOW_MS).incremented();
@@ -133,13 +135,9 @@ impl FailureTable {
     /// Forgets the failures of an account from an address after a success.
     pub(crate) fn succeeded(&self, username: &str, address: IpAddr) {
         let address = subscriber(address).to_string();
-        if let Some(window) = self.failures().accounts.counted(&[username, &address]) {
+        if let Some(window) = self.0.lock().accounts.counted(&[username, &address]) {
             *window = Window::default();
         }
-    }
-
-    fn failures(&self) -> MutexGuard<'_, Failures> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -3,8 +3,7 @@
 //! The table never grows. Colliding accounts share a cell, which can only make the limit stricter. The limit is far
 //! above a station's number of forms, so only a faulty client or a stolen account reaches it.
 
-use std::sync::{Mutex, PoisonError};
-
+use parking_lot::Mutex;
 use tally::account::{Account, Scope};
 use tally::ids::{AccountId, LogTime};
 
@@ -20,7 +19,7 @@ const CELLS: usize = 1 << 14;
 /// A window of time and the writes counted in it.
 #[derive(Clone, Copy, Default)]
 struct Window {
-    began: LogTime,
+    ends: LogTime,
     writes: u64,
     corrections: u64,
 }
@@ -41,18 +40,17 @@ impl WriteRateLimiter {
         if !matches!(account.scope, Scope::Station(_)) {
             return None;
         }
-        let mut cells = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cells = self.0.lock();
         let window = cells.get_mut(cell(account.id))?;
-        if now.0 >= window.began.0 + WINDOW_MS {
-            *window = Window { began: now, ..Window::default() };
+        if now >= window.ends {
+            *window = Window { ends: LogTime(now.0.saturating_add(WINDOW_MS)), ..Window::default() };
         }
         window.writes += 1;
         window.corrections += u64::from(correction);
         if window.writes <= WRITES_MAX && window.corrections <= CORRECTIONS_MAX {
             return None;
         }
-        let ends_ms = window.began.0 + WINDOW_MS;
-        u32::try_from((ends_ms - now.0).div_ceil(1_000)).ok()
+        u32::try_from((window.ends.0 - now.0).div_ceil(1_000)).ok()
     }
 }
 

@@ -22,7 +22,6 @@ use tally::ids::{LogTime, SessionId};
 pub struct Caller {
     /// The account as this node knows it.
     pub account: Account,
-    /// The session.
     pub session: SessionId,
     /// Whether the session's time of last use is due for an update.
     pub unseen: bool,

@@ -18,7 +18,6 @@ const SECRET_BYTES: usize = 20;
 /// RFC 4648 base 32, which authenticator apps read.
 const ALPHABET: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-/// A new secret.
 pub fn new() -> Result<Vec<u8>, Problem> {
     let mut secret = vec![0; SECRET_BYTES];
     getrandom::fill(&mut secret).map_err(|error| {

@@ -43,7 +43,6 @@ pub(super) fn may_list(caller: &Caller) -> Result<(), Problem> {
     }
 }
 
-/// `GET /accounts`.
 pub(super) async fn list(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -77,7 +76,7 @@ pub(super) async fn list(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| Accounts { accounts: entries, next })
 }
 
-/// `GET /accounts/sessions`: the active sessions.
+/// The active sessions.
 pub(super) async fn sessions(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -158,7 +157,7 @@ async fn define_account(
     match &answer.outcome {
         Outcome::Defined { .. } => Ok(answer),
         Outcome::Refused(refusal) => {
-            Err(Problem { replay: answer.replay, ..super::master::refused(refusal, ("accounts", 0)) })
+            Err(Problem { replay: answer.replay, ..super::master::refused(refusal, "accounts", 0) })
         }
         Outcome::Tallied { .. }
         | Outcome::SessionOpened { .. }
@@ -185,7 +184,7 @@ fn with_no_store(mut response: Response) -> Response {
     response
 }
 
-/// `POST /accounts`: a new account with a one-time code.
+/// A new account with a one-time code.
 pub(super) async fn create(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -216,7 +215,6 @@ fn digest(username: &str, text: &str) -> Result<[u8; 32], Problem> {
     code::digest(username, text).ok_or_else(|| Problem::new(Code::Internal))
 }
 
-/// `PATCH /accounts/{name}`.
 pub(super) async fn change(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -244,7 +242,7 @@ pub(super) async fn change(
     Ok(replayed(json(StatusCode::OK, &account)?, answer.replay))
 }
 
-/// `POST /accounts/{name}/reset`: replaces the credential with a new one-time code and ends all sessions.
+/// Replaces the credential with a new one-time code and ends all sessions.
 pub(super) async fn reset(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -264,7 +262,7 @@ pub(super) async fn reset(
     Ok(with_no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
 }
 
-/// `DELETE /accounts/{name}/sessions`: ends all its sessions, on every node.
+/// Ends all its sessions, on every node.
 pub(super) async fn end_sessions(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -16,7 +16,6 @@ use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
-/// `POST /master/amendments` by a super admin.
 pub(super) async fn amend(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -36,10 +35,9 @@ pub(super) async fn amend(
         offset,
     };
     let commands = Commands::of(amendments.into_iter().enumerate().map(part).collect());
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `GET /amendments/contests/{contest}`.
 pub(super) async fn of_contest(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -50,7 +48,6 @@ pub(super) async fn of_contest(
     page(ViewStamp::of(&*view), &api_reads::amendments::history(&*view, subject)?)
 }
 
-/// `GET /amendments/places/{place}`.
 pub(super) async fn of_place(
     State(state): State<HandlerState>,
     Path(place): Path<String>,

@@ -36,7 +36,6 @@ const fn may_upload(role: Role) -> bool {
     }
 }
 
-/// `POST /attachments`.
 pub(super) async fn upload(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -78,7 +77,6 @@ fn lost_picture() -> Response {
     (StatusCode::NOT_FOUND, headers, PICTURE).into_response()
 }
 
-/// `GET /attachments/{sha256}`.
 pub(super) async fn download(
     State(state): State<HandlerState>,
     Path(sha256): Path<String>,
@@ -146,36 +144,30 @@ pub(super) async fn describe(state: &HandlerState, attachments: &mut [Attachment
     }
 }
 
-/// `GET /attachments/lost`.
 pub(super) async fn lost(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let parse = |text| parse_hex(text).ok_or_else(|| Problem::wrong("next", texts::cursor_wrong()));
     let after = params.one("next")?.map(parse).transpose()?.map(AttachmentId);
     json(StatusCode::OK, &state.ports().attachments.lost(after).await?)
 }
 
-/// `POST /attachments/rescan`.
 pub(super) async fn rescan(State(state): State<HandlerState>) -> Result<Response, Problem> {
     json(StatusCode::ACCEPTED, &state.api.0.rescan.begin(state.ports()))
 }
 
-/// `GET /attachments/rescan`.
 pub(super) async fn progress(State(state): State<HandlerState>) -> Result<Response, Problem> {
     json(StatusCode::OK, &state.api.0.rescan.progress(state.ports()))
 }
 
-/// `GET /attachments/storage`.
 pub(super) async fn storage(State(state): State<HandlerState>) -> Result<Response, Problem> {
     json(StatusCode::OK, &state.ports().attachments.status().await?)
 }
 
-/// `PUT /attachments/storage`.
 pub(super) async fn choose(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let (chosen, take_over) = StorageBody::parse(&super::members::body(request).await?)?;
     state.ports().attachments.choose(chosen, take_over).await?;
     storage(State(state)).await
 }
 
-/// `POST /attachments/storage/check`.
 pub(super) async fn check_bucket(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
     state.ports().attachments.check_bucket().await?;
     Ok(StatusCode::NO_CONTENT)

@@ -44,7 +44,6 @@ fn gone() -> Problem {
     Problem::with_detail(Code::NotFound, texts::backup_not_offered())
 }
 
-/// `GET /backup`.
 pub(super) async fn offer(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let may_be_stale = match params.one("stale")? {
         None => false,
@@ -59,7 +58,6 @@ pub(super) async fn offer(State(state): State<HandlerState>, params: Params) -> 
     Ok(response)
 }
 
-/// `GET /backup/{id}`.
 pub(super) async fn manifest(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -67,7 +65,6 @@ pub(super) async fn manifest(
     state.ports().backups.offered(&id).map(manifest_response).ok_or_else(gone)
 }
 
-/// `PUT /backup/{id}/stored`.
 pub(super) async fn stored(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -75,7 +72,6 @@ pub(super) async fn stored(
     state.ports().backups.note_stored(&id).then_some(StatusCode::NO_CONTENT).ok_or_else(gone)
 }
 
-/// `GET /backup/{id}/objects/{sha256}`.
 pub(super) async fn object(
     State(state): State<HandlerState>,
     Path((id, sha256)): Path<(String, String)>,
@@ -111,7 +107,6 @@ fn range(headers: &HeaderMap) -> Option<(u64, usize)> {
     Some((first, usize::try_from(length).unwrap_or(usize::MAX).min(BACKUP_BYTES_MAX)))
 }
 
-/// `GET /cluster/epochs`.
 pub(super) async fn epochs(State(state): State<HandlerState>) -> Result<Response, Problem> {
     json(StatusCode::OK, &Epochs::of(state.ports().backups.epochs()?))
 }

@@ -46,7 +46,6 @@ type Validated = (Vec<String>, Vec<Result<ValidItem, Problem>>);
 /// The path of this call. It is part of each item's fingerprint.
 const PATH: &str = OfficerCall::SubmitBatch.route().path;
 
-/// `POST /batches`.
 pub(super) async fn submit(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -134,7 +133,7 @@ fn limit_write_rate(
     from: IpAddr,
 ) -> Result<ValidItem, Problem> {
     let correction = matches!(ready.item.command, Command::OnForm { step: FormStep::Correct { .. }, .. });
-    state.limit_write_rate(&caller.account, (correction, ready.key), from)?;
+    state.limit_write_rate(&caller.account, correction, ready.key, from)?;
     Ok(ready)
 }
 

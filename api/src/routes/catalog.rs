@@ -42,7 +42,7 @@ fn one_by_one<S: Serializer>(contests: &[Arc<contest::Contest>], serializer: S) 
     serializer.collect_seq(contests.iter().map(|contest| Contest::of(contest)))
 }
 
-/// `GET /contests`. A long list takes a download slot.
+/// A long list takes a download slot.
 pub(super) async fn all(
     State(state): State<HandlerState>,
     ClientAddress(address): ClientAddress,
@@ -71,7 +71,6 @@ async fn full_list(state: &HandlerState) -> Result<Response, Problem> {
     Ok(body.await.ok().flatten().ok_or_else(|| Problem::new(Code::Internal))?.respond(pinned))
 }
 
-/// `GET /contests/{contest}`.
 pub(super) async fn one(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -102,7 +101,6 @@ fn region_of(view: &dyn StateView, place: &str) -> Result<RegionCode, Problem> {
     }
 }
 
-/// `GET /ballots/{place}`.
 pub(super) async fn ballots(
     State(state): State<HandlerState>,
     Path(place): Path<String>,
@@ -112,7 +110,6 @@ pub(super) async fn ballots(
     page(ViewStamp::of(&*view), &BallotChoices::of(view.catalog(), region_of(&*view, &place)?))
 }
 
-/// `GET /catalog/{place}`.
 pub(super) async fn list(
     State(state): State<HandlerState>,
     Path(place): Path<String>,
@@ -130,7 +127,6 @@ pub(super) async fn list(
     listed(ViewStamp::of(&*view), &params, next, |next| CatalogPage { contests, next })
 }
 
-/// `GET /seats/{contest}/{region}`.
 pub(super) async fn seats(
     State(state): State<HandlerState>,
     Path((id, region)): Path<(String, String)>,
@@ -146,7 +142,6 @@ pub(super) async fn seats(
     answer.await?
 }
 
-/// `GET /trend/{contest}/{region}`.
 pub(super) async fn trend(
     State(state): State<HandlerState>,
     Path((id, region)): Path<(String, String)>,
@@ -166,7 +161,6 @@ pub(super) async fn trend(
     state.api.0.walks.run(address, read).await?
 }
 
-/// `GET /earlier-results/{contest}/{region}`.
 pub(super) async fn earlier(
     State(state): State<HandlerState>,
     Path((id, region)): Path<(String, String)>,

@@ -33,7 +33,6 @@ use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;
 use crate::complaints::RETRY_AFTER_S;
 
-/// `GET /stations/{station}/complaints`.
 pub(super) async fn of_station(
     State(state): State<HandlerState>,
     Path(station): Path<String>,
@@ -51,7 +50,7 @@ pub(super) async fn of_station(
     page(ViewStamp::of(view.as_ref()), &answer)
 }
 
-/// `GET /complaints`: the unanswered complaints of a region.
+/// The unanswered complaints of a region.
 pub(super) async fn waiting(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -84,7 +83,7 @@ pub(super) async fn waiting(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| WaitingComplaints { region, complaints, next })
 }
 
-/// `POST /stations/{station}/complaints`; needs no account.
+/// Needs no account.
 pub(super) async fn submit(
     State(state): State<HandlerState>,
     Path(station): Path<String>,
@@ -166,7 +165,6 @@ fn with_public_retry_delay(problem: Problem) -> Problem {
     if shed { Problem { retry_after_s: Some(RETRY_AFTER_S), ..problem } } else { problem }
 }
 
-/// `POST /stations/{station}/complaints/{contest}/{number}/answer`.
 pub(super) async fn answer(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

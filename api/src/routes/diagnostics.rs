@@ -19,12 +19,10 @@ fn apply_log_settings(state: &HandlerState, change: LogSettings) -> Result<Respo
     json(StatusCode::OK, &settings.map_err(|fault| Problem::wrong("", fault))?)
 }
 
-/// `GET /log`.
 pub(super) async fn log(State(state): State<HandlerState>) -> Result<Response, Problem> {
     apply_log_settings(&state, LogSettings::default())
 }
 
-/// `PUT /log`.
 pub(super) async fn change_log(
     State(state): State<HandlerState>,
     request: Request,
@@ -34,7 +32,6 @@ pub(super) async fn change_log(
     apply_log_settings(&state, change.map_err(|_| Problem::wrong("", texts::log_settings_malformed()))?)
 }
 
-/// `GET /profile?seconds=N`.
 pub(super) async fn profile(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let seconds = params.number("seconds", 1, PROFILE_S_MAX)?.unwrap_or(PROFILE_S_DEFAULT);
     Ok(state.ports().diagnostics.profile(Duration::from_secs(seconds)).await?.into_response())

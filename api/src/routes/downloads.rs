@@ -58,7 +58,6 @@ fn next_check() -> Instant {
     Instant::now() + Duration::from_millis(DOWNLOAD_MS_MAX)
 }
 
-/// The content as a body.
 pub(super) fn body(content: Arc<dyn Content>, place: SlotPermit) -> Body {
     Body::from_stream(stream::try_unfold(Download::new(content, place), async |mut download| {
         if Instant::now() >= download.ends {

@@ -22,7 +22,6 @@ pub(super) struct Durations {
 }
 
 impl Durations {
-    /// Records a duration.
     pub(super) fn note(&self, took: Duration) {
         let us = units::micros(took);
         let class = BOUNDS_US.partition_point(|bound| *bound < us);

@@ -37,7 +37,7 @@ const COMMENT: &[u8] = b":\n\n";
 /// The shortest `retry:` for a refused browser, in milliseconds. The longest is twice that.
 const BUSY_RETRY_MS: u32 = 15_000;
 
-/// `GET /events?contest=&region=`. A browser's `EventSource` stops reconnecting after any status but 200, so it is
+/// A browser's `EventSource` stops reconnecting after any status but 200, so it is
 /// refused with an empty stream and a long `retry:`.
 pub(super) async fn events(
     State(state): State<HandlerState>,

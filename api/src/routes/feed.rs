@@ -37,7 +37,6 @@ struct EncodedFeedPage {
     scanned: u64,
 }
 
-/// `GET /changes`.
 pub(super) async fn changes(
     State(state): State<HandlerState>,
     ClientAddress(address): ClientAddress,
@@ -51,14 +50,14 @@ pub(super) async fn changes(
     let mut query = FeedQuery { after, limit, epoch };
     let feed = &state.api.0.feed;
     let _place = state.api.0.followers.take(address)?;
-    let mut current = feed.read(state.view(options).await?, query).await?;
-    if !current.has_events && wait_ms > 0 {
+    let mut encoded = feed.read(state.view(options).await?, query).await?;
+    if !encoded.has_events && wait_ms > 0 {
         let queries = &state.ports().queries;
         let news = async {
-            while !current.has_events {
-                query.after = current.scanned;
+            while !encoded.has_events {
+                query.after = encoded.scanned;
                 feed.wait_for_events(queries, query.after).await?;
-                current = feed.read(queries.local()?, query).await?;
+                encoded = feed.read(queries.local()?, query).await?;
             }
             Ok::<(), Problem>(())
         };
@@ -74,7 +73,7 @@ pub(super) async fn changes(
             result?;
         }
     }
-    let EncodedFeedPage { response, .. } = current;
+    let EncodedFeedPage { response, .. } = encoded;
     // A thousand forms take a megabyte.
     downloads::in_slot(&state, address, response)
 }
@@ -106,11 +105,11 @@ impl Feed {
     async fn read(&self, view: Arc<dyn StateView>, query: FeedQuery) -> Result<EncodedFeedPage, Problem> {
         let turn = Arc::clone(&self.readers).acquire_owned().await;
         let turn = turn.map_err(|_| Problem::new(Code::Overloaded))?;
-        let current = tokio::task::spawn_blocking(move || {
+        let encoded = tokio::task::spawn_blocking(move || {
             let _turn = turn;
             write(&*view, query)
         });
-        current.await.map_err(|_| Problem::new(Code::Internal))?
+        encoded.await.map_err(|_| Problem::new(Code::Internal))?
     }
 
     /// Resolves when there may be events after `after`, an index up to which there were none.

@@ -105,7 +105,6 @@ impl FormFilter {
     }
 }
 
-/// `GET /tallies/{contest}`.
 pub(super) async fn list(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -130,10 +129,11 @@ pub(super) async fn list(
     let mut forms = Vec::new();
     for (mut entry, form) in collector.found {
         if let Some((station, tally)) = form {
-            let form = (elections::narrowed(view.as_ref(), &contest, station.village()).id, station);
+            let own = elections::narrowed(view.as_ref(), &contest, station.village()).id;
             entry.own = tally.author == caller.account.id;
             entry.seen = entry.own
-                || caller.account.role.reviews() && has_read(view.as_ref(), form, &tally, caller.account.id)?;
+                || caller.account.role.reviews()
+                    && has_read(view.as_ref(), own, station, &tally, caller.account.id)?;
         }
         forms.push(entry);
     }
@@ -144,7 +144,8 @@ pub(super) async fn list(
 /// Whether the account has read the form's revision. A reading that settled a dispute is stored as a correction.
 fn has_read(
     view: &dyn StateView,
-    (contest, station): (ContestId, StationCode),
+    contest: ContestId,
+    station: StationCode,
     tally: &Tally,
     account: AccountId,
 ) -> Result<bool, ReadError> {

@@ -39,7 +39,6 @@ fn report(checks: &[HealthCheck]) -> Response {
     plain(if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, text)
 }
 
-/// `GET /livez`.
 pub(super) async fn live(State(state): State<HandlerState>) -> Response {
     match state.ports().operations.live().await {
         HealthCheck { failure: None, .. } => plain(StatusCode::OK, "ok\n".to_owned()),
@@ -49,7 +48,7 @@ pub(super) async fn live(State(state): State<HandlerState>) -> Response {
     }
 }
 
-/// `GET /readyz`: ready for the public and, where they are served, for officers.
+/// Ready for the public and, where they are served, for officers.
 pub(super) async fn ready(State(state): State<HandlerState>) -> Response {
     let operations = &state.ports().operations;
     let mut checks = operations.ready_public();
@@ -62,12 +61,10 @@ pub(super) async fn ready(State(state): State<HandlerState>) -> Response {
     report(&checks)
 }
 
-/// `GET /readyz/public`.
 pub(super) async fn ready_public(State(state): State<HandlerState>) -> Response {
     report(&state.ports().operations.ready_public())
 }
 
-/// `GET /readyz/officer`.
 pub(super) async fn ready_officer(State(state): State<HandlerState>) -> Response {
     report(&state.ports().operations.ready_officer())
 }
@@ -88,7 +85,6 @@ pub(super) async fn ready_here(State(state): State<HandlerState>) -> Response {
     response
 }
 
-/// `GET /metrics`.
 pub(super) async fn metrics(State(state): State<HandlerState>) -> Response {
     let mut figures = Exposition::default();
     state.api.0.meters.expose(&state.api.0.publisher, &mut figures);

@@ -20,17 +20,15 @@ use tally::ids::{LogTime, NodeId};
 
 use super::{HandlerState, json, precheck};
 
-/// `POST /cluster/invitations`.
 pub(super) async fn invite(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let (secret, valid_s) =
         InvitationBody::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
     let now = state.ports().queries.now();
-    let expires_at = LogTime(now.0 + u64::from(valid_s) * 1_000);
+    let expires_at = LogTime(now.0.saturating_add(u64::from(valid_s) * 1_000));
     json(StatusCode::CREATED, &state.api.0.invitations.invite(secret, expires_at, now)?)
 }
 
-/// `GET /cluster/invitations/{id}`.
 pub(super) async fn status(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -38,13 +36,11 @@ pub(super) async fn status(
     json(StatusCode::OK, &state.api.0.invitations.status(&id, state.ports().queries.now())?)
 }
 
-/// `DELETE /cluster/invitations/{id}`.
 pub(super) async fn withdraw(State(state): State<HandlerState>, Path(id): Path<String>) -> Response {
     state.api.0.invitations.withdraw(&id, state.ports().queries.now());
     StatusCode::NO_CONTENT.into_response()
 }
 
-/// `POST /cluster/invitations/{id}/answer`.
 pub(super) async fn answer(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -87,7 +83,7 @@ async fn remove_unfinished(
     }
 }
 
-/// `POST /cluster/join`: 202 until the operator has answered, then the node's id and certificates.
+/// 202 until the operator has answered, then the node's id and certificates.
 pub(super) async fn join(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let authorization = parts.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());

@@ -167,19 +167,19 @@ async fn send(
     let (headers, uri) = (request.headers().clone(), request.uri().clone());
     let Some(sent) = ComplaintFields::read(request).await else {
         let problem = Problem::with_detail(Code::BadRequest, texts::complaint_unreadable());
-        return render_refusal(&state, target, &headers, (&ComplaintInput::default(), ""), &problem);
+        return render_refusal(&state, target, &headers, &ComplaintInput::default(), "", &problem);
     };
     let filled = sent.filled();
     let key = uuid::Uuid::try_parse(sent.text("kunci")).ok();
     let Some(key) = key.filter(|_| csrf_valid(&sent, &headers, &uri)) else {
         let detail = texts::complaint_page_expired();
         let problem = Problem::with_detail(Code::Forbidden, detail);
-        return render_refusal(&state, target, &headers, (&filled, ""), &problem);
+        return render_refusal(&state, target, &headers, &filled, "", &problem);
     };
     let body = sent.body(&filled, target.1);
     let complaint = match complaints::ComplaintBody::parse(&body) {
         Ok(complaint) => complaint,
-        Err(problem) => return render_refusal(&state, target, &headers, (&filled, ""), &problem),
+        Err(problem) => return render_refusal(&state, target, &headers, &filled, "", &problem),
     };
     let path = OfficerCall::FileComplaint.route().path_with(&[&target.0.to_string()]);
     let fingerprint = precheck::fingerprint("POST", &path, None, &body);
@@ -192,7 +192,7 @@ async fn send(
             // A stored outcome is final for its key, so a corrected form needs a new key. A retryable failure keeps the
             // key.
             let kept = if problem.code.retryable() { sent.text("kunci") } else { "" };
-            render_refusal(&state, target, &headers, (&filled, kept), &problem)
+            render_refusal(&state, target, &headers, &filled, kept, &problem)
         }
     }
 }
@@ -207,7 +207,8 @@ fn render_refusal(
     state: &HandlerState,
     target: (StationCode, ContestId),
     headers: &HeaderMap,
-    (filled, key): (&ComplaintInput, &str),
+    filled: &ComplaintInput,
+    key: &str,
     problem: &Problem,
 ) -> Response {
     let detail = problem.detail.clone().unwrap_or_else(|| problem.code.advice().to_owned());

@@ -68,7 +68,6 @@ pub(super) fn allowed(caller: &Caller) -> Result<(), Problem> {
     if caller.account.role == Role::SuperAdmin { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
 }
 
-/// `POST /master/regions` by a super admin.
 pub(super) async fn regions_by_account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -77,17 +76,16 @@ pub(super) async fn regions_by_account(
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
     allowed(&caller)?;
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `POST /master/regions` by an operator.
 pub(super) async fn regions_by_operator(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
-    define(&state, Principal::Operator, (&parts, key, &value), commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
 /// The contests of a body. One that an earlier release stored keeps its names, so that the same body changes nothing.
@@ -104,7 +102,6 @@ fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Prob
     Ok(definitions)
 }
 
-/// `POST /master/contests` by a super admin.
 pub(super) async fn contests_by_account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -113,20 +110,18 @@ pub(super) async fn contests_by_account(
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
     allowed(&caller)?;
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `POST /master/contests` by an operator.
 pub(super) async fn contests_by_operator(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
-    define(&state, Principal::Operator, (&parts, key, &value), commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
-/// `POST /master/seats` by a super admin.
 pub(super) async fn seats_by_account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -136,10 +131,9 @@ pub(super) async fn seats_by_account(
     allowed(&caller)?;
     let command = Command::DefineSeats(SeatsBody::parse(&value, state.linearizable().await?.catalog())?);
     let commands = Commands::of(vec![Part { command, list: "seats", offset: 0 }]);
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `POST /master/earlier-results` by a super admin.
 pub(super) async fn earlier_by_account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -149,10 +143,9 @@ pub(super) async fn earlier_by_account(
     allowed(&caller)?;
     let command = api_reads::earlier::parse(&*state.linearizable().await?, &value)?;
     let commands = Commands::of(vec![Part { command, list: "regions", offset: 0 }]);
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `POST /master/accounts` by a super admin.
 pub(super) async fn accounts_by_account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -163,10 +156,9 @@ pub(super) async fn accounts_by_account(
     allowed(&caller)?;
     let Credentials { accounts, kept } = credentials(&state, requests).await?;
     let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, caller.principal(), (&parts, key, &value), commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
-/// `POST /master/accounts` by an operator.
 pub(super) async fn accounts_by_operator(
     State(state): State<HandlerState>,
     request: Request,
@@ -174,7 +166,7 @@ pub(super) async fn accounts_by_operator(
     let (parts, key, value) = read_request(request).await?;
     let Credentials { accounts, kept } = credentials(&state, master::AccountsBody::parse(&value)?).await?;
     let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, Principal::Operator, (&parts, key, &value), commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
 /// Splits a list into chunks that each fit a command.
@@ -253,7 +245,9 @@ fn part_key(key: RequestKey, position: usize) -> RequestKey {
 pub(super) async fn define(
     state: &HandlerState,
     principal: Principal,
-    (parts, key, value): (&Parts, RequestKey, &Value),
+    parts: &Parts,
+    key: RequestKey,
+    value: &Value,
     commands: Commands,
 ) -> Result<Response, Problem> {
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, value);
@@ -267,7 +261,7 @@ pub(super) async fn define(
     let kept = commands.kept.into_iter().collect();
     let mut defined = Defined { kept, ..Defined::default() };
     let mut replay = true;
-    for (outcome, place) in state.submit(principal, items).await.into_iter().zip(places) {
+    for (outcome, (list, offset)) in state.submit(principal, items).await.into_iter().zip(places) {
         let answer = outcome?;
         replay &= answer.replay;
         match answer.outcome {
@@ -277,7 +271,7 @@ pub(super) async fn define(
                 defined.unchanged += u64::from(unchanged);
             }
             Outcome::Refused(refusal) => {
-                return Err(Problem { replay: answer.replay, ..refused(&refusal, place) });
+                return Err(Problem { replay: answer.replay, ..refused(&refusal, list, offset) });
             }
             Outcome::Tallied { .. }
             | Outcome::SessionOpened { .. }
@@ -291,7 +285,7 @@ pub(super) async fn define(
 }
 
 /// The problem for a refused definition, with its position in the body.
-pub(super) fn refused(refusal: &Refusal, (list, offset): (&str, usize)) -> Problem {
+pub(super) fn refused(refusal: &Refusal, list: &str, offset: usize) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {

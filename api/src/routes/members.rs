@@ -20,32 +20,28 @@ pub(super) async fn body(request: Request) -> Result<Value, Problem> {
     precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
 }
 
-/// `GET /cluster`.
 pub(super) async fn cluster(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let read = || state.ports().operations.status();
     let (pinned, cluster) = ViewStamp::now(&state, read, |cluster| cluster.index);
     page(pinned, &cluster)
 }
 
-/// `POST /cluster/initialize`: a running node belongs to a cluster already; founding one is `rakit init`.
+/// A running node belongs to a cluster already; founding one is `rakit init`.
 pub(super) async fn initialize() -> Problem {
     Problem::with_detail(Code::InvalidState, texts::already_in_cluster())
 }
 
-/// `POST /cluster/node-numbers`.
 pub(super) async fn allocate(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let id = state.ports().operations.allocate_node().await?;
     json(StatusCode::CREATED, &NodeNumber { id: id.0 })
 }
 
-/// `POST /cluster/members`.
 pub(super) async fn add(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let member = MemberBody::parse(&body(request).await?)?;
     state.ports().operations.add_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// `DELETE /cluster/members/{id}?force=NAME`.
 pub(super) async fn remove(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -57,7 +53,7 @@ pub(super) async fn remove(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// `POST /cluster/members/{id}/replace`: the learner in `{"by": n}` replaces this voter.
+/// The learner in `{"by": n}` replaces this voter.
 pub(super) async fn replace(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -69,7 +65,7 @@ pub(super) async fn replace(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// `PUT /cluster/members/{id}`: changes a member's addresses.
+/// Changes a member's addresses.
 pub(super) async fn change(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
@@ -83,19 +79,17 @@ pub(super) async fn change(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// `POST /cluster/drain`.
 pub(super) async fn drain(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let leader = state.ports().operations.drain().await?;
     json(StatusCode::OK, &Leader { leader: leader.0 })
 }
 
-/// `POST /cluster/resume`.
 pub(super) async fn resume(State(state): State<HandlerState>) -> StatusCode {
     state.ports().operations.resume();
     StatusCode::NO_CONTENT
 }
 
-/// `PUT /cluster/rollout`: stores rollout progress for this node's status and console.
+/// Stores rollout progress for this node's status and console.
 pub(super) async fn rollout(
     State(state): State<HandlerState>,
     request: Request,
@@ -108,7 +102,6 @@ pub(super) async fn rollout(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `POST /cluster/transfer`.
 pub(super) async fn transfer(
     State(state): State<HandlerState>,
     request: Request,
@@ -118,20 +111,17 @@ pub(super) async fn transfer(
     json(StatusCode::OK, &Leader { leader: leader.0 })
 }
 
-/// `POST /cluster/snapshot`.
 pub(super) async fn snapshot(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let index = state.ports().operations.snapshot().await?;
     json(StatusCode::OK, &Snapshot { index })
 }
 
-/// `POST /cluster/level`.
 pub(super) async fn level(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let level = Level::parse(&body(request).await?)?;
     let level = state.ports().operations.raise_level(level).await?;
     json(StatusCode::OK, &Level { level })
 }
 
-/// `GET /state-hash`.
 pub(super) async fn state_hash(
     State(state): State<HandlerState>,
     params: Params,
@@ -141,7 +131,6 @@ pub(super) async fn state_hash(
     page(ViewStamp::past(hash.index), &hash)
 }
 
-/// `GET /state-hash/points`.
 pub(super) async fn hash_points(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let read = || state.ports().operations.hash_points();
     let (pinned, points) = ViewStamp::now(&state, read, |points| points.now.index);

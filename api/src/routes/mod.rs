@@ -287,7 +287,8 @@ impl HandlerState {
     fn limit_write_rate(
         &self,
         account: &Account,
-        (correction, key): (bool, RequestKey),
+        correction: bool,
+        key: RequestKey,
         from: IpAddr,
     ) -> Result<(), Problem> {
         let Some(wait_s) = self.api.0.write_rate.wait_s(account, correction, self.ports().queries.now())

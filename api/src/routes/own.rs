@@ -19,7 +19,6 @@ use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed, page};
 use crate::auth::Caller;
 
-/// `GET /me`.
 pub(super) async fn account(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -30,7 +29,6 @@ pub(super) async fn account(
     page(ViewStamp::of(view.as_ref()), &Account::from(&account))
 }
 
-/// `GET /me/stations`.
 pub(super) async fn stations(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -52,7 +52,6 @@ async fn replay_stored(
     Ok(Some(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay)))
 }
 
-/// `POST /me/password`.
 pub(super) async fn password(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -86,7 +85,7 @@ pub(super) async fn password(
     Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay))
 }
 
-/// `POST /me/totp`: offers a secret without enabling it.
+/// Offers a secret without enabling it.
 pub(super) async fn offer(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -19,7 +19,7 @@ use super::params::Params;
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
-/// `GET /requests/{key}`: the outcome of a request by the caller or by an account that the caller administers.
+/// The outcome of a request by the caller or by an account that the caller administers.
 pub(super) async fn find(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

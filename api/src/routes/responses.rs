@@ -16,7 +16,6 @@ pub(super) fn serialized<T: Serialize>(value: &T) -> Result<Vec<u8>, Problem> {
     })
 }
 
-/// A JSON response.
 pub(super) fn json<T: Serialize>(status: StatusCode, value: &T) -> Result<Response, Problem> {
     let mut response = Response::new(serialized(value)?.into());
     *response.status_mut() = status;

@@ -14,7 +14,6 @@ use super::params::Params;
 use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed, page};
 
-/// `GET /search?q=`.
 pub(super) async fn search(
     State(state): State<HandlerState>,
     ClientAddress(address): ClientAddress,
@@ -29,7 +28,6 @@ pub(super) async fn search(
     page(ViewStamp::of(&*outcome.view), &found)
 }
 
-/// `GET /anomalies/{contest}/{region}`.
 pub(super) async fn anomalies(
     State(state): State<HandlerState>,
     Path((contest, region)): Path<(String, String)>,

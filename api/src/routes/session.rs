@@ -194,7 +194,6 @@ async fn open_session(state: &HandlerState, session: NewSession) -> Result<Respo
     }
 }
 
-/// `DELETE /session`.
 pub(super) async fn close(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -2,9 +2,9 @@
 //!
 //! Invariant: only a few lines are logged per second. The next line reports how many were suppressed.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// Threshold for logging a request: twice the delay that an officer notices.
@@ -27,7 +27,7 @@ struct LogWindow {
 impl SlowRequests {
     /// The number of lines suppressed before this one; `None` if this one is suppressed too.
     pub(super) fn admit(&self, now: Instant) -> Option<u64> {
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.0.lock();
         if counts.window.is_none_or(|began| now.duration_since(began) >= WINDOW) {
             (counts.window, counts.lines) = (Some(now), 0);
         }

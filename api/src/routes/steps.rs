@@ -18,53 +18,49 @@ use super::tallies::{FormWrite, Target, read_request, target, unconditional};
 use super::{HandlerState, json, replayed};
 use crate::auth::Caller;
 
-/// `POST .../holds`.
 pub(super) async fn hold(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step((state, caller), named, request, |target, revision, step| {
+    certifier_step(state, caller, named, request, |target, revision, step| {
         FormStep::Hold { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
 }
 
-/// `POST .../releases`.
 pub(super) async fn release(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step((state, caller), named, request, |target, revision, step| {
+    certifier_step(state, caller, named, request, |target, revision, step| {
         FormStep::Release { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
 }
 
-/// `POST .../approvals`.
 pub(super) async fn approve(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step((state, caller), named, request, |target, revision, step| {
+    certifier_step(state, caller, named, request, |target, revision, step| {
         FormStep::Approve { revision, reason: step.reason }.on(target.contest.id, target.station.code)
     })
     .await
 }
 
-/// `POST .../certifications`.
 pub(super) async fn certify(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step((state, caller), named, request, |target, revision, step| {
+    certifier_step(state, caller, named, request, |target, revision, step| {
         FormStep::Certify { revision, level: step.level, reason: step.reason }
             .on(target.contest.id, target.station.code)
     })
@@ -73,7 +69,8 @@ pub(super) async fn certify(
 
 /// Runs a step that needs a certifying role: a hold, release, approval or certification.
 async fn certifier_step(
-    (state, caller): (HandlerState, Caller),
+    state: HandlerState,
+    caller: Caller,
     (contest, station): (String, String),
     request: Request,
     command: impl FnOnce(&Target, u32, StepRequest) -> Command,
@@ -94,7 +91,6 @@ async fn certifier_step(
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
 
-/// `POST .../reviews`.
 pub(super) async fn review(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -122,7 +118,6 @@ pub(super) async fn review(
     Ok(replayed(json(StatusCode::OK, &reviewed)?, replay))
 }
 
-/// `POST .../photos`.
 pub(super) async fn photos(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

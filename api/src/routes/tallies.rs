@@ -143,7 +143,6 @@ async fn check(
     Ok(CheckedForm { request, expected, target, submission })
 }
 
-/// `PUT /tallies/{contest}/{station}`.
 pub(super) async fn put(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -171,7 +170,7 @@ pub(super) async fn write(
     };
     // Gives the connection its read buffer back before the long wait.
     drop((parts, bytes));
-    state.limit_write_rate(&caller.account, (expected != Precondition::Absent, request.key), address)?;
+    state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;
     let form = submission.form.clone();
     let item = Item { request: Some(request), command: command(&target, expected, submission) };
     let answer = state.submit_one(caller.principal(), item).await?;

@@ -10,7 +10,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use tally::account::Role;
 
-use super::{HandlerState, json};
+use super::{HandlerState, attachments, json};
 use crate::auth::Caller;
 
 fn allowed(caller: &Caller) -> Result<(), Problem> {
@@ -22,7 +22,7 @@ fn allowed(caller: &Caller) -> Result<(), Problem> {
     }
 }
 
-/// `POST /pages/reload`: the publisher re-renders all cached pages in its next rounds.
+/// The publisher re-renders all cached pages in its next rounds.
 pub(super) async fn reload_pages(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -35,13 +35,12 @@ pub(super) async fn reload_pages(
     json(StatusCode::ACCEPTED, &PagesReloaded { node })
 }
 
-/// `POST /attachments/rescan` by an account.
 pub(super) async fn rescan(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Problem> {
     allowed(&caller)?;
-    json(StatusCode::ACCEPTED, &state.api.0.rescan.begin(state.ports()))
+    attachments::rescan(State(state)).await
 }
 
 /// `GET /attachments/rescan` by an account.
@@ -50,5 +49,5 @@ pub(super) async fn rescan_progress(
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Problem> {
     allowed(&caller)?;
-    json(StatusCode::OK, &state.api.0.rescan.progress(state.ports()))
+    attachments::progress(State(state)).await
 }

@@ -30,7 +30,6 @@ async fn submit(state: &HandlerState, principal: Principal, command: LogCommand)
     if let Outcome::Refused(refusal) = &answer.outcome { Err(Problem::of_refusal(refusal)) } else { Ok(()) }
 }
 
-/// `PUT /witnesses/{name}`.
 pub(super) async fn register(
     State(state): State<HandlerState>,
     Path(name): Path<String>,
@@ -65,7 +64,6 @@ pub(super) async fn register(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `DELETE /witnesses/{name}`.
 pub(super) async fn remove(
     State(state): State<HandlerState>,
     Path(name): Path<String>,
@@ -77,13 +75,11 @@ pub(super) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `POST /log-key`.
 pub(super) async fn replace_key(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
     state.ports().operations.replace_log_key().await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `POST /log/cosignatures`.
 pub(super) async fn cosign(
     State(state): State<HandlerState>,
     request: Request,

@@ -8,6 +8,8 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::{MatchedPath, Request};
 use axum::middleware::{Next, from_fn};
+use axum::response::Response;
+use http::request::Builder;
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
@@ -36,17 +38,17 @@ fn router(world: &World, listener: Listener) -> &Router {
 }
 
 /// A row's method and example path. Without query, headers and body it opens no stream and ends no session.
-fn bare(route: &Route) -> axum::http::request::Builder {
+fn bare(route: &Route) -> Builder {
     let target = route.example_target();
     Request::builder().method(route.verb.method()).uri(target.split('?').next().unwrap())
 }
 
-async fn send(router: &Router, request: axum::http::request::Builder) -> axum::response::Response {
+async fn send(router: &Router, request: Builder) -> Response {
     router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
 }
 
 /// Copies the path that the router matched into the response.
-async fn echo_match(request: Request, next: Next) -> axum::response::Response {
+async fn echo_match(request: Request, next: Next) -> Response {
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let mut response = next.run(request).await;
     if let Some(matched) = matched {

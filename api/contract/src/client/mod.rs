@@ -7,12 +7,13 @@ mod calls;
 mod retry;
 mod transport;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, RwLock};
 
 use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response, StatusCode};
+use parking_lot::RwLock;
 use serde::de::DeserializeOwned;
 
 pub use transport::{Transport, TransportError};
@@ -67,9 +68,7 @@ pub struct Call {
 /// A response value with metadata from its headers.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct CallResponse<V> {
-    /// The decoded body.
     pub value: V,
-    /// Its status.
     pub status: u16,
     /// Whether the node replayed the stored outcome of this idempotency key.
     pub replay: bool,
@@ -145,7 +144,6 @@ impl Call {
         Self { path: format!("{}?{query}", self.path), ..self }
     }
 
-    /// A call with a JSON body.
     pub fn with_json<B: serde::Serialize>(mut self, body: &B) -> Result<Self, ClientError> {
         let body = serde_json::to_vec(body).map_err(|error| ClientError::Malformed(error.to_string()))?;
         self.body = body.into();
@@ -168,7 +166,6 @@ impl Call {
         Self { attempt_ms: Some(attempt_ms), ..self }
     }
 
-    /// A call with a header.
     pub fn with_header(mut self, name: &'static str, value: &str) -> Result<Self, ClientError> {
         let value =
             HeaderValue::from_str(value).map_err(|error| ClientError::Malformed(error.to_string()))?;
@@ -183,7 +180,6 @@ impl Call {
 }
 
 impl<T: Transport> Client<T> {
-    /// A client over a transport.
     pub fn new(transport: Arc<T>, settings: ClientSettings) -> Self {
         let draining_until_ms = settings.endpoints.iter().map(|_| AtomicU64::new(0)).collect();
         let (preferred, token) = (AtomicUsize::new(0), RwLock::new(None));
@@ -197,13 +193,12 @@ impl<T: Transport> Client<T> {
 
     /// Uses a bearer token from now on.
     pub fn set_token(&self, token: Option<String>) {
-        let mut kept = self.token.write().unwrap_or_else(std::sync::PoisonError::into_inner);
-        *kept = token;
+        *self.token.write() = token;
     }
 
     /// The bearer token in use.
     pub fn token(&self) -> Option<String> {
-        self.token.read().unwrap_or_else(std::sync::PoisonError::into_inner).clone()
+        self.token.read().clone()
     }
 
     /// Tries the nodes in turn until one answers, and decodes the JSON response.
@@ -276,7 +271,7 @@ impl<T: Transport> Client<T> {
             let left_ms = ends_ms.saturating_sub(transport.now_ms()).min(attempt_ms);
             let outcome = self.attempt(call, position, left_ms).await?;
             self.connected.fetch_or(outcome.is_ok(), Ordering::Relaxed);
-            let wait_s = match &outcome {
+            let server_delay_s = match &outcome {
                 Ok(response) if !is_node_failure(response.status()) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     self.note_draining(position, response.headers());
@@ -294,7 +289,7 @@ impl<T: Transport> Client<T> {
                     0
                 }
             };
-            endpoints.failed(position, transport.now_ms(), wait_s, transport.random());
+            endpoints.failed(position, transport.now_ms(), server_delay_s, transport.random());
             if let Some(last) =
                 permanent.take_if(|_| endpoints.all_failed() && !self.connected.load(Ordering::Relaxed))
             {

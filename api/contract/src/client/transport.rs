@@ -30,10 +30,8 @@ pub trait Transport: Send + Sync + 'static {
         base: &str,
         request: Request<Bytes>,
     ) -> BoxFuture<'static, Result<Response<Bytes>, TransportError>>;
-    /// Waits.
     fn pause(&self, milliseconds: u64) -> BoxFuture<'static, ()>;
     /// Milliseconds on a monotonic clock.
     fn now_ms(&self) -> u64;
-    /// A random number.
     fn random(&self) -> u64;
 }

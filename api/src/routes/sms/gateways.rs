@@ -4,7 +4,6 @@
 //! state.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use api_contract::dto::sms::{
     GatewayEntry, GatewayReport, Gateways, REJECTION_TEXT_BYTES_MAX, REJECTIONS_MAX, SmsRejection,
@@ -17,6 +16,7 @@ use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
+use parking_lot::Mutex;
 use tally::account::{Role, Scope};
 use tally::ids::LogTime;
 use tally::region::{RegionCode, StationCode};
@@ -59,13 +59,9 @@ const fn age_s(at: LogTime, now: LogTime) -> u64 {
 }
 
 impl Reports {
-    fn locked(&self) -> MutexGuard<'_, BTreeMap<String, (LogTime, GatewayReport)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Writes the metrics of all gateways.
     pub(in crate::routes) fn expose(&self, now: LogTime, figures: &mut Exposition) {
-        let reports = self.locked();
+        let reports = self.0.lock();
         for (name, help, value) in METRICS {
             let mut family = if name.ends_with("_total") {
                 figures.counter(name, help)
@@ -91,7 +87,6 @@ fn is_short(rejection: &SmsRejection) -> bool {
         .all(|text| text.len() <= REJECTION_TEXT_BYTES_MAX)
 }
 
-/// `PUT /sms/gateway`.
 pub(in crate::routes) async fn report(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -105,7 +100,7 @@ pub(in crate::routes) async fn report(
     if report.rejections.len() > REJECTIONS_MAX || !report.rejections.iter().all(is_short) {
         return Err(Problem::wrong("/rejections", texts::gateway_report_too_large()));
     }
-    let mut reports = state.api.0.sms.reports.locked();
+    let mut reports = state.api.0.sms.reports.0.lock();
     reports.insert(caller.account.username, (state.ports().queries.now(), report));
     if reports.len() > GATEWAYS_MAX
         && let Some(oldest) = reports.iter().min_by_key(|(_, (at, _))| *at).map(|(name, _)| name.clone())
@@ -115,7 +110,6 @@ pub(in crate::routes) async fn report(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// `GET /sms/gateways`.
 pub(in crate::routes) async fn list(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -137,7 +131,7 @@ pub(in crate::routes) async fn list(
             report,
         }
     };
-    let gateways = sms.reports.locked().iter().map(entry).collect();
+    let gateways = sms.reports.0.lock().iter().map(entry).collect();
     let numbers = sms.numbers(queries.local()?.as_ref())?.to_vec();
     json(StatusCode::OK, &Gateways { numbers, gateways })
 }

@@ -7,8 +7,6 @@ pub(super) mod gateways;
 mod reading;
 mod writing;
 
-use std::sync::Mutex;
-
 use api_contract::dto::sms::{OwnSms, SmsBody, SmsKey, SmsOutcome, SmsResult};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
@@ -18,6 +16,7 @@ use axum::extract::{Request, State};
 use axum::http::header::CACHE_CONTROL;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
+use parking_lot::Mutex;
 use sms::answer::Rejection;
 use tally::account::{Account, Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use tally::calendar::Day;
@@ -101,7 +100,6 @@ async fn set_key(state: &HandlerState, caller: &Caller) -> Result<(), Problem> {
     if let Outcome::Refused(refusal) = &outcome { Err(Problem::of_refusal(refusal)) } else { Ok(()) }
 }
 
-/// `GET /me/sms`.
 pub(super) async fn own(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -130,7 +128,6 @@ pub(super) async fn own(
     Ok(response)
 }
 
-/// `POST /sms`.
 pub(super) async fn submit(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

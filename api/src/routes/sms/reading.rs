@@ -2,7 +2,7 @@
 //!
 //! Invariant: nothing about the state is revealed before the MAC or code is verified.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use api_contract::dto::form::Form;
 use api_contract::dto::submission::TallyBody;
@@ -10,6 +10,7 @@ use api_contract::dto::text::time;
 use api_contract::error::{Code, Problem};
 use api_contract::routes::OfficerCall;
 use api_reads::ports::StateView;
+use parking_lot::Mutex;
 use sms::answer::Rejection;
 use sms::packed::{PackedWrite, SealedWrite};
 use sms::part::{self, Part, PartError};
@@ -123,7 +124,7 @@ impl Reader<'_> {
         account: AccountId,
         count_max: u32,
     ) -> Result<(), Problem> {
-        let mut rates = table.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rates = table.lock();
         let cell = rates.cell(&[kind, &account.0.to_string()]).ok_or_else(|| Problem::new(Code::Internal))?;
         let window = cell.at(self.now, WINDOW_MS);
         if window.count >= count_max {
@@ -152,7 +153,7 @@ impl Reader<'_> {
         self.count(of_all, id, WRONG_CODES_MAX)?;
         let account = account.ok_or(Rejection::Code)?;
         for (table, kind) in [of_sender, of_all] {
-            let mut rates = table.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut rates = table.lock();
             if let Some(cell) = rates.cell(&[kind, &id.0.to_string()]) {
                 *cell = cell.decremented();
             }
