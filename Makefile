@@ -23,7 +23,7 @@ other_level = $(shell awk '/^level *=/ { level = $$3 } END { print level }' test
 report := target/nextest/ci/junit.xml
 skipped = { grep -ohs 'SKIPPED[^<]*' $(report) || true; } | sed "s/&quot;/\"/g; s/&apos;/'/g; s/&gt;/>/g; s/&lt;/</g; s/&amp;/\&/g" | sort -u
 run_tests = @rm -f $(report); code=0; $(nextest) --profile ci $(1) || code=$$?; $(skipped); exit $$code
-# A planted fault must be noticed: any other end is a failure.
+# An injected bug must be detected: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
 .PHONY: help setup compilers runner servers command production optimised build demo pictures unit test acceptance check fmt clippy tidy deny doc bench pgo shake chaos soak doctor fuzz contract release releases
@@ -107,9 +107,9 @@ pgo: build ## renew the counts that guide the optimiser of `production`; twenty 
 shake: build servers ## 50 fixed and 16 fresh simulated runs, and four minutes of faults on real processes
 	$(bin)/rakit-chaos sim --sweep 50 --seconds 20
 	$(bin)/rakit-chaos sim --sweep 16 --seconds 20 --seed $$(date +%s)
-	$(bin)/rakit-chaos soak --runs 4 --seconds 60 --simulated 0 --nodes 3 --unjudged $(addprefix --scenario ,kills hosts disks mixed) $(ARGS) || [ $$? = 4 ]
+	$(bin)/rakit-chaos soak --runs 4 --seconds 60 --simulated 0 --nodes 3 --no-latency-limits $(addprefix --scenario ,kills hosts disks mixed) $(ARGS) || [ $$? = 4 ]
 
-# These judge waiting times, so they run the `production` program. The released version is built as for tests.
+# These enforce latency limits, so they run the `production` program. The released version is built as for tests.
 chaos soak: bin := $(production)
 
 chaos: optimised releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
@@ -120,7 +120,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 6 --fault fill-one $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 20 --fault fail-flush $(ARGS)
-	for before in 0 4; do $(call noticed,$(bin)/rakit-chaos crash --rounds 4 --database-rounds $$before --fault cut-all --plant no-flush $(ARGS)) || exit 1; done
+	for before in 0 4; do $(call noticed,$(bin)/rakit-chaos crash --rounds 4 --database-rounds $$before --fault cut-all --inject no-flush $(ARGS)) || exit 1; done
 	$(bin)/rakit-chaos members
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
@@ -128,22 +128,22 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	for nodes in 3 5; do $(bin)/rakit-chaos drill --nodes $$nodes || exit 1; done
 	$(bin)/rakit-chaos log
 	$(bin)/rakit-chaos sms $(ARGS)
-	for plant in wiped-directory new-key swapped-numbers kept-outbox stolen-secret; do $(call noticed,$(bin)/rakit-chaos sms --messages 2000 --plant $$plant $(ARGS)) || exit 1; done
+	for bug in wiped-directory new-key swapped-numbers kept-outbox stolen-secret; do $(call noticed,$(bin)/rakit-chaos sms --messages 2000 --inject $$bug $(ARGS)) || exit 1; done
 	$(bin)/rakit-chaos flood
-	$(bin)/rakit-chaos gaps --beside-etcd
+	$(bin)/rakit-chaos gaps --compare-etcd
 	$(bin)/rakit-chaos soak --runs 11 --seconds 60 --simulated 0 --nodes 3 --other $(other) $(addprefix --scenario ,kills survivors pauses partitions hosts bad-lines hand-overs disks operators upgrades interruptions) || [ $$? = 4 ]
 	$(bin)/rakit-chaos soak --runs 2 --seconds 120 --simulated 0 --nodes 5 --other $(other) $(addprefix --scenario ,upgrades interruptions) || [ $$? = 4 ]
 	for level in 1 $(other_level); do $(bin)/rakit-chaos live side-by-side --seconds 600 --level $$level --other $(other) || [ $$? = 4 ]; done
 	for scenario in upgrades interruptions; do $(bin)/rakit-chaos live $$scenario --seconds 60 --level $(other_level) --other $(other) || [ $$? = 4 ]; done
 	for nodes in 3 5; do $(bin)/rakit-chaos live mixed --nodes $$nodes --seconds 180 --report $(CARGO_TARGET_DIR)/chaos/mixed-$$nodes || [ $$? = 4 ]; done
-	for plant in blind-scanner lost-photo shared-attempt forgotten-attempt unsent-sign-out borrowed-name lost-step lost-line double-line old-event other-event wrong-find torn-file mixed-file skipped-form wrong-sirekap; do $(call noticed,$(bin)/rakit-chaos live hand-overs --seconds 10 --unjudged --plant $$plant) || exit 1; done
-	$(call noticed,$(bin)/rakit-chaos live survivors --seconds 10 --unjudged --plant young-survivor)
-	$(call noticed,$(bin)/rakit-chaos live upgrades --seconds 10 --unjudged --plant closed-ports)
-	$(call noticed,$(bin)/rakit-chaos live interruptions --seconds 10 --unjudged --fault 'roll-out interrupted' --plant forgotten-round)
-	$(call noticed,$(bin)/rakit-chaos live side-by-side --seconds 10 --unjudged --other $(other) --plant other-state)
+	for bug in blind-scanner lost-photo shared-attempt forgotten-attempt unsent-sign-out borrowed-name lost-step lost-line double-line old-event other-event wrong-find torn-file mixed-file skipped-form wrong-sirekap; do $(call noticed,$(bin)/rakit-chaos live hand-overs --seconds 10 --no-latency-limits --inject $$bug) || exit 1; done
+	$(call noticed,$(bin)/rakit-chaos live survivors --seconds 10 --no-latency-limits --inject young-survivor)
+	$(call noticed,$(bin)/rakit-chaos live upgrades --seconds 10 --no-latency-limits --inject closed-ports)
+	$(call noticed,$(bin)/rakit-chaos live interruptions --seconds 10 --no-latency-limits --fault 'roll-out interrupted' --inject forgotten-round)
+	$(call noticed,$(bin)/rakit-chaos live side-by-side --seconds 10 --no-latency-limits --other $(other) --inject other-state)
 	$(bin)/rakit-chaos sim --sweep 200
 	$(bin)/rakit-chaos sim --sweep 50 --twice --seconds 20
-	$(bin)/rakit-chaos sim --plants --seconds 40
+	$(bin)/rakit-chaos sim --injected-bugs --seconds 40
 
 soak: optimised releases servers ## all faults again and again until stopped; ARGS="--minutes 600 --report DIR"
 	$(bin)/rakit-chaos soak --other $(other) $(ARGS)

@@ -1,4 +1,4 @@
-//! Lists scenarios, faults, judges and planted faults for `rakit-chaos list`.
+//! Lists scenarios, faults, checkers and injected bugs for `rakit-chaos list`.
 //!
 //! Invariant: every name is valid on the command line or appears in reports. The lists come from the code.
 
@@ -7,8 +7,8 @@ use std::fmt::Write as _;
 use clap::ValueEnum;
 use serde::Serialize;
 
-use crate::judges;
-use crate::live::storm::{Scenario, StormPlant};
+use crate::checkers;
+use crate::live::scenario::{Scenario, ScenarioBug};
 use crate::live::{self, Fault};
 use crate::sim;
 
@@ -30,18 +30,24 @@ pub struct Catalogue {
     pub crash_faults: Vec<Entry>,
     /// Kinds of faults of `rakit-chaos sim`.
     pub sim_faults: Vec<String>,
-    /// Judges, by module name.
-    pub judges: Vec<Entry>,
-    /// Faults that `rakit-chaos sim --plant` plants.
-    pub sim_plants: Vec<Entry>,
-    /// Faults that `rakit-chaos crash --plant` plants.
-    pub crash_plants: Vec<Entry>,
-    /// Faults that `rakit-chaos live --plant` plants.
-    pub live_plants: Vec<Entry>,
-    /// Faults that `rakit-chaos log` plants.
-    pub log_plants: Vec<Entry>,
-    /// Faults that `rakit-chaos sms --plant` plants.
-    pub sms_plants: Vec<Entry>,
+    /// Checkers, by their names in reports.
+    #[serde(rename = "judges")]
+    pub checkers: Vec<Entry>,
+    /// Injected bugs of `rakit-chaos sim`.
+    #[serde(rename = "sim_plants")]
+    pub sim_bugs: Vec<Entry>,
+    /// Injected bugs of `rakit-chaos crash`.
+    #[serde(rename = "crash_plants")]
+    pub crash_bugs: Vec<Entry>,
+    /// Injected bugs of `rakit-chaos live`.
+    #[serde(rename = "live_plants")]
+    pub live_bugs: Vec<Entry>,
+    /// Injected bugs of `rakit-chaos log`.
+    #[serde(rename = "log_plants")]
+    pub log_bugs: Vec<Entry>,
+    /// Injected bugs of `rakit-chaos sms`.
+    #[serde(rename = "sms_plants")]
+    pub sms_bugs: Vec<Entry>,
 }
 
 fn values<V: ValueEnum>() -> Vec<Entry> {
@@ -57,20 +63,20 @@ impl Catalogue {
     pub fn new() -> Self {
         let scenario = |scenario: Scenario| Entry {
             name: scenario.name().to_owned(),
-            what: scenario.sentence().to_owned(),
+            what: scenario.description().to_owned(),
         };
-        let judge = |(name, what): (&str, &str)| Entry { name: name.to_owned(), what: what.to_owned() };
+        let checker = |(name, what): (&str, &str)| Entry { name: name.to_owned(), what: what.to_owned() };
         Self {
             scenarios: Scenario::ALL.into_iter().map(scenario).collect(),
             live_faults: Scenario::faults().into_iter().map(str::to_owned).collect(),
             crash_faults: values::<Fault>(),
             sim_faults: sim::nemesis::kinds().into_iter().map(str::to_owned).collect(),
-            judges: judges::ALL.into_iter().map(judge).collect(),
-            sim_plants: values::<sim::Plant>(),
-            crash_plants: values::<live::Plant>(),
-            live_plants: values::<StormPlant>(),
-            log_plants: values::<live::log::LogPlant>(),
-            sms_plants: values::<live::sms::SmsPlant>(),
+            checkers: checkers::ALL.into_iter().map(checker).collect(),
+            sim_bugs: values::<sim::InjectedBug>(),
+            crash_bugs: values::<live::InjectedBug>(),
+            live_bugs: values::<ScenarioBug>(),
+            log_bugs: values::<live::log::LogBug>(),
+            sms_bugs: values::<live::sms::SmsBug>(),
         }
     }
 
@@ -89,12 +95,12 @@ impl Catalogue {
         part("Faults of `live`:", &joined(&self.live_faults));
         part("Faults of `crash`:", &self.crash_faults);
         part("Faults of `sim`:", &joined(&self.sim_faults));
-        part("Judges:", &self.judges);
-        part("Planted in `sim`:", &self.sim_plants);
-        part("Planted in `crash`:", &self.crash_plants);
-        part("Planted in `live`:", &self.live_plants);
-        part("Planted in `log`:", &self.log_plants);
-        part("Planted in `sms`:", &self.sms_plants);
+        part("Checkers:", &self.checkers);
+        part("Injected bugs of `sim`:", &self.sim_bugs);
+        part("Injected bugs of `crash`:", &self.crash_bugs);
+        part("Injected bugs of `live`:", &self.live_bugs);
+        part("Injected bugs of `log`:", &self.log_bugs);
+        part("Injected bugs of `sms`:", &self.sms_bugs);
         text.trim_end().to_owned()
     }
 }
@@ -112,10 +118,10 @@ mod tests {
     #[test]
     fn catalogue_entries_have_name_and_description() {
         let catalogue = Catalogue::new();
-        let all = [&catalogue.scenarios, &catalogue.crash_faults, &catalogue.judges, &catalogue.sim_plants];
+        let all = [&catalogue.scenarios, &catalogue.crash_faults, &catalogue.checkers, &catalogue.sim_bugs];
         assert!(all.iter().all(|entries| entries.len() >= 6), "{catalogue:?}");
         let named = |entry: &Entry| !entry.name.is_empty() && !entry.what.is_empty();
-        assert!(all.into_iter().flatten().chain(&catalogue.crash_plants).all(named), "{catalogue:?}");
+        assert!(all.into_iter().flatten().chain(&catalogue.crash_bugs).all(named), "{catalogue:?}");
         assert_eq!(catalogue.sim_faults.len(), 25);
         assert!(catalogue.live_faults.iter().any(|name| name == "roll-out interrupted"), "{catalogue:?}");
         assert!(catalogue.to_text().contains("linearizability"));
@@ -125,12 +131,14 @@ mod tests {
     fn every_checker_module_is_listed() {
         // Read at run time, not at build time: checkouts may share a target directory.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-        let files = std::fs::read_dir(format!("{package}/src/judges")).unwrap();
+        let files = std::fs::read_dir(format!("{package}/src/checkers")).unwrap();
         let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-        let mut names: Vec<String> =
-            names.filter(|name| name != "mod.rs").map(|name| name.replace(".rs", "")).collect();
+        let mut names: Vec<String> = names
+            .filter(|name| name != "mod.rs")
+            .map(|name| name.replace(".rs", "").replace("node_logs", "words"))
+            .collect();
         names.sort_unstable();
-        let mut listed: Vec<&str> = judges::ALL.iter().map(|(name, _)| *name).collect();
+        let mut listed: Vec<&str> = checkers::ALL.iter().map(|(name, _)| *name).collect();
         listed.sort_unstable();
         assert_eq!(names, listed);
     }

@@ -78,41 +78,41 @@ pub struct CountHistory {
 }
 
 /// Records the value from `index` on. The last value for an index wins.
-fn note<V>(course: &mut Vec<(u64, V)>, index: u64, value: V) {
-    if course.last().is_some_and(|(last, _)| *last == index) {
-        course.pop();
+fn note<V>(history: &mut Vec<(u64, V)>, index: u64, value: V) {
+    if history.last().is_some_and(|(last, _)| *last == index) {
+        history.pop();
     }
-    course.push((index, value));
+    history.push((index, value));
 }
 
 /// The value in effect at `index`.
-fn at<V>(course: Option<&Vec<(u64, V)>>, index: u64) -> Option<&V> {
-    let course = course?;
-    let count = course.partition_point(|(since, _)| *since <= index);
-    course.get(count.checked_sub(1)?).map(|(_, value)| value)
+fn at<V>(history: Option<&Vec<(u64, V)>>, index: u64) -> Option<&V> {
+    let history = history?;
+    let count = history.partition_point(|(since, _)| *since <= index);
+    history.get(count.checked_sub(1)?).map(|(_, value)| value)
 }
 
 impl CountHistory {
     /// Applies the next change. Call in log order.
-    pub fn tell(&mut self, told: &FeedChange) {
-        let station = self.stations.entry(told.station.clone()).or_default();
+    pub fn apply(&mut self, change: &FeedChange) {
+        let station = self.stations.entry(change.station.clone()).or_default();
         let before = station.last().map(|(_, row)| row.clone()).unwrap_or_default();
         let mut after = before.clone();
-        if told.revision > before.revision {
-            (after.revision, after.votes) = (told.revision, told.votes.clone());
+        if change.revision > before.revision {
+            (after.revision, after.votes) = (change.revision, change.votes.clone());
         }
-        after.held = match told.kind.as_str() {
+        after.held = match change.kind.as_str() {
             "hold" => true,
             "release" => false,
             _ => before.held,
         };
-        note(station, told.index, after.clone());
-        let below = DIGITS.into_iter().filter_map(|digits| told.station.get(..digits));
+        note(station, change.index, after.clone());
+        let below = DIGITS.into_iter().filter_map(|digits| change.station.get(..digits));
         for region in std::iter::once("0").chain(below) {
             let region = self.regions.entry(region.to_owned()).or_default();
             let mut sums = region.last().map(|(_, sums)| sums.clone()).unwrap_or_default();
             sums.shift(&before, &after);
-            note(region, told.index, sums.trimmed());
+            note(region, change.index, sums.trimmed());
         }
     }
 
@@ -128,10 +128,10 @@ impl CountHistory {
 
     /// The indexes at which a region reached the totals `sums`; includes 0 for empty totals.
     pub fn indexes<'c>(&'c self, region: &str, sums: &'c Sums) -> impl Iterator<Item = u64> + 'c {
-        let course = self.regions.get(region).into_iter().flatten();
+        let history = self.regions.get(region).into_iter().flatten();
         let first = (*sums == Sums::default()).then_some(0);
         let same = move |(_, found): &&(u64, Sums)| found == sums;
-        first.into_iter().chain(course.filter(same).map(|(index, _)| *index))
+        first.into_iter().chain(history.filter(same).map(|(index, _)| *index))
     }
 
     /// The form of a station at an index.
@@ -149,27 +149,27 @@ impl CountHistory {
 pub(crate) mod tests {
     use super::*;
 
-    fn told(index: u64, station: u64, revision: u32, kind: &str, votes: u64) -> FeedChange {
+    fn change(index: u64, station: u64, revision: u32, kind: &str, votes: u64) -> FeedChange {
         let (station, kind) = (station.to_string(), kind.to_owned());
         FeedChange { index, station, revision, kind, votes: vec![votes, 1, 0] }
     }
 
     /// Two stations of one village and one of another: reported, corrected, held and released.
     pub(crate) fn some() -> CountHistory {
-        let mut course = CountHistory::default();
-        for told in [
-            told(5, 3_101_011_001_001, 1, "report", 10),
-            told(7, 3_101_011_001_002, 1, "report", 20),
-            told(7, 3_101_021_001_001, 1, "report", 30),
-            told(9, 3_101_011_001_001, 2, "correction", 11),
-            told(11, 3_101_011_001_002, 1, "hold", 20),
-            told(12, 3_101_011_001_002, 2, "correction", 25),
-            told(13, 3_101_011_001_002, 2, "release", 25),
-            told(14, 3_101_011_001_001, 2, "review", 99),
+        let mut history = CountHistory::default();
+        for change in [
+            change(5, 3_101_011_001_001, 1, "report", 10),
+            change(7, 3_101_011_001_002, 1, "report", 20),
+            change(7, 3_101_021_001_001, 1, "report", 30),
+            change(9, 3_101_011_001_001, 2, "correction", 11),
+            change(11, 3_101_011_001_002, 1, "hold", 20),
+            change(12, 3_101_011_001_002, 2, "correction", 25),
+            change(13, 3_101_011_001_002, 2, "release", 25),
+            change(14, 3_101_011_001_001, 2, "review", 99),
         ] {
-            course.tell(&told);
+            history.apply(&change);
         }
-        course
+        history
     }
 
     fn sums(reported: u64, votes: &[u64]) -> Sums {
@@ -178,7 +178,7 @@ pub(crate) mod tests {
 
     #[test]
     fn sums_match_feed_at_each_index() {
-        let course = some();
+        let history = some();
         for (index, village, nation) in [
             (4, sums(0, &[]), sums(0, &[])),
             (5, sums(1, &[10, 1]), sums(1, &[10, 1])),
@@ -191,25 +191,25 @@ pub(crate) mod tests {
             (99, sums(2, &[36, 2]), sums(3, &[66, 3])),
         ] {
             assert_eq!(
-                (course.sums("3101011001", index), course.sums("0", index)),
+                (history.sums("3101011001", index), history.sums("0", index)),
                 (village, nation),
                 "{index}"
             );
         }
-        assert_eq!(course.last("310102"), sums(1, &[30, 1]));
-        assert_eq!(course.last("32"), Sums::default());
+        assert_eq!(history.last("310102"), sums(1, &[30, 1]));
+        assert_eq!(history.last("32"), Sums::default());
     }
 
     #[test]
     fn history_looks_up_rows_and_indexes() {
-        let course = some();
-        assert_eq!(course.row("3101011001002", 11), Row { revision: 1, held: true, votes: vec![20, 1, 0] });
-        assert_eq!(course.row("3101011001002", 6), Row::default());
-        assert_eq!(course.indexes("3101011001", &sums(2, &[11, 1])).collect::<Vec<_>>(), [11, 12]);
-        assert_eq!(course.indexes("32", &Sums::default()).collect::<Vec<_>>(), [0]);
-        assert_eq!(course.indexes("0", &sums(9, &[1])).count(), 0);
-        assert!(course.had("3101011001001", &[10, 1, 0]) && !course.had("3101011001001", &[99, 1, 0]));
-        let rows = ["3101011001001", "3101011001002"].map(|station| course.row(station, 13));
-        assert_eq!(Sums::of(rows.iter()), course.sums("3101011001", 13));
+        let history = some();
+        assert_eq!(history.row("3101011001002", 11), Row { revision: 1, held: true, votes: vec![20, 1, 0] });
+        assert_eq!(history.row("3101011001002", 6), Row::default());
+        assert_eq!(history.indexes("3101011001", &sums(2, &[11, 1])).collect::<Vec<_>>(), [11, 12]);
+        assert_eq!(history.indexes("32", &Sums::default()).collect::<Vec<_>>(), [0]);
+        assert_eq!(history.indexes("0", &sums(9, &[1])).count(), 0);
+        assert!(history.had("3101011001001", &[10, 1, 0]) && !history.had("3101011001001", &[99, 1, 0]));
+        let rows = ["3101011001001", "3101011001002"].map(|station| history.row(station, 13));
+        assert_eq!(Sums::of(rows.iter()), history.sums("3101011001", 13));
     }
 }

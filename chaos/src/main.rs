@@ -11,7 +11,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use output::{complain, print};
+use output::{print, print_stderr};
 
 /// Fault injection for Rakit.
 #[derive(Parser)]
@@ -39,15 +39,15 @@ enum Verb {
     Backup(verbs::backup::Arguments),
     /// Use every feature, and follow each runbook under load; all users must be able to go on.
     Drill(verbs::drill::Arguments),
-    /// Plant faults into the transparency log; witnesses and `rakit verify` must notice each.
+    /// Inject bugs into the transparency log; witnesses and `rakit verify` must notice each.
     Log(verbs::log::Arguments),
     /// Send forms through a faulty SMS network and kill the gateways; each form must count once.
     Sms(verbs::sms::Arguments),
     /// Simulate a whole cluster in one thread and virtual time, with faults drawn from a seed.
     Sim(chaos::sim::command::Arguments),
-    /// Run a fault scenario on real processes under mixed load, and judge all promises.
+    /// Run a fault scenario on real processes under mixed load, and check all promises.
     Live(verbs::live::Arguments),
-    /// List scenarios, faults, judges and planted faults.
+    /// List scenarios, faults, checkers and injected bugs.
     List {
         /// Print JSON
         #[arg(long)]
@@ -89,7 +89,7 @@ fn list(json: bool) -> ExitCode {
             ExitCode::SUCCESS
         }
         Err(error) => {
-            complain(&format!("rakit-chaos: {error}"));
+            print_stderr(&format!("rakit-chaos: {error}"));
             ExitCode::FAILURE
         }
     }
@@ -103,7 +103,7 @@ fn doctor(json: bool) -> ExitCode {
     match printed {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            complain(&format!("rakit-chaos: {error}"));
+            print_stderr(&format!("rakit-chaos: {error}"));
             ExitCode::FAILURE
         }
     }

@@ -12,7 +12,7 @@ pub(crate) const HARNESS: u8 = 3;
 pub(crate) const SKIPPED: u8 = 4;
 
 /// Prints to standard error, ignoring a closed stream.
-pub(crate) fn complain(text: &str) {
+pub(crate) fn print_stderr(text: &str) {
     drop(writeln!(std::io::stderr(), "{text}"));
 }
 

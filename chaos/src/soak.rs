@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use crate::live::percentile;
-use crate::live::storm::Scenario;
+use crate::live::scenario::Scenario;
 use crate::report::percent_available;
 
 #[derive(Clone, Debug)]
@@ -139,7 +139,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Total, i32) {
             say(&format!("no simulation: {error}"));
             HARNESS
         });
-        worst = gravest(worst, gravest(code, simulated));
+        worst = most_severe(worst, most_severe(code, simulated));
         if worst == BROKEN {
             let repeat = summary.get("repeat").and_then(Value::as_str).unwrap_or_default();
             say(&format!("repeat: {repeat}"));
@@ -154,15 +154,15 @@ const HARNESS: i32 = 3;
 const SKIPPED: i32 = 4;
 
 /// The more severe of two exit codes, in this order: broken, harness, too little, skipped, kept.
-fn gravest(one: i32, other: i32) -> i32 {
-    let gravity = |code: i32| match code {
+fn most_severe(one: i32, other: i32) -> i32 {
+    let severity = |code: i32| match code {
         0 => 0,
         SKIPPED => 1,
         2 => 2,
         BROKEN => 4,
         _ => 3,
     };
-    if gravity(one) >= gravity(other) { one } else { other }
+    if severity(one) >= severity(other) { one } else { other }
 }
 
 /// Runs this program as a child process.
@@ -175,16 +175,16 @@ fn again(arguments: impl IntoIterator<Item = String>) -> Result<(i32, Vec<u8>), 
 }
 
 fn live(plan: &Plan, seed: u64, nodes: usize, scenario: Scenario) -> Result<(i32, Value), String> {
-    let words = ["live", scenario.name(), "--json", "--nodes", &nodes.to_string()].map(str::to_owned);
+    let args = ["live", scenario.name(), "--json", "--nodes", &nodes.to_string()].map(str::to_owned);
     let length = ["--seconds".to_owned(), plan.seconds.to_string(), "--seed".to_owned(), seed.to_string()];
-    let mut arguments: Vec<String> = words.into_iter().chain(length).collect();
+    let mut arguments: Vec<String> = args.into_iter().chain(length).collect();
     arguments.extend(plan.passed_on.iter().cloned());
     if let Some(report) = &plan.report {
         let directory = report.join(format!("{}-{nodes}-{seed}", scenario.name()));
         arguments.extend(["--report".to_owned(), directory.display().to_string()]);
     }
-    let (code, told) = again(arguments)?;
-    let summary = serde_json::from_slice(&told);
+    let (code, stdout) = again(arguments)?;
+    let summary = serde_json::from_slice(&stdout);
     summary.map(|summary| (code, summary)).map_err(|error| format!("exit code {code}, {error}"))
 }
 
@@ -193,9 +193,9 @@ fn sim(plan: &Plan, seed: u64, say: &mut dyn FnMut(&str)) -> Result<i32, String>
         return Ok(0);
     }
     let first = seed.saturating_mul(plan.simulated);
-    let words = ["sim", "--seed", &first.to_string(), "--sweep", &plan.simulated.to_string()];
-    let (code, told) = again(words.map(str::to_owned))?;
-    say(&String::from_utf8_lossy(&told));
+    let args = ["sim", "--seed", &first.to_string(), "--sweep", &plan.simulated.to_string()];
+    let (code, stdout) = again(args.map(str::to_owned))?;
+    say(&String::from_utf8_lossy(&stdout));
     Ok(code)
 }
 
@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn most_severe_exit_code_wins() {
         assert_eq!(
-            [(0, 4), (4, 2), (2, 3), (3, 1), (1, 0)].map(|(one, other)| gravest(one, other)),
+            [(0, 4), (4, 2), (2, 3), (3, 1), (1, 0)].map(|(one, other)| most_severe(one, other)),
             [4, 2, 3, 1, 1]
         );
     }

@@ -1,9 +1,9 @@
 //! Chooses the next review or certification step for a form: usually one that advances it, sometimes a random one.
 //!
-//! Invariant: the state here comes from answers to clients. It is never judged, so it may be stale or wrong.
+//! Invariant: the state here comes from answers to clients. It is never checked, so it may be stale or wrong.
 
-use crate::chance::Chance;
-use crate::judges::readings::life::{FormAction, FormStepRequest, Level};
+use crate::checkers::readings::life::{FormAction, FormStepRequest, Level};
+use crate::rng::Rng;
 
 /// Whether a change is large (R27): another option leads, or an option's votes change by more than 50.
 pub(crate) fn is_large_change(old: [u64; 3], new: [u64; 3]) -> bool {
@@ -37,7 +37,7 @@ impl FormSnapshot {
             return;
         }
         let written = revision > self.revision;
-        match asked.deed {
+        match asked.action {
             FormAction::Write { value, .. } => {
                 (self.corrected, self.value, self.author) = (self.revision > 0, value, asked.by);
             }
@@ -55,15 +55,15 @@ impl FormSnapshot {
     }
 
     /// Chooses the next step. `new` is an unused form number.
-    pub(crate) fn next(&self, new: u64, chance: &mut Chance) -> FormAction {
-        let level = Level::UPWARDS.get(chance.place(4)).copied().unwrap_or(Level::District);
-        let write = FormAction::Write { value: new, reason: chance.percent(70) };
+    pub(crate) fn next(&self, new: u64, rng: &mut Rng) -> FormAction {
+        let level = Level::UPWARDS.get(rng.index(4)).copied().unwrap_or(Level::District);
+        let write = FormAction::Write { value: new, reason: rng.percent(70) };
         if self.revision == 0 {
             return FormAction::Write { value: new, reason: false };
         }
-        let drawn = chance.below(100);
+        let drawn = rng.below(100);
         // A differing reading: the second reader's, or a new one.
-        let other = self.read.filter(|_| chance.percent(70)).unwrap_or(new);
+        let other = self.read.filter(|_| rng.percent(70)).unwrap_or(new);
         match (self.state.as_str(), drawn) {
             ("reported" | "reviewed", 0..20) if self.corrected => FormAction::Approve,
             ("reported", 0..45) | ("disputed", 0..35) => FormAction::Read { value: self.value },
@@ -74,7 +74,7 @@ impl FormSnapshot {
             ("held", 0..35) => FormAction::Release,
             ("held", 35..70) | ("certified", 0..15) => write,
             ("certified", 45..85) => FormAction::Hold,
-            _ => match chance.below(6) {
+            _ => match rng.below(6) {
                 0 => write,
                 1 => FormAction::Hold,
                 2 => FormAction::Release,
@@ -89,35 +89,36 @@ impl FormSnapshot {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judges::readings::life::Role;
+    use crate::checkers::readings::life::Role;
 
     #[test]
     fn form_snapshot_follows_newest_response() {
-        let asked = |by, deed| FormStepRequest { by, role: Role::Chief, seen: 0, deed };
-        let mut sheet = FormSnapshot::default();
-        sheet.learn(&asked(7, FormAction::Write { value: 5, reason: false }), "reported", 1);
-        assert_eq!((sheet.author, sheet.corrected, sheet.value), (7, false, 5));
-        sheet.learn(&asked(2, FormAction::Read { value: 6 }), "disputed", 1);
-        assert_eq!(sheet.read, Some(6));
-        sheet.learn(&asked(3, FormAction::Read { value: 6 }), "reviewed", 2);
-        assert_eq!((sheet.read, sheet.value, sheet.state.as_str()), (None, 6, "reviewed"));
+        let asked = |by, action| FormStepRequest { by, role: Role::Chief, seen: 0, action };
+        let mut snapshot = FormSnapshot::default();
+        snapshot.learn(&asked(7, FormAction::Write { value: 5, reason: false }), "reported", 1);
+        assert_eq!((snapshot.author, snapshot.corrected, snapshot.value), (7, false, 5));
+        snapshot.learn(&asked(2, FormAction::Read { value: 6 }), "disputed", 1);
+        assert_eq!(snapshot.read, Some(6));
+        snapshot.learn(&asked(3, FormAction::Read { value: 6 }), "reviewed", 2);
+        assert_eq!((snapshot.read, snapshot.value, snapshot.state.as_str()), (None, 6, "reviewed"));
         // A late answer changes nothing.
-        sheet.learn(&asked(2, FormAction::Read { value: 9 }), "disputed", 1);
-        assert_eq!((sheet.revision, sheet.state.as_str()), (2, "reviewed"));
-        sheet.learn(&asked(7, FormAction::Write { value: 8, reason: true }), "held", 3);
-        assert!(sheet.corrected);
+        snapshot.learn(&asked(2, FormAction::Read { value: 9 }), "disputed", 1);
+        assert_eq!((snapshot.revision, snapshot.state.as_str()), (2, "reviewed"));
+        snapshot.learn(&asked(7, FormAction::Write { value: 8, reason: true }), "held", 3);
+        assert!(snapshot.corrected);
     }
 
     #[test]
     fn next_draws_every_form_action() {
-        let mut chance = Chance::new(1);
+        let mut rng = Rng::new(1);
         let mut drawn = std::collections::BTreeSet::new();
         for state in ["reported", "reviewed", "disputed", "held", "certified"] {
-            let sheet = FormSnapshot { state: state.to_owned(), revision: 1, ..FormSnapshot::default() };
-            drawn.extend((0..200).map(|_| format!("{:?}", sheet.next(9, &mut chance))));
+            let snapshot = FormSnapshot { state: state.to_owned(), revision: 1, ..FormSnapshot::default() };
+            drawn.extend((0..200).map(|_| format!("{:?}", snapshot.next(9, &mut rng))));
         }
-        for deed in ["Write", "Read", "Hold", "Release", "Approve", "Certify(District)", "Certify(Nation)"] {
-            assert!(drawn.iter().any(|drawn| drawn.starts_with(deed)), "{deed}: {drawn:?}");
+        for action in ["Write", "Read", "Hold", "Release", "Approve", "Certify(District)", "Certify(Nation)"]
+        {
+            assert!(drawn.iter().any(|drawn| drawn.starts_with(action)), "{action}: {drawn:?}");
         }
     }
 }

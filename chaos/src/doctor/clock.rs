@@ -20,7 +20,7 @@ fn seconds(text: &str) -> Result<u64, String> {
     digits.parse().map_err(|_error| format!("no number in {text:?}"))
 }
 
-fn judge(before: u64, shifted: u64) -> ProbeResult {
+fn check(before: u64, shifted: u64) -> ProbeResult {
     match shifted.checked_sub(before) {
         Some(offset) if offset >= OFFSET_S => Ok(format!("child {OFFSET_S} s ahead")),
         Some(_) | None => {
@@ -32,7 +32,7 @@ fn judge(before: u64, shifted: u64) -> ProbeResult {
 fn wall(_scratch: &Scratch) -> ProbeResult {
     let before = seconds(&run("date", &["+%s"])?)?;
     let shifted = seconds(&run("faketime", &["-f", &format!("+{OFFSET_S}s"), "date", "+%s"])?)?;
-    judge(before, shifted)
+    check(before, shifted)
 }
 
 fn monotonic(_scratch: &Scratch) -> ProbeResult {
@@ -42,5 +42,5 @@ fn monotonic(_scratch: &Scratch) -> ProbeResult {
         "unshare",
         &["--time", "--monotonic", &offset, "--boottime", &offset, "cat", "/proc/uptime"],
     )?)?;
-    judge(before, shifted)
+    check(before, shifted)
 }

@@ -49,7 +49,6 @@ impl<F: FnMut()> Drop for Undo<F> {
 
 /// Writes a kernel control file. The error names the file.
 pub(super) fn write_control(path: &Path, text: &str) -> Result<(), String> {
-    use std::io::Write as _;
     std::fs::OpenOptions::new()
         .write(true)
         .open(path)

@@ -9,11 +9,11 @@ use api_contract::client::{Client, ClientError};
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
 use uuid::Uuid;
 
-use super::record::{Call, Fate, Record};
+use super::record::{Call, Record, WriteOutcome};
 use super::transport::PATIENCE;
-use crate::chance::Chance;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, country};
+use crate::live::{RunError, country};
+use crate::rng::Rng;
 
 /// Range of batch sizes.
 const FORMS: (u64, u64) = (2, 6);
@@ -28,13 +28,13 @@ struct Form {
     seen: u32,
     value: u64,
     key: Uuid,
-    fate: Option<Fate>,
+    outcome: Option<WriteOutcome>,
 }
 
 impl Form {
     fn new(record: &Record, client: &str, station: u64, seen: u32) -> Self {
         let call = Call { client: client.to_owned(), station, called_us: record.now_us() };
-        Self { call, seen, value: record.next_form(), key: Uuid::new_v4(), fate: None }
+        Self { call, seen, value: record.next_form(), key: Uuid::new_v4(), outcome: None }
     }
 }
 
@@ -45,10 +45,10 @@ pub(super) async fn write(
     name: &str,
     first: u64,
     count: u64,
-    chance: &mut Chance,
-) -> Result<(), Trouble> {
-    let forms = draw(record, name, first, count, chance);
-    send(client, record, forms, || chance.percent(AGAIN_PERCENT)).await
+    rng: &mut Rng,
+) -> Result<(), RunError> {
+    let forms = draw(record, name, first, count, rng);
+    send(client, record, forms, || rng.percent(AGAIN_PERCENT)).await
 }
 
 /// Sends one batch with a form for each of `stations`.
@@ -56,7 +56,7 @@ pub(super) async fn write_all(
     client: &Client<HttpTransport>,
     record: &Record,
     stations: Range<u64>,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let forms = stations.map(|station| Form::new(record, "batch", station, record.revision(station)));
     send(client, record, forms.collect(), || false).await
 }
@@ -67,43 +67,43 @@ async fn send(
     record: &Record,
     mut forms: Vec<Form>,
     mut again: impl FnMut() -> bool,
-) -> Result<(), Trouble> {
-    let items: Result<Vec<BatchItem>, Trouble> = forms.iter().map(item).collect();
+) -> Result<(), RunError> {
+    let items: Result<Vec<BatchItem>, RunError> = forms.iter().map(item).collect();
     let body = BatchBody { items: items? };
     for _ in 0..PATIENCE {
         match client.batch(Uuid::new_v4(), &body).await {
             Ok(answer) => note(record, &mut forms, &answer.value),
             Err(ClientError::Unavailable { .. }) => continue,
             Err(error) => {
-                record.judged("exactly_once", Some(format!("a batch was refused as a whole: {error}")));
+                record.checked("exactly_once", Some(format!("a batch was refused as a whole: {error}")));
                 break;
             }
         }
-        if forms.iter().all(|form| form.fate.is_some()) && !again() {
+        if forms.iter().all(|form| form.outcome.is_some()) && !again() {
             break;
         }
     }
-    for form in forms.iter().filter(|form| form.fate.is_none()) {
-        record.wrote_as("batch", &form.call, form.seen, form.value, Fate::Unknown);
+    for form in forms.iter().filter(|form| form.outcome.is_none()) {
+        record.wrote_as("batch", &form.call, form.seen, form.value, WriteOutcome::Unknown);
     }
     Ok(())
 }
 
-fn draw(record: &Record, name: &str, first: u64, count: u64, chance: &mut Chance) -> Vec<Form> {
+fn draw(record: &Record, name: &str, first: u64, count: u64, rng: &mut Rng) -> Vec<Form> {
     let mut stations: Vec<u64> = (first..first + count).collect();
-    chance.shuffle(&mut stations);
-    stations.truncate(usize::try_from(chance.between(FORMS.0, FORMS.1)).unwrap_or(usize::MAX));
+    rng.shuffle(&mut stations);
+    stations.truncate(usize::try_from(rng.between(FORMS.0, FORMS.1)).unwrap_or(usize::MAX));
     let form = |station: u64, seen: u32| Form::new(record, name, station, seen);
     let mut forms: Vec<Form> =
         stations.iter().map(|station| form(*station, record.revision(*station))).collect();
-    if let Some(station) = stations.first().filter(|_| chance.percent(TWICE_PERCENT)) {
+    if let Some(station) = stations.first().filter(|_| rng.percent(TWICE_PERCENT)) {
         // Forms are applied in batch order.
         forms.push(form(*station, record.revision(*station).saturating_add(1)));
     }
     forms
 }
 
-fn item(form: &Form) -> Result<BatchItem, Trouble> {
+fn item(form: &Form) -> Result<BatchItem, RunError> {
     let body = country::body(form.value)?;
     Ok(BatchItem {
         key: form.key.to_string(),
@@ -122,29 +122,30 @@ fn item(form: &Form) -> Result<BatchItem, Trouble> {
 /// Records each form's outcome. A known outcome must not change.
 fn note(record: &Record, forms: &mut [Form], answer: &BatchResults) {
     if answer.results.len() != forms.len() {
-        let complaint = format!("{} forms were sent, {} results came", forms.len(), answer.results.len());
-        record.judged("exactly_once", Some(complaint));
+        let violation = format!("{} forms were sent, {} results came", forms.len(), answer.results.len());
+        record.checked("exactly_once", Some(violation));
     }
     for (form, result) in forms.iter_mut().zip(&answer.results) {
-        let fate = match fate_of(form, result) {
-            Ok(Some(fate)) => fate,
+        let outcome = match outcome_of(form, result) {
+            Ok(Some(outcome)) => outcome,
             Ok(None) => continue,
-            Err(complaint) => {
-                record.judged("exactly_once", Some(complaint));
-                Fate::Unknown
+            Err(violation) => {
+                record.checked("exactly_once", Some(violation));
+                WriteOutcome::Unknown
             }
         };
-        match form.fate {
+        match form.outcome {
             None => {
-                record.wrote_as("batch", &form.call, form.seen, form.value, fate);
-                form.fate = Some(fate);
+                record.wrote_as("batch", &form.call, form.seen, form.value, outcome);
+                form.outcome = Some(outcome);
             }
             Some(before) => {
-                let differs = before != fate;
-                record.judged(
+                let differs = before != outcome;
+                record.checked(
                     "exactly_once",
-                    differs
-                        .then(|| format!("value {} was answered {before:?}, and then {fate:?}", form.value)),
+                    differs.then(|| {
+                        format!("value {} was answered {before:?}, and then {outcome:?}", form.value)
+                    }),
                 );
             }
         }
@@ -152,17 +153,17 @@ fn note(record: &Record, forms: &mut [Form], answer: &BatchResults) {
 }
 
 /// A form's outcome; `None` while it is unknown.
-fn fate_of(form: &Form, result: &BatchResult) -> Result<Option<Fate>, String> {
+fn outcome_of(form: &Form, result: &BatchResult) -> Result<Option<WriteOutcome>, String> {
     let station = country::station(form.call.station);
     if result.key != form.key.to_string() {
         return Err(format!("the result of another form came for that of station {station}: {result:?}"));
     }
     match (&result.receipt, &result.problem) {
         (Some(receipt), None) if matches!(result.status, 200 | 201) && receipt.station == station => {
-            Ok(Some(Fate::Accepted(receipt.revision, receipt.index)))
+            Ok(Some(WriteOutcome::Accepted(receipt.revision, receipt.index)))
         }
         (None, Some(problem)) if problem.code == "stale-revision" => {
-            Ok(Some(Fate::Stale(problem.extra.current_revision.unwrap_or_default())))
+            Ok(Some(WriteOutcome::Stale(problem.extra.current_revision.unwrap_or_default())))
         }
         (None, Some(problem)) if problem.status >= 500 => Ok(None),
         _ => Err(format!("station {station}: a form that keeps every rule was refused: {result:?}")),
@@ -175,7 +176,7 @@ mod tests {
 
     fn form() -> Form {
         let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };
-        Form { call, seen: 2, value: 9, key: Uuid::nil(), fate: None }
+        Form { call, seen: 2, value: 9, key: Uuid::nil(), outcome: None }
     }
 
     fn result(more: &serde_json::Value) -> BatchResult {
@@ -202,29 +203,29 @@ mod tests {
 
     #[test]
     fn batch_result_maps_to_write_outcome() {
-        assert_eq!(fate_of(&form(), &receipt(3)), Ok(Some(Fate::Accepted(3, 50))));
-        assert_eq!(fate_of(&form(), &problem("stale-revision", 412)), Ok(Some(Fate::Stale(5))));
-        assert_eq!(fate_of(&form(), &problem("no-leader", 503)), Ok(None));
-        assert!(fate_of(&form(), &problem("invalid-form", 422)).is_err());
-        assert!(fate_of(&form(), &result(&serde_json::json!({}))).is_err());
+        assert_eq!(outcome_of(&form(), &receipt(3)), Ok(Some(WriteOutcome::Accepted(3, 50))));
+        assert_eq!(outcome_of(&form(), &problem("stale-revision", 412)), Ok(Some(WriteOutcome::Stale(5))));
+        assert_eq!(outcome_of(&form(), &problem("no-leader", 503)), Ok(None));
+        assert!(outcome_of(&form(), &problem("invalid-form", 422)).is_err());
+        assert!(outcome_of(&form(), &result(&serde_json::json!({}))).is_err());
         let mut other = form();
         other.key = Uuid::max();
-        assert!(fate_of(&other, &receipt(3)).is_err());
+        assert!(outcome_of(&other, &receipt(3)).is_err());
     }
 
     #[test]
     fn changed_outcome_on_retry_is_detected() {
-        let judged = |first: BatchResult, then: BatchResult| {
+        let checked = |first: BatchResult, then: BatchResult| {
             let (record, mut forms) = (Record::new(), [form()]);
             note(&record, &mut forms, &BatchResults { results: vec![first] });
             note(&record, &mut forms, &BatchResults { results: vec![then] });
             (record.checks("exactly_once").1, record.writes())
         };
-        assert_eq!(judged(receipt(3), receipt(3)), (vec![], 1));
-        assert_eq!(judged(problem("no-leader", 503), receipt(3)), (vec![], 1));
-        assert_eq!(judged(receipt(3), problem("no-leader", 503)), (vec![], 1));
-        assert_eq!(judged(receipt(3), receipt(4)).0.len(), 1);
-        assert_eq!(judged(receipt(3), problem("stale-revision", 412)).0.len(), 1);
+        assert_eq!(checked(receipt(3), receipt(3)), (vec![], 1));
+        assert_eq!(checked(problem("no-leader", 503), receipt(3)), (vec![], 1));
+        assert_eq!(checked(receipt(3), problem("no-leader", 503)), (vec![], 1));
+        assert_eq!(checked(receipt(3), receipt(4)).0.len(), 1);
+        assert_eq!(checked(receipt(3), problem("stale-revision", 412)).0.len(), 1);
         let (record, mut forms) = (Record::new(), [form()]);
         note(&record, &mut forms, &BatchResults { results: vec![] });
         assert_eq!(record.checks("exactly_once").1.len(), 1);

@@ -1,4 +1,4 @@
-//! Reads the nodes' data and passes it, with the recorded history, to the judges of P1, P2, P3 and P6.
+//! Reads the nodes' data and passes it, with the recorded history, to the checkers of P1, P2, P3 and P6.
 //!
 //! Invariant: nodes are read through their HTTP API while no officer writes. A node that does not answer is a
 //! violation.
@@ -15,14 +15,14 @@ use super::fleet::Fleet;
 use super::officers::STATIONS;
 use super::record::{Call, Record};
 use super::transport::HttpTransport;
-use super::{Trouble, country, harness, violation};
-use crate::judges::acknowledged::{self, WriteId, WriteRecord};
-use crate::judges::equality::States;
-use crate::judges::exactly_once;
-use crate::judges::linearizability::{self, Linearizability};
+use super::{RunError, country, harness, violation};
+use crate::checkers::acknowledged::{self, WriteId, WriteRecord};
+use crate::checkers::equality::States;
+use crate::checkers::exactly_once;
+use crate::checkers::linearizability::{self, Linearizability};
 use crate::report::OperationOutcome;
 
-/// Prefix of a complaint that means undecided, not violated.
+/// Prefix of a violation that means undecided, not violated.
 pub(super) const OPEN: &str = "not decided:";
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 20_000_000;
@@ -38,13 +38,13 @@ pub(super) async fn all_writes(fleet: &Fleet, record: &Record) {
     for (id, stored) in stored_by_node(fleet, &(0..STATIONS).collect(), record.index()).await {
         match stored {
             Ok(stored) => {
-                record.judged("acknowledged", acknowledged::judge(id, &expected, &stored));
+                record.checked("acknowledged", acknowledged::check(id, &expected, &stored));
                 let effects: Vec<(WriteId, u64)> =
                     stored.into_iter().map(|(write, written)| (write, written.value)).collect();
-                let complaint = exactly_once::judge(&sent, &effects);
-                record.judged("exactly_once", complaint.map(|complaint| format!("node {id}: {complaint}")));
+                let detail = exactly_once::check(&sent, &effects);
+                record.checked("exactly_once", detail.map(|detail| format!("node {id}: {detail}")));
             }
-            Err(complaint) => record.judged("acknowledged", Some(complaint)),
+            Err(detail) => record.checked("acknowledged", Some(detail)),
         }
     }
 }
@@ -56,15 +56,15 @@ pub(super) async fn exact_writes(
     record: &Record,
     after: u64,
     through: u64,
-) -> Result<u64, Trouble> {
+) -> Result<u64, RunError> {
     let mut expected = record.acknowledged();
     let changed = expected.iter().filter(|(_, write)| write.index > after);
     let stations: BTreeSet<u64> = changed.map(|((station, _), _)| *station).collect();
     expected.retain(|(station, _), write| write.index <= through && stations.contains(station));
     for (id, stored) in stored_by_node(fleet, &stations, through).await {
-        let stored = stored.map_err(Trouble::Violation)?;
-        if let Some(complaint) = acknowledged::judge_exactly(id, &expected, &stored) {
-            return Err(Trouble::Violation(complaint));
+        let stored = stored.map_err(RunError::Violation)?;
+        if let Some(detail) = acknowledged::check_exactly(id, &expected, &stored) {
+            return Err(RunError::Violation(detail));
         }
     }
     u64::try_from(expected.len()).map_err(harness)
@@ -133,19 +133,19 @@ pub(super) async fn read_linearizably(
 pub(super) fn order(record: &Record) {
     for (station, operations) in record.stations() {
         let code = country::station(station);
-        let complaint = match linearizability::check(&operations, STEPS_MAX) {
+        let detail = match linearizability::check(&operations, STEPS_MAX) {
             Linearizability::Linearizable => None,
             Linearizability::Violated(position) => {
                 Some(format!("station {code}: no order fits {:?}", operations.get(position)))
             }
             Linearizability::Open => Some(format!("{OPEN} station {code}")),
         };
-        record.judged("linearizability", complaint);
+        record.checked("linearizability", detail);
     }
 }
 
 /// Waits until all members are at the same index, and compares their state hashes.
-pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), Trouble> {
+pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), RunError> {
     let (began, mut pace, mut states) = (Instant::now(), interval(PACE), States::default());
     loop {
         pace.tick().await;
@@ -154,8 +154,8 @@ pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), Trouble> {
             let state = fleet.operator(place)?.state_hash(None).await;
             let state = state.map_err(|error| violation(format!("no state hash: {error}")))?.value;
             let hash = u128::from_str_radix(&state.hash, 16).map_err(harness)?;
-            if let Some(complaint) = states.saw(fleet.id(place), state.index, hash) {
-                return Err(Trouble::Violation(complaint));
+            if let Some(detail) = states.saw(fleet.id(place), state.index, hash) {
+                return Err(RunError::Violation(detail));
             }
             indexes.insert(state.index);
         }
@@ -168,33 +168,33 @@ pub(super) async fn equal_states(fleet: &Fleet) -> Result<(), Trouble> {
     }
 }
 
-/// Fails if any judge has complained. A violation outranks an undecided check.
-pub(super) fn outcome(record: &Record) -> Result<(), Trouble> {
-    match record.complaints().into_iter().min_by_key(|complaint| complaint.starts_with(OPEN)) {
+/// Fails if any checker has found a violation. A violation outranks an undecided check.
+pub(super) fn outcome(record: &Record) -> Result<(), RunError> {
+    match record.violations().into_iter().min_by_key(|detail| detail.starts_with(OPEN)) {
         None => Ok(()),
-        Some(complaint) if complaint.starts_with(OPEN) => Err(Trouble::TooLittle(complaint)),
-        Some(complaint) => Err(Trouble::Violation(complaint)),
+        Some(detail) if detail.starts_with(OPEN) => Err(RunError::TooLittle(detail)),
+        Some(detail) => Err(RunError::Violation(detail)),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::live::record::Fate;
+    use crate::live::record::WriteOutcome;
 
     #[test]
     fn stale_linearizable_read_fails_run() {
         let record = Record::new();
         let call = |called_us| Call { client: String::new(), station: 7, called_us };
-        record.wrote(&call(0), 0, 1, Fate::Accepted(1, 10));
+        record.wrote(&call(0), 0, 1, WriteOutcome::Accepted(1, 10));
         order(&record);
         assert_eq!(outcome(&record), Ok(()));
-        record.judged("acknowledged", Some(format!("{OPEN} station 1")));
-        assert!(matches!(outcome(&record), Err(Trouble::TooLittle(_))));
+        record.checked("acknowledged", Some(format!("{OPEN} station 1")));
+        assert!(matches!(outcome(&record), Err(RunError::TooLittle(_))));
         let written_us = record.now_us();
         while record.now_us() == written_us {}
         record.read(&call(record.now_us()), 0, 0, 9);
         order(&record);
-        assert!(matches!(outcome(&record), Err(Trouble::Violation(_))));
+        assert!(matches!(outcome(&record), Err(RunError::Violation(_))));
     }
 }

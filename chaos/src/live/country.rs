@@ -1,4 +1,4 @@
-//! Numbers the stations and forms of the sample country, so that a judge can identify each write.
+//! Numbers the stations and forms of the sample country, so that a checker can identify each write.
 //!
 //! Invariant: each number maps to one form that passes every rule, and numbers below 7,168,000 map to distinct forms.
 
@@ -9,7 +9,7 @@ use kit::country::VILLAGES;
 pub(super) use kit::form::OPTIONS;
 use kit::form::{self, ROLL};
 
-use super::{Trouble, harness};
+use super::{RunError, harness};
 use crate::steps;
 
 /// Stations that officers write for.
@@ -119,7 +119,7 @@ pub(super) fn region_codes() -> Vec<String> {
     NAMES.into_iter().map(|(code, _)| code).chain(["0"]).map(str::to_owned).collect()
 }
 
-pub(super) fn body(number: u64) -> Result<TallyBody, Trouble> {
+pub(super) fn body(number: u64) -> Result<TallyBody, RunError> {
     let small = |count: u64| u32::try_from(count).unwrap_or_default();
     let form = form::of_votes(votes(number).map(small), 0);
     let mut body: TallyBody = serde_json::from_value(form::body(&form)).map_err(harness)?;

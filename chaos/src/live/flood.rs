@@ -17,7 +17,7 @@ use super::fleet::{Blueprint, NODES};
 use super::officers::{self, OFFICERS, OWN};
 use super::runner::{self, Stage};
 use super::window::{Window, WriteFigures};
-use super::{Trouble, harness, on_one_thread, violation};
+use super::{RunError, harness, on_one_thread, violation};
 
 /// Time between two forms of all officers.
 const PACE: Duration = Duration::from_millis(20);
@@ -37,17 +37,18 @@ const ATTEMPTS_MAX: u32 = 3;
 /// The first broken promise, or a harness failure.
 pub fn run(
     rakit: PathBuf,
-    below: Option<PathBuf>,
+    parent_dir: Option<PathBuf>,
     seconds: u64,
     say: &mut dyn FnMut(&str),
-) -> Result<(), Trouble> {
-    let probe =
-        Arc::new(tempfile::tempfile_in(below.clone().unwrap_or_else(std::env::temp_dir)).map_err(harness)?);
+) -> Result<(), RunError> {
+    let probe = Arc::new(
+        tempfile::tempfile_in(parent_dir.clone().unwrap_or_else(std::env::temp_dir)).map_err(harness)?,
+    );
     let play = async |stage: &mut Stage<'_>| play(stage, seconds, &probe).await;
-    on_one_thread(runner::run(&Blueprint::new(rakit, below), say, play))
+    on_one_thread(runner::run(&Blueprint::new(rakit, parent_dir), say, play))
 }
 
-async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<(), RunError> {
     let nodes = (0..NODES).map(|place| stage.fleet.spec(place).cloned()).collect::<Result<Vec<_>, _>>()?;
     let authority = std::fs::read(stage.fleet.authority()).map_err(harness)?;
     let before = steady_period(stage, "quiet", seconds, probe).await?;
@@ -59,11 +60,11 @@ async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<
         let rate = flood.requests() / began.elapsed().as_secs().max(1);
         (stage.say)(&format!("    by {rate} requests a second"));
         if rate < REQUESTS_PER_S_MIN {
-            return Err(Trouble::TooLittle(format!("{listener:?} got {rate} requests a second")));
+            return Err(RunError::TooLittle(format!("{listener:?} got {rate} requests a second")));
         }
     }
     let after = steady_period(stage, "quiet", seconds, probe).await?;
-    stage.judge().await?;
+    stage.check().await?;
     let median_max = before.median.max(after.median) * SLOWDOWN_MAX;
     let percentile_max = before.percentile_99.max(after.percentile_99) * SLOWDOWN_MAX;
     let slow = flooded.iter().find(|(_, of)| of.median > median_max || of.percentile_99 > percentile_max);
@@ -91,7 +92,7 @@ async fn steady_period(
     name: &str,
     seconds: u64,
     probe: &Arc<File>,
-) -> Result<WriteFigures, Trouble> {
+) -> Result<WriteFigures, RunError> {
     for _ in 1..ATTEMPTS_MAX {
         let probe = Arc::clone(probe);
         let probe = tokio::task::spawn_blocking(move || longest_flush(&probe, seconds));
@@ -106,8 +107,8 @@ async fn steady_period(
 }
 
 /// Writes forms at a fixed rate, at all nodes.
-async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<WriteFigures, Trouble> {
-    let (record, clients) = (stage.record, stage.fleet.spread(&stage.officers, OFFICERS, 0));
+async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<WriteFigures, RunError> {
+    let (record, clients) = (stage.record, stage.fleet.officer_clients(&stage.officers, OFFICERS, 0));
     let (window, began) = (Window::open(record), Instant::now());
     let writers = (0_u32..).zip(&clients).map(|(officer, client)| async move {
         let mut pace = interval_at(began + PACE * officer, PACE * u32::try_from(OFFICERS).map_err(harness)?);
@@ -121,7 +122,7 @@ async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<Write
                 officers::write(client, record, format!("officer {officer}"), station, seen, 1).await?;
             failure.map_or(Ok(()), |error| Err(violation(format!("a form failed while {name}: {error}"))))?;
         }
-        Ok::<(), Trouble>(())
+        Ok::<(), RunError>(())
     });
     try_join_all(writers).await?;
     let figures @ WriteFigures { writes, median, percentile_99, .. } = window.close();

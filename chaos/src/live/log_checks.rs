@@ -1,4 +1,4 @@
-//! Passes the whole transparency log, with the recorded history, to the judge `log`.
+//! Passes the whole transparency log, with the recorded history, to the checker `log`.
 //!
 //! Invariant: the log is read while no officer writes. A node without a current checkpoint is a violation.
 
@@ -9,22 +9,22 @@ use tally::log::{Entry, LOG_LEVEL};
 use tlog::tree::Hash;
 
 use super::fleet::Fleet;
-use super::log_files::{CHECKPOINT, JUDGE, PACE, covering, entries, file, observe};
+use super::log_files::{CHECKER, CHECKPOINT, PACE, covering, entries, file, observe};
 use super::record::Record;
 use super::visitor::Visitor;
-use super::{Trouble, country, harness, recount, violation};
-use crate::judges::Complaint;
-use crate::judges::log::{self, Revisions, SignedCheckpoint};
+use super::{RunError, country, harness, recount, violation};
+use crate::checkers::Violation;
+use crate::checkers::log::{self, Revisions, SignedCheckpoint};
 
 /// The digest of the form of a number, as `docs/using/digest.md` defines it.
-fn digest(number: u64) -> Result<Hash, Trouble> {
+fn digest(number: u64) -> Result<Hash, RunError> {
     let mut form: Value = serde_json::to_value(country::body(number)?.form).map_err(harness)?;
     form.sort_all_objects();
     Ok(Sha256::digest(form.to_string()).into())
 }
 
 /// The revisions acknowledged up to a log index.
-fn acknowledged(record: &Record, through: u64) -> Result<Revisions, Trouble> {
+fn acknowledged(record: &Record, through: u64) -> Result<Revisions, RunError> {
     let writes = record.acknowledged().into_iter().filter(|(_, write)| write.index <= through);
     writes
         .map(|((station, revision), write)| {
@@ -47,17 +47,17 @@ fn members(fleet: &Fleet) -> Vec<Visitor> {
 }
 
 /// Whether the feature level includes the log.
-pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, Trouble> {
+pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
     let (_, node) = fleet.numbered().pop().ok_or_else(|| harness("no nodes"))?;
     Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
 }
 
-/// Judges the members' last checkpoints, and the whole log of the newest member. Returns that log.
+/// Checks the members' last checkpoints, and the whole log of the newest member. Returns that log.
 async fn whole(
     fleet: &Fleet,
     record: &Record,
     expected: &Revisions,
-) -> Result<(SignedCheckpoint, Vec<Entry>), Complaint> {
+) -> Result<(SignedCheckpoint, Vec<Entry>), Violation> {
     let (nodes, index) =
         (members(fleet), expected.values().map(|(index, _)| *index).max().unwrap_or_default());
     let mut last = None;
@@ -73,31 +73,31 @@ async fn whole(
     let signed =
         signed.ok_or_else(|| format!("node {}: a tree of {size} entries was signed and is lost", node.id))?;
     let entries = entries(node, signed.statement.head.size).await?;
-    record.judged(JUDGE, record.checkpoints.borrow().judge_history(origin, &entries));
-    record.judged(JUDGE, log::judge_entries(&entries, expected));
-    record.judged(JUDGE, recount::judge(node, record).await.err());
+    record.checked(CHECKER, record.checkpoints.borrow().check_history(origin, &entries));
+    record.checked(CHECKER, log::check_entries(&entries, expected));
+    record.checked(CHECKER, recount::check(node, record).await.err());
     Ok((signed, entries))
 }
 
 /// Waits until every member serves a checkpoint.
-pub(super) async fn signed(fleet: &Fleet, record: &Record) -> Result<(), Trouble> {
+pub(super) async fn signed(fleet: &Fleet, record: &Record) -> Result<(), RunError> {
     for node in members(fleet) {
         covering(&node, CHECKPOINT, record, 0).await.map_err(violation)?;
     }
     Ok(())
 }
 
-/// Judges the final log, if the cluster keeps one. Call after writes have stopped.
-pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), Trouble> {
+/// Checks the final log, if the cluster keeps one. Call after writes have stopped.
+pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), RunError> {
     if is_kept(fleet).await? {
-        let judged = whole(fleet, record, &acknowledged(record, u64::MAX)?).await;
-        record.judged(JUDGE, judged.err());
+        let result = whole(fleet, record, &acknowledged(record, u64::MAX)?).await;
+        record.checked(CHECKER, result.err());
     }
     Ok(())
 }
 
-/// Judges the log of a cluster that was restored or recovered with the writes up to `index`.
-pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Result<(), Trouble> {
+/// Checks the log of a cluster that was restored or recovered with the writes up to `index`.
+pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Result<(), RunError> {
     // Until its new log is signed, a node may still serve the old one.
     for node in members(fleet) {
         let is_new =
@@ -108,6 +108,6 @@ pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Resu
     let own = Record::new();
     let (signed, mut entries) = whole(fleet, &own, &acknowledged(record, index)?).await.map_err(violation)?;
     entries.retain(|entry| entry.index <= index);
-    let complaint = record.checkpoints.borrow().judge_successor(&signed.statement, &entries);
-    complaint.or_else(|| own.complaints().pop()).map(violation).map_or(Ok(()), Err)
+    let detail = record.checkpoints.borrow().check_successor(&signed.statement, &entries);
+    detail.or_else(|| own.violations().pop()).map(violation).map_or(Ok(()), Err)
 }

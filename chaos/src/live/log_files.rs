@@ -1,6 +1,6 @@
 //! Reads the files of the transparency log from a node.
 //!
-//! Invariant: every checkpoint that is returned has been passed to the judge `log`.
+//! Invariant: every checkpoint that is returned has been passed to the checker `log`.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use transparency::keys::KeyList;
 
 use super::record::Record;
 use super::visitor::Visitor;
-use crate::judges::Complaint;
-use crate::judges::log::{SignedCheckpoint, Source};
+use crate::checkers::Violation;
+use crate::checkers::log::{SignedCheckpoint, Source};
 
-pub(super) const JUDGE: &str = "log";
+pub(super) const CHECKER: &str = "log";
 pub(super) const CHECKPOINT: &str = "/log/checkpoint";
 pub(super) const TOTALS: &str = "/log/totals";
 pub(super) const KEYS: &str = "/log/keys";
@@ -27,24 +27,24 @@ pub(super) const PACE: Duration = Duration::from_millis(250);
 /// Deadline for one file.
 pub(super) const FILE_MAX: Duration = Duration::from_secs(20);
 
-pub(super) async fn file(node: &Visitor, path: &str) -> Result<Bytes, Complaint> {
+pub(super) async fn file(node: &Visitor, path: &str) -> Result<Bytes, Violation> {
     match node.get(path, &[], FILE_MAX).await {
         Some(visit) if visit.status == 200 => Ok(visit.body),
         other => Err(format!("node {}: {path} answers {:?}", node.id, other.map(|visit| visit.status))),
     }
 }
 
-/// Reads and judges one checkpoint. `None` if the node has none, restarts or changes its key list meanwhile.
+/// Reads and checks one checkpoint. `None` if the node has none, restarts or changes its key list meanwhile.
 pub(super) async fn observe(node: &Visitor, path: &'static str, record: &Record) -> Option<SignedCheckpoint> {
     let source = Source { node: node.id, process: node.process(), path };
     let parsed = SignedCheckpoint::parse(&file(node, path).await.ok()?);
-    let signed = parsed.map_err(|complaint| record.judged(JUDGE, Some(complaint))).ok()?;
+    let signed = parsed.map_err(|violation| record.checked(CHECKER, Some(violation))).ok()?;
     let keys = KeyList::parse(str::from_utf8(&file(node, KEYS).await.ok()?).ok()?)?;
     if node.process() != source.process || signed.statement.keys != keys.hash() {
         return None;
     }
-    let complaint = record.checkpoints.borrow_mut().saw(source, &signed, &keys);
-    record.judged(JUDGE, complaint);
+    let violation = record.checkpoints.borrow_mut().saw(source, &signed, &keys);
+    record.checked(CHECKER, violation);
     Some(signed)
 }
 
@@ -66,7 +66,7 @@ pub(super) async fn covering(
     path: &'static str,
     record: &Record,
     index: u64,
-) -> Result<SignedCheckpoint, Complaint> {
+) -> Result<SignedCheckpoint, Violation> {
     let covers = async || observe(node, path, record).await.filter(|signed| signed.statement.index >= index);
     let signed = poll_every(PACE, PATIENCE, covers).await;
     signed.ok_or_else(|| format!("node {}: {path} does not come to cover index {index}", node.id))
@@ -78,7 +78,7 @@ pub(super) fn tiles(kind: TileKind, size: u64) -> impl Iterator<Item = Tile> {
 }
 
 /// The entries of one bundle.
-pub(super) async fn entries_of(node: &Visitor, tile: Tile) -> Result<Vec<Entry>, Complaint> {
+pub(super) async fn entries_of(node: &Visitor, tile: Tile) -> Result<Vec<Entry>, Violation> {
     let bundle = file(node, &format!("/log/{}", tile.path())).await?;
     let entries =
         tile::entries(&bundle, tile.width).and_then(|all| all.into_iter().map(Entry::decode).collect());
@@ -86,7 +86,7 @@ pub(super) async fn entries_of(node: &Visitor, tile: Tile) -> Result<Vec<Entry>,
 }
 
 /// The first `size` entries.
-pub(super) async fn entries(node: &Visitor, size: u64) -> Result<Vec<Entry>, Complaint> {
+pub(super) async fn entries(node: &Visitor, size: u64) -> Result<Vec<Entry>, Violation> {
     let mut all = Vec::new();
     for tile in tiles(TileKind::Entries, size) {
         all.extend(entries_of(node, tile).await?);

@@ -1,14 +1,15 @@
-//! Injects faults into a cluster of real processes under load, and judges the result.
+//! Injects faults into a cluster of real processes under load, and checks the result.
 //!
 //! Every scenario is a script for the `runner`: `officers` write, the `record` keeps their history, and `checks` pass
-//! it to the judges.
+//! it to the checkers.
 //!
-//! Invariant: a seed determines the plan, and the plan is printed. A judge's complaint is a [`Trouble::Violation`]. A
-//! failure of this program is a [`Trouble::Harness`] and proves nothing. A fault that this machine does not allow is
+//! Invariant: a seed determines the plan, and the plan is printed. A broken promise is a [`RunError::Violation`]. A
+//! failure of this program is a [`RunError::Harness`] and proves nothing. A fault that this machine does not allow is
 //! reported as skipped.
 
 pub mod backup;
 mod batches;
+mod bugs;
 mod checks;
 mod country;
 pub mod crash;
@@ -26,24 +27,23 @@ pub mod members;
 mod nemesis;
 mod officers;
 mod operator;
-mod plant;
 mod record;
 mod recount;
 mod runner;
+pub mod scenario;
 pub mod sms;
 pub mod snapshot;
-pub mod storm;
 mod transport;
 mod visitor;
 mod window;
 
+pub use bugs::InjectedBug;
 pub use nemesis::Fault;
-pub use plant::Plant;
 pub(crate) use window::percentile;
 
 /// Why a run failed.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Trouble {
+pub enum RunError {
     /// The cluster broke a promise.
     Violation(String),
     /// This program failed; nothing is proven.
@@ -52,7 +52,7 @@ pub enum Trouble {
     TooLittle(String),
 }
 
-impl std::fmt::Display for Trouble {
+impl std::fmt::Display for RunError {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Violation(what) => write!(formatter, "VIOLATION: {what}"),
@@ -66,17 +66,17 @@ impl std::fmt::Display for Trouble {
 type Officers = api_contract::client::Client<transport::HttpTransport>;
 
 /// Runs a scenario on one thread, because nodes die with the thread that started them.
-fn on_one_thread(played: impl Future<Output = Result<(), Trouble>>) -> Result<(), Trouble> {
+fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(harness).and_then(|runtime| runtime.block_on(played))
 }
 
 /// Wraps an error as a broken promise.
-fn violation(what: impl std::fmt::Display) -> Trouble {
-    Trouble::Violation(what.to_string())
+fn violation(what: impl std::fmt::Display) -> RunError {
+    RunError::Violation(what.to_string())
 }
 
 /// Wraps an error as a harness failure.
-fn harness(what: impl std::fmt::Display) -> Trouble {
-    Trouble::Harness(what.to_string())
+fn harness(what: impl std::fmt::Display) -> RunError {
+    RunError::Harness(what.to_string())
 }

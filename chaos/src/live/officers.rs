@@ -10,11 +10,11 @@ use api_contract::client::{Client, ClientError};
 use uuid::Uuid;
 
 use super::batches;
-use super::record::{Call, Fate, Record};
+use super::record::{Call, Record, WriteOutcome};
 use super::transport::PATIENCE;
-use crate::chance::Chance;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, country, violation};
+use crate::live::{RunError, country, violation};
+use crate::rng::Rng;
 
 /// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
@@ -40,23 +40,23 @@ pub(super) async fn contend(
     client: &Client<HttpTransport>,
     record: &Record,
     officer: u64,
-    mut chance: Chance,
+    mut rng: Rng,
     stop: &Cell<bool>,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let (first, name) = (first_own(officer), format!("officer {officer}"));
     while !stop.get() {
-        if chance.percent(HOME_PERCENT) {
+        if rng.percent(HOME_PERCENT) {
             client.begin_at(0);
         }
-        if chance.percent(BATCH_PERCENT) {
-            batches::write(client, record, &name, first, OWN, &mut chance).await?;
+        if rng.percent(BATCH_PERCENT) {
+            batches::write(client, record, &name, first, OWN, &mut rng).await?;
             continue;
         }
-        let own = first + chance.below(OWN);
-        let station = if chance.percent(25) { chance.below(RACED) } else { own };
+        let own = first + rng.below(OWN);
+        let station = if rng.percent(25) { rng.below(RACED) } else { own };
         let seen = record.revision(station);
         // Sometimes use a stale revision.
-        let seen = if chance.percent(3) { seen.saturating_sub(1) } else { seen };
+        let seen = if rng.percent(3) { seen.saturating_sub(1) } else { seen };
         write(client, record, name.clone(), station, seen, PATIENCE).await?;
     }
     Ok(())
@@ -68,12 +68,12 @@ pub(super) async fn write_steadily(
     client: &Client<HttpTransport>,
     record: &Record,
     (officer, stations, tries): (u64, u64, u32),
-    (mut chance, pause): (Chance, Option<Duration>),
+    (mut rng, pause): (Rng, Option<Duration>),
     stop: &Cell<bool>,
-) -> Result<(), Trouble> {
-    let offset = chance.below(OWN);
+) -> Result<(), RunError> {
+    let offset = rng.below(OWN);
     while !stop.get() {
-        let station = first_own(officer) + (offset + chance.below(stations)) % OWN;
+        let station = first_own(officer) + (offset + rng.below(stations)) % OWN;
         let seen = record.revision(station);
         if let Some(error) = write(client, record, format!("officer {officer}"), station, seen, tries).await?
         {
@@ -102,7 +102,7 @@ pub(super) async fn write(
     station: u64,
     seen: u32,
     tries: u32,
-) -> Result<Option<ClientError>, Trouble> {
+) -> Result<Option<ClientError>, RunError> {
     let value = record.next_form();
     let body = country::body(value)?;
     let (key, code) = (Uuid::new_v4(), country::station(station));
@@ -115,21 +115,21 @@ pub(super) async fn write(
         }
         result = send().await;
     }
-    let fate = match &result {
+    let outcome = match &result {
         Ok(answer) => {
             record.retried(answer.attempts.saturating_sub(1));
-            Fate::Accepted(answer.value.receipt.revision, answer.value.receipt.index)
+            WriteOutcome::Accepted(answer.value.receipt.revision, answer.value.receipt.index)
         }
         Err(ClientError::Refused(problem)) if problem.code == "stale-revision" => {
-            Fate::Stale(problem.extra.current_revision.unwrap_or_default())
+            WriteOutcome::Stale(problem.extra.current_revision.unwrap_or_default())
         }
-        Err(ClientError::Unavailable { .. }) => Fate::Unknown,
+        Err(ClientError::Unavailable { .. }) => WriteOutcome::Unknown,
         Err(error) => {
-            let complaint = format!("station {code}: a write that keeps every rule was refused: {error}");
-            record.judged("exactly_once", Some(complaint));
-            Fate::Unknown
+            let violation = format!("station {code}: a write that keeps every rule was refused: {error}");
+            record.checked("exactly_once", Some(violation));
+            WriteOutcome::Unknown
         }
     };
-    record.wrote(&call, seen, value, fate);
+    record.wrote(&call, seen, value, outcome);
     Ok(result.err())
 }

@@ -1,4 +1,4 @@
-//! Runs the `rakit` command as an operator would, and judges its output.
+//! Runs the `rakit` command as an operator would, and checks its output.
 
 use std::time::Duration;
 
@@ -6,18 +6,18 @@ use kit::command::CommandOutput;
 use serde_json::Value;
 use tokio::process::Command;
 
-use super::{Trouble, harness, violation};
+use super::{RunError, harness, violation};
 
 /// Deadline for one command.
 pub(super) const COMMAND_MAX: Duration = Duration::from_mins(15);
 
 /// Runs a command and waits for it to exit.
-pub(super) async fn run(command: &mut Command) -> Result<CommandOutput, Trouble> {
+pub(super) async fn run(command: &mut Command) -> Result<CommandOutput, RunError> {
     kit::command::run(command, COMMAND_MAX).await.map_err(harness)
 }
 
 /// Runs a command that must succeed. `what` names it in the violation.
-pub(super) async fn succeed(command: &mut Command, what: &str) -> Result<CommandOutput, Trouble> {
+pub(super) async fn succeed(command: &mut Command, what: &str) -> Result<CommandOutput, RunError> {
     let output = run(command).await?;
     if output.done() {
         return Ok(output);
@@ -26,7 +26,7 @@ pub(super) async fn succeed(command: &mut Command, what: &str) -> Result<Command
 }
 
 /// Like [`succeed`], and parses the output as JSON.
-pub(super) async fn json(command: &mut Command, what: &str) -> Result<Value, Trouble> {
+pub(super) async fn json(command: &mut Command, what: &str) -> Result<Value, RunError> {
     let printed = succeed(command, what).await?.stdout;
     serde_json::from_str(&printed).map_err(|error| harness(format!("{what}: {error}: {printed}")))
 }

@@ -1,6 +1,6 @@
-//! Collects all clients' observations during a run, as input for the judges.
+//! Collects all clients' observations during a run, as input for the checkers.
 //!
-//! Invariant: shared by the futures of one thread. A write is recorded when it ends, a complaint when it arises, and
+//! Invariant: shared by the futures of one thread. A write is recorded when it ends, a violation when it arises, and
 //! neither changes afterwards.
 
 use std::cell::RefCell;
@@ -9,22 +9,22 @@ use std::collections::BTreeMap;
 use tally::units::micros;
 use tokio::time::Instant;
 
-use crate::judges::acknowledged::{WriteId, WriteRecord};
-use crate::judges::age;
-use crate::judges::audit::{Act, LineContent};
-use crate::judges::equality::States;
-use crate::judges::exactly_once::WriteOutcomes;
-use crate::judges::linearizability::{self, Action};
-use crate::judges::log::Checkpoints;
-use crate::judges::memory;
+use crate::checkers::acknowledged::{WriteId, WriteRecord};
+use crate::checkers::age;
+use crate::checkers::audit::{Act, LineContent};
+use crate::checkers::equality::States;
+use crate::checkers::exactly_once::WriteOutcomes;
+use crate::checkers::linearizability::{self, Action};
+use crate::checkers::log::Checkpoints;
+use crate::checkers::memory;
 use crate::live::country;
 use crate::report::{Operation, OperationOutcome, WRITE_ONCE};
 
-/// Complaints kept per judge.
-const COMPLAINTS_MAX: usize = 5;
+/// Violations kept per checker.
+const VIOLATIONS_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Fate {
+pub(super) enum WriteOutcome {
     /// Accepted with this revision and log index.
     Accepted(u32, u64),
     /// Refused as stale. Holds the current revision.
@@ -32,7 +32,7 @@ pub(super) enum Fate {
     Unknown,
 }
 
-/// The operations, observations and complaints of one run.
+/// The operations, observations and violations of one run.
 pub(super) struct Record {
     began: Instant,
     inner: RefCell<Inner>,
@@ -54,7 +54,7 @@ struct Inner {
     index: u64,
     by_time: age::AckTimeline,
     states: States,
-    complaints: BTreeMap<&'static str, Vec<String>>,
+    violations: BTreeMap<&'static str, Vec<String>>,
     checks: BTreeMap<&'static str, u64>,
     memory: BTreeMap<u64, u64>,
     excused: Vec<&'static str>,
@@ -87,7 +87,7 @@ impl Record {
         kept.sort_by_key(|((_, revision), write)| (write.index, *revision));
         for ((station, revision), write) in kept {
             let call = Call { client: "the epoch before".to_owned(), station, called_us: self.now_us() };
-            self.wrote(&call, revision - 1, write.value, Fate::Accepted(revision, write.index));
+            self.wrote(&call, revision - 1, write.value, WriteOutcome::Accepted(revision, write.index));
         }
     }
 
@@ -143,16 +143,23 @@ impl Record {
     }
 
     /// Records a write that ended or was given up.
-    pub(super) fn wrote(&self, call: &Call, seen: u32, value: u64, fate: Fate) {
-        self.wrote_as("write", call, seen, value, fate);
+    pub(super) fn wrote(&self, call: &Call, seen: u32, value: u64, outcome: WriteOutcome) {
+        self.wrote_as("write", call, seen, value, outcome);
     }
 
     /// Like `wrote`, with an explicit operation kind.
-    pub(super) fn wrote_as(&self, kind: &'static str, call: &Call, seen: u32, value: u64, fate: Fate) {
+    pub(super) fn wrote_as(
+        &self,
+        kind: &'static str,
+        call: &Call,
+        seen: u32,
+        value: u64,
+        outcome: WriteOutcome,
+    ) {
         let now = self.now_us();
         let mut inner = self.inner.borrow_mut();
-        let (result, outcome, revision, index) = match fate {
-            Fate::Accepted(revision, index) => {
+        let (result, ended, revision, index) = match outcome {
+            WriteOutcome::Accepted(revision, index) => {
                 let place = (call.station, revision);
                 inner.acknowledged.insert(place, WriteRecord { value, index });
                 inner.by_time.wrote(now, index);
@@ -161,19 +168,19 @@ impl Record {
                 inner.last_write_us = now;
                 (linearizability::WriteResult::Accepted(revision), OperationOutcome::Done, revision, index)
             }
-            Fate::Stale(revision) => {
+            WriteOutcome::Stale(revision) => {
                 inner.sent.refused.insert(value);
                 (linearizability::WriteResult::Stale(revision), OperationOutcome::Refused, revision, 0)
             }
-            Fate::Unknown => {
+            WriteOutcome::Unknown => {
                 inner.sent.unknown.insert(value);
                 (linearizability::WriteResult::Unknown, OperationOutcome::Unknown, seen, 0)
             }
         };
-        let returned = (fate != Fate::Unknown).then_some(now);
+        let returned = (outcome != WriteOutcome::Unknown).then_some(now);
         let action = Action::Write { seen, value, ended: result };
-        inner.judge(call, returned, action);
-        inner.note(call, kind, now, (outcome, revision, index));
+        inner.add_to_history(call, returned, action);
+        inner.note(call, kind, now, (ended, revision, index));
     }
 
     /// Records a write that was or had to be refused before validation. It must have no effect.
@@ -185,7 +192,7 @@ impl Record {
     pub(super) fn read(&self, call: &Call, revision: u32, value: u64, index: u64) {
         let now = self.now_us();
         let mut inner = self.inner.borrow_mut();
-        inner.judge(call, Some(now), Action::Read { revision, value });
+        inner.add_to_history(call, Some(now), Action::Read { revision, value });
         inner.note(call, "read-linearizable", now, (OperationOutcome::Done, revision, index));
     }
 
@@ -212,7 +219,7 @@ impl Record {
     /// Records an action on an account or session. `known` is false if its outcome is unknown.
     pub(super) fn acted(&self, line: LineContent, called_us: u64, known: bool) {
         let ended_us = known.then(|| self.now_us());
-        self.inner.borrow_mut().acts.push(Act { said: line, called_us, ended_us });
+        self.inner.borrow_mut().acts.push(Act { content: line, called_us, ended_us });
     }
 
     pub(super) fn acts(&self) -> Vec<Act> {
@@ -255,37 +262,37 @@ impl Record {
         late.filter(lost).count()
     }
 
-    /// Counts one check by `judge` and keeps its complaint, if any.
-    pub(super) fn judged(&self, judge: &'static str, complaint: Option<String>) {
+    /// Counts one check by `checker` and keeps its violation, if any.
+    pub(super) fn checked(&self, checker: &'static str, violation: Option<String>) {
         let mut inner = self.inner.borrow_mut();
-        *inner.checks.entry(judge).or_default() += 1;
-        let complaints = inner.complaints.entry(judge).or_default();
-        complaints.extend(complaint);
-        complaints.truncate(COMPLAINTS_MAX);
+        *inner.checks.entry(checker).or_default() += 1;
+        let violations = inner.violations.entry(checker).or_default();
+        violations.extend(violation);
+        violations.truncate(VIOLATIONS_MAX);
     }
 
-    /// Marks a judge as unable to run on this machine.
-    pub(super) fn excuse(&self, judge: &'static str) {
-        self.inner.borrow_mut().excused.push(judge);
+    /// Marks a checker as unable to run on this machine.
+    pub(super) fn excuse(&self, checker: &'static str) {
+        self.inner.borrow_mut().excused.push(checker);
     }
 
-    pub(super) fn excused(&self, judge: &str) -> bool {
-        self.inner.borrow().excused.contains(&judge)
+    pub(super) fn excused(&self, checker: &str) -> bool {
+        self.inner.borrow().excused.contains(&checker)
     }
 
     /// Checks a node's state hashes, each with its index.
     pub(super) fn states(&self, node: u64, hashes: &[(u64, u128)]) {
         let mut inner = self.inner.borrow_mut();
-        let complaints = hashes.iter().filter_map(|(index, hash)| inner.states.saw(node, *index, *hash));
-        let first = complaints.reduce(|first, _| first);
+        let violations = hashes.iter().filter_map(|(index, hash)| inner.states.saw(node, *index, *hash));
+        let first = violations.reduce(|first, _| first);
         drop(inner);
-        self.judged("equality", first);
+        self.checked("equality", first);
     }
 
     /// Checks the index and age that a node reported for a request sent at `asked_us`.
     pub(super) fn age(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) {
-        let complaint = self.inner.borrow().by_time.judge(node, index, age_ms, asked_us);
-        self.judged("age", complaint);
+        let violation = self.inner.borrow().by_time.check(node, index, age_ms, asked_us);
+        self.checked("age", violation);
     }
 
     /// Checks a sample of a node's resident memory.
@@ -294,7 +301,7 @@ impl Record {
         let most = inner.memory.entry(node).or_default();
         *most = (*most).max(resident_kib);
         drop(inner);
-        self.judged("memory", memory::judge(node, resident_kib));
+        self.checked("memory", memory::check(node, resident_kib));
     }
 
     /// Each node's peak observed memory, in KiB.
@@ -302,15 +309,15 @@ impl Record {
         self.inner.borrow().memory.clone()
     }
 
-    /// A judge's number of checks, and its complaints.
-    pub(super) fn checks(&self, judge: &str) -> (u64, Vec<String>) {
+    /// A checker's number of checks, and its violations.
+    pub(super) fn checks(&self, checker: &str) -> (u64, Vec<String>) {
         let inner = self.inner.borrow();
-        let checks = inner.checks.get(judge).copied().unwrap_or_default();
-        (checks, inner.complaints.get(judge).cloned().unwrap_or_default())
+        let checks = inner.checks.get(checker).copied().unwrap_or_default();
+        (checks, inner.violations.get(checker).cloned().unwrap_or_default())
     }
 
-    pub(super) fn complaints(&self) -> Vec<String> {
-        self.inner.borrow().complaints.values().flatten().cloned().collect()
+    pub(super) fn violations(&self) -> Vec<String> {
+        self.inner.borrow().violations.values().flatten().cloned().collect()
     }
 
     /// The acknowledged writes, by station and revision.
@@ -323,7 +330,7 @@ impl Record {
         self.inner.borrow().sent.clone()
     }
 
-    /// Operations by station, for the linearizability judge.
+    /// Operations by station, for the linearizability checker.
     pub(super) fn stations(&self) -> BTreeMap<u64, Vec<linearizability::Operation>> {
         self.inner.borrow().stations.clone()
     }
@@ -335,7 +342,7 @@ impl Record {
 }
 
 impl Inner {
-    fn judge(&mut self, call: &Call, returned: Option<u64>, action: Action) {
+    fn add_to_history(&mut self, call: &Call, returned: Option<u64>, action: Action) {
         let operation = linearizability::Operation { called: call.called_us, returned, action };
         self.stations.entry(call.station).or_default().push(operation);
     }
@@ -367,9 +374,9 @@ mod tests {
         let unknown = |kind: &'static str| {
             let record = Record::new();
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };
-            record.wrote_as(kind, &call, 0, 1, Fate::Unknown);
+            record.wrote_as(kind, &call, 0, 1, WriteOutcome::Unknown);
             let given_up = record.unknown_since(0);
-            // Both kinds reach the linearizability and exactly-once judges.
+            // Both kinds reach the linearizability and exactly-once checkers.
             assert_eq!((record.stations().len(), record.sent().unknown.len()), (1, 1), "{kind}");
             assert!(record.take_operations().iter().all(Operation::is_write), "{kind}");
             given_up

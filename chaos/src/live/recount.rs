@@ -15,7 +15,7 @@ use super::country;
 use super::log_files::{CHECKPOINT, PACE, TOTALS, covering, entries_of, file, tiles};
 use super::record::Record;
 use super::visitor::Visitor;
-use crate::judges::Complaint;
+use crate::checkers::Violation;
 
 /// Recounts the first `size` entries, and checks the root of the totals at the size that `totals` names.
 async fn count(
@@ -23,7 +23,7 @@ async fn count(
     contest: ContestId,
     totals: &Statement,
     size: u64,
-) -> Result<Recount, Complaint> {
+) -> Result<Recount, Violation> {
     let options = file(node, &format!("/log/contests/{}", country::CONTEST)).await?;
     let options = Options::parse(contest, &String::from_utf8_lossy(&options)).ok_or("malformed options")?;
     let mut recount = Recount::default();
@@ -42,7 +42,7 @@ async fn count(
 }
 
 /// Compares the recount with the served results of every region.
-async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> Result<(), Complaint> {
+async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> Result<(), Violation> {
     for code in country::region_codes() {
         let page = file(node, &format!("/api/v1/results/{}/{code}", country::CONTEST)).await?;
         let page: ResultsPage = serde_json::from_slice(&page).map_err(|error| error.to_string())?;
@@ -60,7 +60,7 @@ async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> R
 }
 
 /// Checks the signed and the served totals. Pages and checkpoints lag, so they get time to agree.
-pub(super) async fn judge(node: &Visitor, record: &Record) -> Result<(), Complaint> {
+pub(super) async fn check(node: &Visitor, record: &Record) -> Result<(), Violation> {
     let (contest, began) = (ContestId::parse(country::CONTEST).ok_or("no contest")?, Instant::now());
     loop {
         let totals = covering(node, TOTALS, record, 0).await?.statement;

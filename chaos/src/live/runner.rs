@@ -1,4 +1,4 @@
-//! Runs a scenario: builds the cluster, keeps officers writing during a script of faults, and judges the result.
+//! Runs a scenario: builds the cluster, keeps officers writing during a script of faults, and checks the result.
 //!
 //! Invariant: the nodes' logs are kept if and only if the scenario fails.
 
@@ -12,8 +12,8 @@ use super::fleet::{Blueprint, Fleet};
 use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
 use super::transport::PATIENCE;
-use super::{Officers, Trouble, checks, harness, log_checks, log_files};
-use crate::chance::Chance;
+use super::{Officers, RunError, checks, harness, log_checks, log_files};
+use crate::rng::Rng;
 
 /// Gives about 75 forms a second.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How the officers write during a script.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Load {
-    /// Single forms and batches, some racing or stale. Only the judges decide what is a violation.
+    /// Single forms and batches, some racing or stale. Only the checkers decide what is a violation.
     Contended,
     /// Single forms at each officer's own stations. Every write must be accepted.
     Steady,
@@ -52,8 +52,8 @@ pub(super) struct Stage<'r> {
 pub(super) async fn run(
     blueprint: &Blueprint,
     say: &mut dyn FnMut(&str),
-    scenario: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), Trouble>,
-) -> Result<(), Trouble> {
+    scenario: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), RunError>,
+) -> Result<(), RunError> {
     let (fleet, officers, skipped) = Fleet::build(blueprint).await?;
     if let Some(why) = &skipped {
         say(&format!("SKIPPED power losses and full disks: {why}"));
@@ -73,20 +73,20 @@ impl Stage<'_> {
         &mut self,
         load: Load,
         seed: u64,
-        script: impl AsyncFnOnce(&mut Self) -> Result<T, Trouble>,
-    ) -> Result<T, Trouble> {
-        let clients = self.fleet.spread(&self.officers, OFFICERS, self.guests);
+        script: impl AsyncFnOnce(&mut Self) -> Result<T, RunError>,
+    ) -> Result<T, RunError> {
+        let clients = self.fleet.officer_clients(&self.officers, OFFICERS, self.guests);
         let (record, stop) = (self.record, &Cell::new(false));
         let writers = (0_u64..).zip(&clients).map(|(officer, client)| async move {
-            let chance = Chance::of(seed, officer + 1);
+            let rng = Rng::of(seed, officer + 1);
             let tries = match load {
-                Load::Contended => return officers::contend(client, record, officer, chance, stop).await,
+                Load::Contended => return officers::contend(client, record, officer, rng, stop).await,
                 Load::Steady | Load::Paced | Load::Narrow | Load::Abandoned => PATIENCE,
                 Load::Strict => 1,
             };
             let stations = if load == Load::Narrow { 1 } else { OWN };
             let pause = (load == Load::Paced).then_some(PAUSE);
-            officers::write_steadily(client, record, (officer, stations, tries), (chance, pause), stop).await
+            officers::write_steadily(client, record, (officer, stations, tries), (rng, pause), stop).await
         });
         let watching = Box::pin(log_files::watch(self.fleet.visitors(), record));
         let script = async {
@@ -107,9 +107,9 @@ impl Stage<'_> {
         }
     }
 
-    /// Judges the history and the nodes' final state: P1, P2, P3, P6 and the transparency log. Call after writes have
+    /// Checks the history and the nodes' final state: P1, P2, P3, P6 and the transparency log. Call after writes have
     /// stopped.
-    pub(super) async fn judge(&self) -> Result<(), Trouble> {
+    pub(super) async fn check(&self) -> Result<(), RunError> {
         checks::equal_states(&self.fleet).await?;
         checks::all_writes(&self.fleet, self.record).await;
         log_checks::finish(&self.fleet, self.record).await?;

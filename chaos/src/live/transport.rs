@@ -13,8 +13,8 @@ use parking_lot::{Mutex, RwLock};
 use tally::units::millis;
 use tokio::time::Instant;
 
-use super::{Trouble, harness};
-use crate::judges::maintenance::RequestFailure;
+use super::{RunError, harness};
+use crate::checkers::maintenance::RequestFailure;
 
 /// Same as in the `rakit` command: a lost SYN is resent after one second, and a planned restart may take as long.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
@@ -58,14 +58,14 @@ fn reason(body: &[u8]) -> String {
     format!("{}: {}", text("code"), text("detail"))
 }
 
-fn trusting(authorities_pem: &[u8]) -> Result<reqwest::Client, Trouble> {
+fn trusting(authorities_pem: &[u8]) -> Result<reqwest::Client, RunError> {
     let builder = kit::tls::trusting(authorities_pem).map_err(harness)?;
     builder.connect_timeout(CONNECT_MAX).tcp_nodelay(true).build().map_err(harness)
 }
 
 impl HttpTransport {
     /// A transport that trusts one authority, given in PEM.
-    pub(super) fn new(authority_pem: &[u8]) -> Result<Self, Trouble> {
+    pub(super) fn new(authority_pem: &[u8]) -> Result<Self, RunError> {
         Ok(Self {
             client: Arc::new(RwLock::new(trusting(authority_pem)?)),
             began: Instant::now(),
@@ -74,7 +74,7 @@ impl HttpTransport {
     }
 
     /// Makes every clone trust only these authorities from its next request on.
-    pub(super) fn trust(&self, authorities_pem: &[u8]) -> Result<(), Trouble> {
+    pub(super) fn trust(&self, authorities_pem: &[u8]) -> Result<(), RunError> {
         let client = trusting(authorities_pem)?;
         *self.client.write() = client;
         Ok(())
@@ -85,7 +85,7 @@ impl HttpTransport {
     }
 
     /// Returns the failed requests to these ports with their times, and clears those of all ports.
-    pub(super) fn take_missed(&self, ports: &[u16]) -> Vec<(Instant, RequestFailure)> {
+    pub(super) fn take_failures(&self, ports: &[u16]) -> Vec<(Instant, RequestFailure)> {
         let all = std::mem::take(&mut *self.missed.lock());
         let at_these = all.into_iter().filter(|(port, ..)| ports.contains(port));
         at_these.map(|(_, at, missed)| (at, missed)).collect()

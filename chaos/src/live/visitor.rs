@@ -1,7 +1,7 @@
 //! A raw HTTP client for one node's public listener.
 //!
-//! Invariant: no retries, decompression or filtering, so a judge sees exactly what the node sent. A truncated response
-//! counts as no answer.
+//! Invariant: no retries, decompression or filtering, so a checker sees exactly what the node sent. A truncated
+//! response counts as no answer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};

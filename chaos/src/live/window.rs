@@ -8,7 +8,7 @@ use std::time::Duration;
 use kit::wait::{PATIENCE, poll_every};
 
 use super::record::Record;
-use super::{Trouble, violation};
+use super::{RunError, violation};
 
 /// Interval for polling the number of acknowledged writes.
 const PACE: Duration = Duration::from_millis(2);
@@ -66,7 +66,7 @@ pub(crate) fn percentile<T: Copy + Default + Ord>(values: &[T], percent: usize) 
 }
 
 /// Waits for `more` further acknowledged writes.
-pub(super) async fn progress(record: &Record, more: u64) -> Result<(), Trouble> {
+pub(super) async fn progress(record: &Record, more: u64) -> Result<(), RunError> {
     let wanted = record.writes().saturating_add(more);
     let reached = poll_every(PACE, PATIENCE, async || (record.writes() >= wanted).then_some(())).await;
     let seconds = PATIENCE.as_secs();
@@ -76,7 +76,7 @@ pub(super) async fn progress(record: &Record, more: u64) -> Result<(), Trouble> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::live::record::{Call, Fate};
+    use crate::live::record::{Call, WriteOutcome};
 
     #[test]
     fn percentile_uses_nearest_rank() {
@@ -88,18 +88,18 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn first_gap_starts_at_last_write_before_window() {
         let record = Record::new();
-        let write = async |took_ms: u64, fate: Fate| {
+        let write = async |took_ms: u64, outcome: WriteOutcome| {
             let call = Call { client: String::new(), station: 7, called_us: record.now_us() };
             tokio::time::advance(Duration::from_millis(took_ms)).await;
-            record.wrote(&call, 0, record.next_form(), fate);
+            record.wrote(&call, 0, record.next_form(), outcome);
         };
-        write(900, Fate::Accepted(1, 1)).await;
+        write(900, WriteOutcome::Accepted(1, 1)).await;
         record.retried(5);
-        write(100, Fate::Unknown).await;
+        write(100, WriteOutcome::Unknown).await;
         let window = Window::open(&record);
-        write(200, Fate::Stale(1)).await;
-        write(30, Fate::Accepted(2, 2)).await;
-        write(10, Fate::Accepted(3, 3)).await;
+        write(200, WriteOutcome::Stale(1)).await;
+        write(30, WriteOutcome::Accepted(2, 2)).await;
+        write(10, WriteOutcome::Accepted(3, 3)).await;
         record.retried(2);
         let figures = window.close();
         assert_eq!((figures.writes, figures.retries), (2, 2));

@@ -66,21 +66,21 @@ impl Scale {
 }
 
 impl Drawing {
-    pub(super) fn of(story: &RunReport) -> Self {
-        let scale = Scale(story.took_us.max(1));
+    pub(super) fn of(report: &RunReport) -> Self {
+        let scale = Scale(report.took_us.max(1));
         let mut drawing = Self { width: WIDTH + LEFT + 20, ..Self::default() };
         let mut y = 8;
-        for (place, name) in story.nodes.iter().enumerate() {
-            drawing.node(story, &scale, place, name, y);
+        for (place, name) in report.nodes.iter().enumerate() {
+            drawing.node(report, &scale, place, name, y);
             y += LANE;
         }
         y += 10;
-        drawing.rate(story, &scale, y);
+        drawing.rate(report, &scale, y);
         y += TALL + 14;
-        drawing.latency(story, &scale, y);
+        drawing.latency(report, &scale, y);
         y += TALL;
-        drawing.gaps(story, &scale, y);
-        drawing.seconds(story.took_us, &scale, y + 16);
+        drawing.gaps(report, &scale, y);
+        drawing.seconds(report.took_us, &scale, y + 16);
         drawing.height = y + 28;
         drawing
     }
@@ -89,9 +89,9 @@ impl Drawing {
         self.labels.push(Label { x, y, class, text });
     }
 
-    fn node(&mut self, story: &RunReport, scale: &Scale, place: usize, name: &String, y: u64) {
-        self.label(LEFT - 8, y + 15, "name", name.clone());
-        for stretch in story.stretches.iter().filter(|stretch| stretch.node == place) {
+    fn node(&mut self, report: &RunReport, scale: &Scale, place: usize, name: &str, y: u64) {
+        self.label(LEFT - 8, y + 15, "name", name.to_owned());
+        for stretch in report.stretches.iter().filter(|stretch| stretch.node == place) {
             let class = match stretch.role {
                 Role::Leader => "leader",
                 Role::Follower => "follower",
@@ -100,18 +100,18 @@ impl Drawing {
             let (x, width) = (scale.x(stretch.from_us), scale.width(stretch.from_us, stretch.to_us));
             self.bars.push(Bar { x, y, width, height: 18, class, title: class.to_owned() });
         }
-        for strike in story.strikes.iter().filter(|strike| strike.nodes.contains(&place)) {
-            let (x, width) = (scale.x(strike.from_us), scale.width(strike.from_us, strike.to_us));
-            let title = format!("{} at {} ms", strike.name, strike.from_us / 1_000);
+        for fault in report.faults.iter().filter(|fault| fault.nodes.contains(&place)) {
+            let (x, width) = (scale.x(fault.from_us), scale.width(fault.from_us, fault.to_us));
+            let title = format!("{} at {} ms", fault.name, fault.from_us / 1_000);
             let bar = Bar { x, y: y + 13, width: width.max(3), height: 9, class: "fault", title };
             self.bars.push(bar);
         }
     }
 
-    fn columns(story: &RunReport, scale: &Scale) -> Vec<Vec<u64>> {
+    fn columns(report: &RunReport, scale: &Scale) -> Vec<Vec<u64>> {
         let mut columns = vec![Vec::new(); usize::try_from(COLUMNS).unwrap_or(0)];
         let done = |operation: &&Operation| operation.is_write() && operation.ended == OperationOutcome::Done;
-        for write in story.operations.iter().filter(done) {
+        for write in report.operations.iter().filter(done) {
             if let Some(column) = columns.get_mut(scale.column(write.ended_us)) {
                 column.push(write.ended_us.saturating_sub(write.called_us));
             }
@@ -122,8 +122,8 @@ impl Drawing {
         columns
     }
 
-    fn rate(&mut self, story: &RunReport, scale: &Scale, y: u64) {
-        let columns = Self::columns(story, scale);
+    fn rate(&mut self, report: &RunReport, scale: &Scale, y: u64) {
+        let columns = Self::columns(report, scale);
         let most = columns.iter().map(Vec::len).max().unwrap_or(0).max(1) as u64;
         let most_rate = most * COLUMNS * 1_000_000 / scale.0;
         self.label(LEFT - 8, y + 12, "name", "answered".to_owned());
@@ -139,13 +139,13 @@ impl Drawing {
     }
 
     /// Draws latency on a log scale: each tenth of the height doubles it, starting at 1 ms.
-    fn latency(&mut self, story: &RunReport, scale: &Scale, y: u64) {
+    fn latency(&mut self, report: &RunReport, scale: &Scale, y: u64) {
         self.label(LEFT - 8, y + 12, "name", "latency".to_owned());
         for (exponent, text) in [(0, "1 ms"), (4, "16 ms"), (7, "128 ms"), (10, "1 s")] {
             let line = y + TALL - exponent * 9;
             self.label(LEFT - 8, line, "unit", text.to_owned());
         }
-        let columns = Self::columns(story, scale);
+        let columns = Self::columns(report, scale);
         for (class, percent) in [("middle", 50), ("worst", 100)] {
             let points = (0_u64..).zip(&columns).filter_map(|(place, column)| {
                 let rank = (column.len() * percent).div_ceil(100).checked_sub(1)?;
@@ -158,8 +158,8 @@ impl Drawing {
         }
     }
 
-    fn gaps(&mut self, story: &RunReport, scale: &Scale, bottom: u64) {
-        let mut gaps = story.availability().gaps;
+    fn gaps(&mut self, report: &RunReport, scale: &Scale, bottom: u64) {
+        let mut gaps = report.availability().gaps;
         for gap in &gaps {
             let (x, width) = (scale.x(gap.from_us), scale.width(gap.from_us, gap.to_us).max(2));
             let title = format!("no write answered for {} ms", gap.length_us() / 1_000);

@@ -18,7 +18,7 @@ pub(crate) use availability::percent_available;
 pub use availability::{Availability, Gap};
 
 pub use self::operation::{Operation, OperationOutcome, WRITE_ONCE};
-pub use self::run::{JudgeVerdict, Role, RunReport, Stretch, Strike, Waits};
+pub use self::run::{FaultSpan, Role, RunReport, Stretch, Verdict, Waits};
 
 impl RunReport {
     /// A few lines for a terminal.
@@ -28,7 +28,7 @@ impl RunReport {
             "{}: {} operations, {} faults, writes answered {} % of the time, longest wait {} ms",
             self.scenario,
             self.operations.len(),
-            self.strikes.len(),
+            self.faults.len(),
             availability.percent(),
             availability.longest_us() / 1_000
         )];
@@ -44,7 +44,7 @@ impl RunReport {
                 Some(false) => "BROKEN",
                 None => "open  ",
             };
-            format!("  {word} {} ({}) {}", verdict.promise, verdict.looked_at, verdict.why)
+            format!("  {word} {} ({}) {}", verdict.promise, verdict.coverage, verdict.why)
         }));
         lines.push(format!("again: {}", self.repeat));
         lines.join("\n")
@@ -72,7 +72,7 @@ impl RunReport {
             operations: usize,
             unknown: usize,
             #[serde(flatten)]
-            story: &'a RunReport,
+            report: &'a RunReport,
         }
         let availability = self.availability();
         let summary = Summary {
@@ -86,7 +86,7 @@ impl RunReport {
                 .iter()
                 .filter(|operation| operation.ended == OperationOutcome::Unknown)
                 .count(),
-            story: self,
+            report: self,
         };
         Ok(serde_json::to_string_pretty(&summary)?)
     }
@@ -117,9 +117,9 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    fn verdict(kept: Option<bool>) -> JudgeVerdict {
-        let (judge, promise) = ("sums".to_owned(), "sums hold".to_owned());
-        JudgeVerdict { judge, promise, looked_at: "3 regions".to_owned(), kept, why: "<b>".to_owned() }
+    fn verdict(kept: Option<bool>) -> Verdict {
+        let (checker, promise) = ("sums".to_owned(), "sums hold".to_owned());
+        Verdict { checker, promise, coverage: "3 regions".to_owned(), kept, why: "<b>".to_owned() }
     }
 
     #[test]
@@ -146,14 +146,14 @@ mod tests {
             revision: 1,
             index: 9,
         };
-        let story = RunReport {
+        let report = RunReport {
             scenario: "kills".to_owned(),
             skipped: None,
             repeat: "rakit-chaos live kills --seed 1".to_owned(),
             took_us: 1_000_000,
             nodes: vec!["node-0".to_owned()],
             stretches: vec![Stretch { node: 0, role: Role::Leader, from_us: 0, to_us: 1_000_000 }],
-            strikes: vec![Strike { name: "kill".to_owned(), nodes: vec![0], from_us: 5, to_us: 500_000 }],
+            faults: vec![FaultSpan { name: "kill".to_owned(), nodes: vec![0], from_us: 5, to_us: 500_000 }],
             operations: vec![
                 operation(0, OperationOutcome::Done),
                 operation(700_000, OperationOutcome::Unknown),
@@ -167,7 +167,7 @@ mod tests {
             }],
             numbers: vec![("leader kills".to_owned(), "1".to_owned())],
         };
-        story.save(directory.path()).unwrap();
+        report.save(directory.path()).unwrap();
         let page = std::fs::read_to_string(directory.path().join("report.html")).unwrap();
         assert!(
             page.contains("&#60;b&#62;") && page.contains("<svg") && !page.contains("http://cdn"),

@@ -13,38 +13,38 @@ use super::run::RunReport;
 #[derive(Template)]
 #[template(path = "report.html")]
 struct Page<'a> {
-    story: &'a RunReport,
+    report: &'a RunReport,
     drawing: Drawing,
     /// `kept`, `broken` or `open`.
     outcome: &'static str,
-    sentence: String,
+    description: String,
     figures: Vec<(String, String)>,
 }
 
-pub(super) fn render(story: &RunReport) -> io::Result<String> {
-    let (outcome, sentence) = sentence(story);
-    let page = Page { story, drawing: Drawing::of(story), outcome, sentence, figures: figures(story) };
+pub(super) fn render(report: &RunReport) -> io::Result<String> {
+    let (outcome, description) = description(report);
+    let page = Page { report, drawing: Drawing::of(report), outcome, description, figures: figures(report) };
     page.render().map_err(io::Error::other)
 }
 
-fn sentence(story: &RunReport) -> (&'static str, String) {
-    let of = |kept: Option<bool>| story.verdicts.iter().filter(|verdict| verdict.kept == kept).count();
-    match story.kept() {
-        Some(true) => ("kept", format!("All {} promises were kept.", story.verdicts.len())),
+fn description(report: &RunReport) -> (&'static str, String) {
+    let of = |kept: Option<bool>| report.verdicts.iter().filter(|verdict| verdict.kept == kept).count();
+    match report.kept() {
+        Some(true) => ("kept", format!("All {} promises were kept.", report.verdicts.len())),
         Some(false) => {
-            ("broken", format!("{} of {} promises broken.", of(Some(false)), story.verdicts.len()))
+            ("broken", format!("{} of {} promises broken.", of(Some(false)), report.verdicts.len()))
         }
-        None => ("open", format!("{} of {} promises could not be judged.", of(None), story.verdicts.len())),
+        None => ("open", format!("{} of {} promises could not be checked.", of(None), report.verdicts.len())),
     }
 }
 
-fn figures(story: &RunReport) -> Vec<(String, String)> {
-    let availability = story.availability();
+fn figures(report: &RunReport) -> Vec<(String, String)> {
+    let availability = report.availability();
     let ended = |ended: OperationOutcome| {
-        story.operations.iter().filter(|operation| operation.ended == ended).count()
+        report.operations.iter().filter(|operation| operation.ended == ended).count()
     };
     let mut figures = vec![
-        ("took".to_owned(), format!("{} s", story.took_us / 1_000_000)),
+        ("took".to_owned(), format!("{} s", report.took_us / 1_000_000)),
         ("writes were answered".to_owned(), format!("{} % of the time", availability.percent())),
         ("longest wait".to_owned(), format!("{} ms", availability.longest_us() / 1_000)),
         ("waits over 100 ms".to_owned(), availability.gaps.len().to_string()),
@@ -52,6 +52,6 @@ fn figures(story: &RunReport) -> Vec<(String, String)> {
         ("refused".to_owned(), ended(OperationOutcome::Refused).to_string()),
         ("outcome unknown".to_owned(), ended(OperationOutcome::Unknown).to_string()),
     ];
-    figures.extend(story.numbers.iter().cloned());
+    figures.extend(report.numbers.iter().cloned());
     figures
 }

@@ -25,7 +25,7 @@ pub struct Stretch {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct Strike {
+pub struct FaultSpan {
     pub name: String,
     /// Positions of its targets.
     pub nodes: Vec<usize>,
@@ -35,15 +35,17 @@ pub struct Strike {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct JudgeVerdict {
-    pub judge: String,
+pub struct Verdict {
+    #[serde(rename = "judge")]
+    pub checker: String,
     /// The promise, in words.
     pub promise: String,
     /// The number and unit of its checks, as text.
-    pub looked_at: String,
+    #[serde(rename = "looked_at")]
+    pub coverage: String,
     /// Whether the promise was kept; `None` when that stayed open.
     pub kept: Option<bool>,
-    /// The complaints, or why the verdict stayed open.
+    /// The violations, or why the verdict stayed open.
     pub why: String,
 }
 
@@ -51,15 +53,15 @@ pub struct JudgeVerdict {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Waits {
     pub fault: String,
-    /// How often it struck.
+    /// How often it occurred.
     pub times: usize,
-    /// Median of each strike's longest gap.
+    /// Median of each injection's longest gap.
     pub median_ms: u64,
     pub percentile_99_ms: u64,
     pub worst_ms: u64,
     /// When the longest began, in microseconds since the start of the run.
     pub worst_from_us: u64,
-    /// The longest gap of each strike, ascending.
+    /// The longest gap of each injection, ascending.
     pub longest_ms: Vec<u64>,
     /// The promised limit, if any.
     pub must_ms: Option<u64>,
@@ -79,10 +81,11 @@ pub struct RunReport {
     /// The nodes' roles over time.
     #[serde(skip)]
     pub stretches: Vec<Stretch>,
-    pub strikes: Vec<Strike>,
+    #[serde(rename = "strikes")]
+    pub faults: Vec<FaultSpan>,
     #[serde(skip)]
     pub operations: Vec<Operation>,
-    pub verdicts: Vec<JudgeVerdict>,
+    pub verdicts: Vec<Verdict>,
     pub waits: Vec<Waits>,
     /// Other figures, with their labels.
     pub numbers: Vec<(String, String)>,

@@ -1,4 +1,4 @@
-//! `rakit-chaos sim`: runs one seed or a sweep, shrinks a failing plan, or tests the planted faults.
+//! `rakit-chaos sim`: runs one seed or a sweep, shrinks a failing plan, or tests the injected bugs.
 //!
 //! Invariant: each seed of a sweep runs in its own process. Every failure prints the command that repeats it.
 
@@ -7,18 +7,18 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum as _};
 
-use super::complaints::Complaints;
+use super::bugs::InjectedBug;
 use super::moment::reached_ms;
 use super::nemesis::Plan;
-use super::plant::Plant;
 use super::report::{self, BROKEN, KEPT};
 use super::run::{Summary, run};
 use super::sweep::{Child, Sweep, shrink};
+use super::violations::Violations;
 
 /// A run whose virtual time stands still for this long is in a livelock.
 const STUCK: Duration = Duration::from_secs(20);
-/// Seeds tried before a planted fault counts as undetected.
-const PLANT_SEEDS_MAX: u64 = 40;
+/// Seeds tried before an injected bug counts as undetected.
+const BUG_SEEDS_MAX: u64 = 40;
 
 /// The arguments of `sim`.
 #[expect(clippy::struct_excessive_bools, reason = "switches of a command line")]
@@ -45,12 +45,12 @@ pub struct Arguments {
     /// Leave out faults as long as the seed still fails.
     #[arg(long)]
     shrink: bool,
-    /// Plant a fault: the run must then fail.
-    #[arg(long, value_enum)]
-    plant: Option<Plant>,
-    /// Plant each fault in turn and show which judges detected it.
-    #[arg(long)]
-    plants: bool,
+    /// Inject a bug: the run must then fail.
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    bug: Option<InjectedBug>,
+    /// Inject each bug in turn and show which checkers detected it.
+    #[arg(long, alias = "plants")]
+    injected_bugs: bool,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -58,14 +58,14 @@ pub struct Arguments {
 
 /// Runs the command and returns the exit code.
 pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
-    let child = Child { seconds: arguments.seconds, plant: arguments.plant };
-    if arguments.plants {
-        return plants(arguments, print);
+    let child = Child { seconds: arguments.seconds, bug: arguments.bug };
+    if arguments.injected_bugs {
+        return injected_bugs(arguments, print);
     }
     if let Some(seeds) = arguments.sweep {
         let (first, jobs, twice) = (arguments.seed, arguments.jobs, arguments.twice);
         let sweep = Sweep { first, seeds, jobs, child, twice };
-        let total = sweep.run(&mut |outcome| outcome.complain(print));
+        let total = sweep.run(&mut |outcome| outcome.print_failure(print));
         print(&if arguments.json { total.to_json() } else { total.to_text() });
         return total.code();
     }
@@ -99,16 +99,16 @@ fn one(arguments: &Arguments, mut plan: Plan, print: &mut dyn FnMut(&str)) -> u8
         number += 1;
         kept
     });
-    let complaints = Complaints::default();
-    complaints.heed_panics();
-    watch_out(complaints.clone(), arguments.json);
-    let summary = run(&plan, arguments.plant, &complaints);
-    print(&report::told(&summary, arguments.json));
+    let violations = Violations::default();
+    violations.record_panics();
+    start_watchdog(violations.clone(), arguments.json);
+    let summary = run(&plan, arguments.bug, &violations);
+    print(&report::render(&summary, arguments.json));
     report::code(&summary)
 }
 
-/// Starts a watchdog that prints the complaints so far and exits the process when virtual time stands still.
-fn watch_out(complaints: Complaints, json: bool) {
+/// Starts a watchdog that prints the violations so far and exits the process when virtual time stands still.
+fn start_watchdog(violations: Violations, json: bool) {
     let watched = std::thread::Builder::new().name("guard".to_owned()).spawn(move || {
         let mut before = u64::MAX;
         while before != reached_ms() {
@@ -116,29 +116,29 @@ fn watch_out(complaints: Complaints, json: bool) {
             std::thread::park_timeout(STUCK);
         }
         let harness = Some(format!("virtual time stands still at {before} ms"));
-        report::stuck(&Summary { complaints: complaints.list(), harness, ..Summary::default() }, json);
+        report::stuck(&Summary { violations: violations.list(), harness, ..Summary::default() }, json);
     });
     // If the watchdog cannot start, the caller has to kill a livelocked run.
     drop(watched);
 }
 
-/// Prints a table: planted fault, expected judge, all judges that detected it, seed, runs needed.
-fn plants(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
+/// Prints a table: injected bug, expected checker, all checkers that detected it, seed, runs needed.
+fn injected_bugs(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
     let mut code = KEPT;
-    print("planted fault | judge who must notice | noticed by | seed | runs");
+    print("injected bug | expected checker | detected by | seed | runs");
     print("---|---|---|---|---");
-    for &plant in Plant::value_variants() {
-        if arguments.plant.is_some_and(|wanted| wanted != plant) {
+    for &bug in InjectedBug::value_variants() {
+        if arguments.bug.is_some_and(|wanted| wanted != bug) {
             continue;
         }
-        let child = Child { seconds: arguments.seconds, plant: Some(plant) };
+        let child = Child { seconds: arguments.seconds, bug: Some(bug) };
         let first = arguments.seed;
-        let noticed = child.first_noticed(plant.judge(), first, PLANT_SEEDS_MAX, arguments.jobs);
-        if let Some((seed, judges)) = noticed {
+        let noticed = child.first_detected(bug.checker(), first, BUG_SEEDS_MAX, arguments.jobs);
+        if let Some((seed, checkers)) = noticed {
             let runs = seed - first + 1;
-            print(&format!("{} | {} | {judges} | {seed} | {runs}", plant.name(), plant.judge()));
+            print(&format!("{} | {} | {checkers} | {seed} | {runs}", bug.name(), bug.checker()));
         } else {
-            print(&format!("{} | {} | NOT NOTICED | - | {PLANT_SEEDS_MAX}", plant.name(), plant.judge()));
+            print(&format!("{} | {} | NOT DETECTED | - | {BUG_SEEDS_MAX}", bug.name(), bug.checker()));
             code = BROKEN;
         }
     }

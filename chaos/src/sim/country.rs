@@ -11,7 +11,7 @@ use tally::rules::RuleSet;
 use tally::sample::{self, Country};
 use tally::station::Submission;
 
-use crate::judges::readings::life;
+use crate::checkers::readings::life;
 use crate::steps;
 
 pub(super) const STATIONS: u64 = 9;
@@ -19,7 +19,7 @@ pub(super) const STATIONS: u64 = 9;
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
-/// The staff: name, role, and role in the judge's model.
+/// The staff: name, role, and role in the checker's model.
 pub(super) const STAFF: [(&str, Role, life::Role); 5] = [
     ("penulis", Role::Officer, life::Role::Officer),
     ("pembaca-1", Role::Reviewer, life::Role::Reviewer),
@@ -110,13 +110,13 @@ fn form(number: u64) -> Form {
 }
 
 /// The number of a form that no rule holds. It is unique for each `serial` below 80,000.
-pub(super) fn calm_number(serial: u64) -> u64 {
+pub(super) fn unflagged_number(serial: u64) -> u64 {
     let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
 /// The form for such a number: its voters match the register, and turnout is below 100 %.
-pub(super) fn calm_form(number: u64) -> Form {
+pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);
     let used = form.total.unwrap_or_default();
@@ -126,10 +126,10 @@ pub(super) fn calm_form(number: u64) -> Form {
 }
 
 /// Report or correction with that form, with a reason or without one.
-pub(super) fn calm_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
+pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
     let (contest, station) = (contest()?, station(at)?);
     let reason = reason.then(|| "sesuai formulir".to_owned());
-    let submission = Submission { form: calm_form(number), reason, ..Submission::default() };
+    let submission = Submission { form: unflagged_form(number), reason, ..Submission::default() };
     Some(if seen == 0 {
         FormStep::Report { submission }.on(contest, station)
     } else {
@@ -176,9 +176,11 @@ mod tests {
             assert_eq!(number_of(&form(number)), number);
         }
         assert_eq!((0..ALL_STATIONS).filter_map(station).count(), 12);
-        let calm: std::collections::BTreeSet<u64> = (0..80_000).map(calm_number).collect();
+        let calm: std::collections::BTreeSet<u64> = (0..80_000).map(unflagged_number).collect();
         assert_eq!(calm.len(), 80_000);
-        assert!(calm.iter().all(|number| number_of(&calm_form(*number)) == *number));
-        assert!(calm.iter().all(|number| calm_form(*number).total.is_some_and(|total| total <= REGISTERED)));
+        assert!(calm.iter().all(|number| number_of(&unflagged_form(*number)) == *number));
+        assert!(
+            calm.iter().all(|number| unflagged_form(*number).total.is_some_and(|total| total <= REGISTERED))
+        );
     }
 }

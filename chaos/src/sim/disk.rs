@@ -1,6 +1,6 @@
 //! A node's simulated disk: flush latency and failures.
 //!
-//! Invariant: flushed writes survive a crash or power loss, unless a fault is planted. Some prefix of the unflushed
+//! Invariant: flushed writes survive a crash or power loss, unless a bug is injected. Some prefix of the unflushed
 //! writes may survive too.
 
 use std::sync::Arc;
@@ -8,16 +8,16 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use store::engine::disk::Space;
-use store::engine::memory_faults::InjectedFault as StorePlant;
+use store::engine::memory_faults::InjectedFault as StoreBug;
 use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options, StateMemory};
 use tokio::sync::Notify;
 
 use super::moment::{sleep_ms, store_us};
 use super::trace::{Kind, Trace};
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 /// A disk with plenty of free space.
-const ROOM: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
+const AMPLE_SPACE: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
 /// The file that records the flushed position.
 const MARKS: &str = "SYNCED";
 /// Small segments, so that a run fills and recycles many.
@@ -30,27 +30,27 @@ const HANG_ROUND_MS: u64 = 20;
 pub(super) struct DiskState {
     node: u64,
     content: Arc<Mutex<MemoryDisk>>,
-    chance: Arc<Mutex<Chance>>,
+    rng: Arc<Mutex<Rng>>,
     flush_ms: Arc<AtomicU64>,
     hangs: Arc<AtomicBool>,
     fails: Arc<AtomicBool>,
     marks_lie: bool,
-    /// Whether a database has a planted fault. Nothing may then stand in front of the databases and hide it.
-    planted: bool,
+    /// Whether a database has an injected bug. Nothing may then stand in front of the databases and hide it.
+    injected: bool,
     trace: Trace,
 }
 
 impl DiskState {
-    pub(super) fn new(node: u64, chance: Chance, trace: Trace) -> Self {
+    pub(super) fn new(node: u64, rng: Rng, trace: Trace) -> Self {
         Self {
             node,
             content: Arc::new(Mutex::new(MemoryDisk::new())),
-            chance: Arc::new(Mutex::new(chance)),
+            rng: Arc::new(Mutex::new(rng)),
             flush_ms: Arc::new(AtomicU64::new(2)),
             hangs: Arc::default(),
             fails: Arc::default(),
             marks_lie: false,
-            planted: false,
+            injected: false,
             trace,
         }
     }
@@ -62,21 +62,21 @@ impl DiskState {
     /// Decides which unflushed writes survive the death of the process.
     pub(super) fn settle(&self) {
         let mut content = self.content.lock();
-        let left = content.copy_with(&mut |path, count| self.luck(path, count));
+        let left = content.copy_with(&mut |path, count| self.surviving(path, count));
         *content = left;
     }
 
     /// How many of `count` unflushed writes or bytes survive.
-    fn luck(&self, path: &str, count: usize) -> usize {
+    fn surviving(&self, path: &str, count: usize) -> usize {
         // The state has no write-ahead log. Only a flush, which writes whole tables, persists it.
         if path.starts_with("state") || (path == MARKS && self.marks_lie) {
             return 0;
         }
-        let mut chance = self.chance.lock();
-        match chance.below(4) {
+        let mut rng = self.rng.lock();
+        match rng.below(4) {
             0 => 0,
             1 => count,
-            _ => chance.place(count + 1),
+            _ => rng.index(count + 1),
         }
     }
 
@@ -97,23 +97,23 @@ impl DiskState {
 
     /// Sets the free space, in percent.
     pub(super) fn set_free_percent(&self, percent: u64) {
-        let free_bytes = ROOM.total_bytes / 100 * percent;
-        self.content.lock().set_space(Space { free_bytes, ..ROOM });
+        let free_bytes = AMPLE_SPACE.total_bytes / 100 * percent;
+        self.content.lock().set_space(Space { free_bytes, ..AMPLE_SPACE });
     }
 
     /// Restores the free space.
-    pub(super) fn set_roomy(&self) {
-        self.content.lock().set_space(ROOM);
+    pub(super) fn restore_space(&self) {
+        self.content.lock().set_space(AMPLE_SPACE);
     }
 
-    /// Plants a fault into the databases whose names start with `begin`.
-    pub(super) fn plant(&mut self, begin: &str, plant: &StorePlant) {
-        self.planted = true;
-        self.content.lock().plant(begin, plant);
+    /// Injects a bug into the databases whose names start with `begin`.
+    pub(super) fn inject(&mut self, begin: &str, bug: &StoreBug) {
+        self.injected = true;
+        self.content.lock().plant(begin, bug);
     }
 
-    /// Plants a fault: the file that records the flushed position is never flushed again.
-    pub(super) fn plant_lying_marks(&mut self) {
+    /// Injects a bug: the file that records the flushed position is never flushed again.
+    pub(super) fn inject_lying_marks(&mut self) {
         self.marks_lie = true;
         self.content.lock().plant_lying_file(MARKS);
     }
@@ -122,15 +122,15 @@ impl DiskState {
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
         // Each start draws other sizes. The states must still be equal.
-        let rows = || match self.chance.lock().below(4) {
-            _ if self.planted => 0,
+        let rows = || match self.rng.lock().below(4) {
+            _ if self.injected => 0,
             0 => 4,
             1 => 32,
             2 => 256,
             _ => 2_048,
         };
         Options {
-            segment_bytes: (!self.planted).then_some(SEGMENT_BYTES),
+            segment_bytes: (!self.injected).then_some(SEGMENT_BYTES),
             memory: StateMemory {
                 buffer_bytes_max: rows() * 1024,
                 cached_rows_max: rows(),
@@ -146,7 +146,7 @@ impl DiskState {
     }
 
     fn fail_next_flush(&self, log: &Log<MemoryEngine>) {
-        if !self.planted && !log.can_begin_segments() {
+        if !self.injected && !log.can_begin_segments() {
             self.content().fail_next_file_sync("segments/log-");
         } else if let Some(database) = self.content().database("log") {
             database.fail_next_sync();
@@ -157,7 +157,7 @@ impl DiskState {
     pub(super) async fn drive(self, log: Log<MemoryEngine>, work: Arc<Notify>) {
         loop {
             work.notified().await;
-            let took_ms = self.chance.lock().between(1, self.flush_ms.load(Ordering::Relaxed));
+            let took_ms = self.rng.lock().between(1, self.flush_ms.load(Ordering::Relaxed));
             sleep_ms(took_ms).await;
             while self.hangs.load(Ordering::Relaxed) {
                 sleep_ms(HANG_ROUND_MS).await;

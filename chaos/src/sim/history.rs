@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::judges::acknowledged::{WriteId, WriteRecord};
-use crate::judges::age;
-use crate::judges::exactly_once::WriteOutcomes;
-use crate::judges::linearizability::{Action, Operation, WriteResult};
-use crate::judges::readings::Step;
+use crate::checkers::acknowledged::{WriteId, WriteRecord};
+use crate::checkers::age;
+use crate::checkers::exactly_once::WriteOutcomes;
+use crate::checkers::linearizability::{Action, Operation, WriteResult};
+use crate::checkers::readings::Step;
 use crate::steps::FormSnapshot;
 
 /// All client operations of a run.
@@ -23,7 +23,7 @@ pub(super) struct History {
     pub(super) counts: Counts,
     /// The steps on reviewed forms by station, and the clients' view of those forms.
     pub(super) steps: BTreeMap<u64, Vec<Step>>,
-    pub(super) sheets: BTreeMap<u64, FormSnapshot>,
+    pub(super) snapshots: BTreeMap<u64, FormSnapshot>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -64,9 +64,9 @@ pub(super) struct Write {
 
 impl History {
     /// Records a finished write.
-    pub(super) fn wrote(&mut self, write: Write, told: ClientOutcome, returned_us: u64) {
+    pub(super) fn wrote(&mut self, write: Write, outcome: ClientOutcome, returned_us: u64) {
         let Write { station, seen, value, called_us } = write;
-        let ended = match told {
+        let ended = match outcome {
             ClientOutcome::Accepted { revision, index } => {
                 self.counts.acknowledged += 1;
                 self.sent.accepted.insert(value, (station, revision));

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 
 use super::moment::now_ms;
 use super::trace::Trace;
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 /// A lost segment is sent again after this and up to twice as long.
 const RETRANSMIT_MS: u64 = 200;
@@ -29,14 +29,14 @@ struct State {
 #[derive(Clone)]
 pub(super) struct Links {
     state: Arc<Mutex<State>>,
-    chance: Arc<Mutex<Chance>>,
+    rng: Arc<Mutex<Rng>>,
     pub(super) trace: Trace,
 }
 
 impl Links {
-    pub(super) fn new(chance: Chance, trace: Trace) -> Self {
+    pub(super) fn new(rng: Rng, trace: Trace) -> Self {
         let state = Arc::new(Mutex::new(State { latency_ms: 1, ..State::default() }));
-        Self { state, chance: Arc::new(Mutex::new(chance)), trace }
+        Self { state, rng: Arc::new(Mutex::new(rng)), trace }
     }
 
     /// Sets the maximum normal latency and the percentage of lost segments.
@@ -50,11 +50,11 @@ impl Links {
         if self.is_cut(from, to) {
             return None;
         }
-        let (state, mut chance) = (self.state.lock(), self.chance.lock());
-        let ordinary = chance.between(1, state.latency_ms);
+        let (state, mut rng) = (self.state.lock(), self.rng.lock());
+        let ordinary = rng.between(1, state.latency_ms);
         let mut lost_ms = 0_u64;
         let mut again_ms = RETRANSMIT_MS;
-        while again_ms <= 1_600 && chance.percent(state.loss_percent) {
+        while again_ms <= 1_600 && rng.percent(state.loss_percent) {
             lost_ms += again_ms;
             again_ms *= 2;
         }
@@ -74,7 +74,7 @@ impl Links {
 
     /// Draws a retransmission delay.
     pub(super) fn retransmit_ms(&self) -> u64 {
-        self.chance.lock().between(1, RETRANSMIT_MS * 2)
+        self.rng.lock().between(1, RETRANSMIT_MS * 2)
     }
 
     /// Whether this direction is cut.

@@ -1,4 +1,4 @@
-//! Starts the transparency log in a simulated cluster, and passes it to the judge `log`.
+//! Starts the transparency log in a simulated cluster, and passes it to the checker `log`.
 //!
 //! Invariant: only the tree is simulated. Signing belongs to the serving process, which a simulation does not run.
 
@@ -14,10 +14,10 @@ use transparency::reader;
 
 use super::country;
 use super::moment::{now_ms, sleep_ms};
-use super::workload::insist;
+use super::workload::retry;
 use super::world::World;
-use crate::judges::Complaint;
-use crate::judges::log::{Revisions, head_of, judge_entries};
+use crate::checkers::Violation;
+use crate::checkers::log::{Revisions, check_entries, head_of};
 
 /// How often the leader is checked, and the deadline of one command.
 const POLL_MS: u64 = 200;
@@ -33,7 +33,7 @@ pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {
         if progress(&world) == Some((true, false)) {
-            insist(&world, Principal::System, &item, now_ms() + POLL_MS).await;
+            retry(&world, Principal::System, &item, now_ms() + POLL_MS).await;
         }
         sleep_ms(POLL_MS).await;
     }
@@ -47,7 +47,7 @@ pub(super) async fn completed(world: &World, give_up_ms: u64) {
 }
 
 /// Checks that a node's tree is that of its entries, and that these have every stored revision once.
-pub(super) fn judge(view: &View<MemoryEngine>) -> Result<(), Complaint> {
+pub(super) fn check(view: &View<MemoryEngine>) -> Result<(), Violation> {
     let log = view.log().map_err(|error| error.to_string())?.ok_or("there is no complete log")?;
     let mut entries = Vec::new();
     for tile in (0..log.size).map_while(|index| Tile::in_tree(TileKind::Entries, index, log.size)) {
@@ -67,5 +67,5 @@ pub(super) fn judge(view: &View<MemoryEngine>) -> Result<(), Complaint> {
             stored.insert((station.number(), event.revision), (event.index, event.digest.0));
         }
     }
-    judge_entries(&entries, &stored).map_or(Ok(()), Err)
+    check_entries(&entries, &stored).map_or(Ok(()), Err)
 }

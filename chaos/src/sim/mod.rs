@@ -3,12 +3,13 @@
 //! Invariant: it runs the shipped `tally`, `store` and `cluster`, with openraft and hyper. Only the database, disk,
 //! network, clock and randomness are simulated. One command repeats any failure.
 
+mod bugs;
 mod clock;
 pub mod command;
-mod complaints;
 mod country;
 mod disk;
 mod history;
+mod inject;
 mod links;
 mod log;
 mod moment;
@@ -17,19 +18,18 @@ mod network;
 mod node;
 mod observe;
 mod operator;
-mod plant;
 mod readings;
 mod releases;
 mod report;
 mod run;
 mod stream;
-mod strike;
 mod sweep;
 mod trace;
+mod violations;
 mod watch;
 mod workload;
 mod world;
 
+pub use bugs::InjectedBug;
 pub use nemesis::Plan;
-pub use plant::Plant;
 pub use run::Summary;

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FaultTarget {
@@ -145,22 +145,21 @@ const LAST_MS: u64 = 6_000;
 impl Plan {
     /// The plan of `seed` for a run of `seconds`.
     pub fn of(seed: u64, seconds: u64) -> Self {
-        let mut chance = Chance::of(seed, 77);
-        let nodes = if chance.percent(70) { 3 } else { 5 };
-        let latency_ms = *[1, 2, 2, 5, 10].get(chance.place(5)).unwrap_or(&2);
-        let loss_percent = *[0, 0, 0, 1].get(chance.place(4)).unwrap_or(&0);
+        let mut rng = Rng::of(seed, 77);
+        let nodes = if rng.percent(70) { 3 } else { 5 };
+        let latency_ms = *[1, 2, 2, 5, 10].get(rng.index(5)).unwrap_or(&2);
+        let loss_percent = *[0, 0, 0, 1].get(rng.index(4)).unwrap_or(&0);
         let end_ms = seconds.saturating_mul(1_000).max(BEGIN_MS + LAST_MS);
         let mut steps = Vec::new();
         let mut at_ms = BEGIN_MS;
         loop {
             // Leave some long pauses between faults, so that the cluster makes progress.
-            let pause_ms =
-                if chance.percent(25) { chance.between(2_500, 5_000) } else { chance.between(200, 2_200) };
+            let pause_ms = if rng.percent(25) { rng.between(2_500, 5_000) } else { rng.between(200, 2_200) };
             at_ms += pause_ms;
             if at_ms > end_ms - LAST_MS {
                 break;
             }
-            steps.push(Step { at_ms, fault: draw(&mut chance) });
+            steps.push(Step { at_ms, fault: draw(&mut rng) });
         }
         steps.push(power_dip(seed, end_ms));
         steps.sort_by_key(|step| step.at_ms);
@@ -171,33 +170,33 @@ impl Plan {
 
 /// Every plan has one: other faults seldom make a leader lose entries that its followers have committed.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
-    let mut chance = Chance::of(seed, 79);
-    let at_ms = chance.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));
-    Step { at_ms, fault: Fault::PowerDip(chance.between(30, 150), chance.between(5, 80)) }
+    let mut rng = Rng::of(seed, 79);
+    let at_ms = rng.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));
+    Step { at_ms, fault: Fault::PowerDip(rng.between(30, 150), rng.between(5, 80)) }
 }
 
 /// Adds a rollout to most plans, and downgrades before and after it. Returns the nodes that start with the old release.
 fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeSet<u64> {
-    let mut chance = Chance::of(seed, 78);
+    let mut rng = Rng::of(seed, 78);
     // Every third run is at the newest level from its first fault on.
     if seed.is_multiple_of(3) {
         steps.insert(0, Step { at_ms: BEGIN_MS, fault: Fault::RaiseLevel });
         return BTreeSet::new();
     }
     let latest_ms = end_ms - LAST_MS;
-    let mut add = |chance: &mut Chance, fault: Fault| {
-        let at_ms = chance.between(BEGIN_MS, latest_ms.max(BEGIN_MS + 1));
+    let mut add = |rng: &mut Rng, fault: Fault| {
+        let at_ms = rng.between(BEGIN_MS, latest_ms.max(BEGIN_MS + 1));
         steps.push(Step { at_ms, fault });
     };
-    if chance.percent(80) {
-        add(&mut chance, Fault::RollOut);
+    if rng.percent(80) {
+        add(&mut rng, Fault::RollOut);
     }
-    for _ in 0..chance.below(3) {
-        let (who, during_ms) = (who(&mut chance), chance.between(300, 4_000));
-        add(&mut chance, Fault::GoBack(who, during_ms));
+    for _ in 0..rng.below(3) {
+        let (who, during_ms) = (who(&mut rng), rng.between(300, 4_000));
+        add(&mut rng, Fault::GoBack(who, during_ms));
     }
     steps.sort_by_key(|step| step.at_ms);
-    (1..=nodes).filter(|_| chance.percent(70)).collect()
+    (1..=nodes).filter(|_| rng.percent(70)).collect()
 }
 
 /// Every kind of fault that plans draw.
@@ -208,17 +207,17 @@ pub fn kinds() -> BTreeSet<&'static str> {
         .collect()
 }
 
-fn who(chance: &mut Chance) -> FaultTarget {
-    if chance.percent(55) { FaultTarget::Leader } else { FaultTarget::Follower(chance.below(4)) }
+fn who(rng: &mut Rng) -> FaultTarget {
+    if rng.percent(55) { FaultTarget::Leader } else { FaultTarget::Follower(rng.below(4)) }
 }
 
-fn draw(chance: &mut Chance) -> Fault {
-    let who = who(chance);
-    let short_ms = chance.between(20, 900);
-    let long_ms = chance.between(300, 4_000);
-    match chance.below(100) {
-        0..14 => Fault::Kill(who, if chance.coin() { short_ms } else { long_ms }),
-        14..28 => Fault::Power(who, if chance.coin() { short_ms } else { long_ms }),
+fn draw(rng: &mut Rng) -> Fault {
+    let who = who(rng);
+    let short_ms = rng.between(20, 900);
+    let long_ms = rng.between(300, 4_000);
+    match rng.below(100) {
+        0..14 => Fault::Kill(who, if rng.coin() { short_ms } else { long_ms }),
+        14..28 => Fault::Power(who, if rng.coin() { short_ms } else { long_ms }),
         28..32 => Fault::PowerAll(short_ms),
         32..40 => Fault::Pause(who, long_ms),
         40..47 => Fault::Isolate(who, long_ms),
@@ -227,13 +226,13 @@ fn draw(chance: &mut Chance) -> Fault {
         55..58 => Fault::Bridge(long_ms),
         58..61 => Fault::Ring(long_ms),
         61..63 => Fault::Flap(who, long_ms),
-        63..66 => Fault::Weather(chance.between(5, 60), chance.between(0, 12), long_ms),
+        63..66 => Fault::Weather(rng.between(5, 60), rng.between(0, 12), long_ms),
         66..68 => Fault::Reset,
-        68..71 => Fault::SlowDisk(who, chance.between(10, 120), long_ms),
+        68..71 => Fault::SlowDisk(who, rng.between(10, 120), long_ms),
         71..74 => Fault::Hang(who, long_ms),
         74..76 => Fault::FailedFlush(who),
-        76..78 => Fault::Full(who, chance.between(1, 9), long_ms),
-        78..82 => Fault::Clock(who, jump_ms(chance), long_ms),
+        76..78 => Fault::Full(who, rng.between(1, 9), long_ms),
+        78..82 => Fault::Clock(who, jump_ms(rng), long_ms),
         82..88 => Fault::HandOver,
         88..91 => Fault::Snapshot(who),
         91..96 => Fault::Join,
@@ -242,9 +241,9 @@ fn draw(chance: &mut Chance) -> Fault {
     }
 }
 
-fn jump_ms(chance: &mut Chance) -> i64 {
+fn jump_ms(rng: &mut Rng) -> i64 {
     const JUMPS_MS: [i64; 6] = [-86_400_000, -3_600_000, -5_000, 5_000, 3_600_000, 86_400_000];
-    JUMPS_MS.get(chance.place(JUMPS_MS.len())).copied().unwrap_or(5_000)
+    JUMPS_MS.get(rng.index(JUMPS_MS.len())).copied().unwrap_or(5_000)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use super::links::Links;
 use super::moment::{now_ms, sleep_ms};
 use super::stream::{Connection, Stream, connect};
 use super::trace::Trace;
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 /// Interval between SYN retransmissions.
 const CONNECT_AGAIN_MS: u64 = 1_000;
@@ -36,8 +36,8 @@ pub(super) struct Network {
 }
 
 impl Network {
-    pub(super) fn new(chance: Chance, trace: Trace) -> Self {
-        Self { sockets: Arc::default(), links: Links::new(chance, trace) }
+    pub(super) fn new(rng: Rng, trace: Trace) -> Self {
+        Self { sockets: Arc::default(), links: Links::new(rng, trace) }
     }
 
     /// Undoes these cuts.

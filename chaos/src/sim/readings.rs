@@ -13,15 +13,15 @@ use tally::query::StateQueries as _;
 use tally::region::Level as StoredLevel;
 
 use super::country;
-use super::history::ClientOutcome as Fate;
+use super::history::ClientOutcome;
 use super::moment::{now_ms, now_us, sleep_ms};
 use super::trace::Kind;
 use super::workload::{next_value, propose};
 use super::world::World;
-use crate::chance::Chance;
-use crate::judges::Complaint;
-use crate::judges::readings::life::{FormAction, FormStepRequest, Level, Role, may_take};
-use crate::judges::readings::{Entry, NodeForm, Step, StepOutcome, judge};
+use crate::checkers::Violation;
+use crate::checkers::readings::life::{FormAction, FormStepRequest, Level, Role, may_take};
+use crate::checkers::readings::{Entry, NodeForm, Step, StepOutcome, check};
+use crate::rng::Rng;
 
 /// Concurrent steps.
 const WORKERS: u64 = 2;
@@ -30,7 +30,7 @@ const PAUSE_MS: (u64, u64) = (20, 250);
 /// How long a step is retried.
 const PATIENCE_MS: u64 = 8_000;
 /// Percentage of steps taken by a random person, whatever their role.
-const ANYBODY_PERCENT: u64 = 15;
+const ANY_ROLE_PERCENT: u64 = 15;
 /// First key number, above the values of all other clients.
 const KEYS_FIRST: u64 = 1 << 40;
 const REASON: &str = "rapat pleno";
@@ -38,27 +38,27 @@ const REASON: &str = "rapat pleno";
 /// Starts the workers. They end with the run.
 pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let worker = |number: u64| {
-        let (world, chance) = (Arc::clone(world), Chance::of(world.seed, number + 5_500));
-        tokio::spawn(work(world, number, chance))
+        let (world, rng) = (Arc::clone(world), Rng::of(world.seed, number + 5_500));
+        tokio::spawn(work(world, number, rng))
     };
     (0..WORKERS).map(worker).collect()
 }
 
-async fn work(world: Arc<World>, number: u64, mut chance: Chance) {
+async fn work(world: Arc<World>, number: u64, mut rng: Rng) {
     while !world.is_over() {
-        sleep_ms(chance.between(PAUSE_MS.0, PAUSE_MS.1)).await;
-        let station = country::READ_FIRST + chance.below(country::READ);
-        let sheet = world.history.lock().sheets.get(&station).cloned().unwrap_or_default();
+        sleep_ms(rng.between(PAUSE_MS.0, PAUSE_MS.1)).await;
+        let station = country::READ_FIRST + rng.below(country::READ);
+        let snapshot = world.history.lock().snapshots.get(&station).cloned().unwrap_or_default();
         let serial = next_value();
-        let deed = sheet.next(country::calm_number(serial), &mut chance);
-        let anybody = chance.percent(ANYBODY_PERCENT);
+        let action = snapshot.next(country::unflagged_number(serial), &mut rng);
+        let any_role = rng.percent(ANY_ROLE_PERCENT);
         let people: Vec<(u64, Role)> = (1..)
             .zip(country::STAFF.iter().map(|(_, _, role)| *role))
-            .filter(|(_, role)| anybody || may_take(*role, deed))
+            .filter(|(_, role)| any_role || may_take(*role, action))
             .collect();
-        let Some((by, role)) = people.get(chance.place(people.len())).copied() else { return };
-        let asked = FormStepRequest { by, role, seen: sheet.revision, deed };
-        take(&world, number, serial, station, asked, &mut chance).await;
+        let Some((by, role)) = people.get(rng.index(people.len())).copied() else { return };
+        let asked = FormStepRequest { by, role, seen: snapshot.revision, action };
+        take(&world, number, serial, station, asked, &mut rng).await;
     }
 }
 
@@ -68,56 +68,51 @@ async fn take(
     serial: u64,
     station: u64,
     asked: FormStepRequest,
-    chance: &mut Chance,
+    rng: &mut Rng,
 ) {
     let Some(command) = command(station, &asked) else { return };
     let item = country::keyed(KEYS_FIRST + serial, command);
     let called_us = now_us();
-    let Some(told) = insist(world, country::person(asked.by), &item, chance).await else { return };
+    let Some(outcome) = retry(world, country::person(asked.by), &item, rng).await else { return };
     let ended_us = now_us();
-    let index = if let StepOutcome::Done { index, .. } = &told { *index } else { 0 };
+    let index = if let StepOutcome::Done { index, .. } = &outcome { *index } else { 0 };
     world.trace.add(Kind::Answered, &[worker, serial, index]);
     let mut history = world.history.lock();
-    let sheet = history.sheets.entry(station).or_default();
-    match &told {
-        StepOutcome::Done { state, revision, .. } => sheet.learn(&asked, state, *revision),
+    let snapshot = history.snapshots.entry(station).or_default();
+    match &outcome {
+        StepOutcome::Done { state, revision, .. } => snapshot.learn(&asked, state, *revision),
         StepOutcome::Refused(_) | StepOutcome::Unknown => {
             // Another worker may have been faster. Re-read the form from any node.
             let (_, node) = world.nodes().into_iter().next().unzip();
             let held = node.and_then(|node| held(&node.cluster.view(), station).ok());
-            if let Some(held) = held.filter(|held| held.revision >= sheet.revision) {
-                (sheet.state, sheet.revision, sheet.value) = (held.state, held.revision, held.value);
+            if let Some(held) = held.filter(|held| held.revision >= snapshot.revision) {
+                (snapshot.state, snapshot.revision, snapshot.value) = (held.state, held.revision, held.value);
             }
         }
     }
     history.counts.steps += 1;
-    history.steps.entry(station).or_default().push(Step { asked, called_us, ended_us, told });
+    history.steps.entry(station).or_default().push(Step { asked, called_us, ended_us, outcome });
 }
 
 /// Tries one node after another until one answers. `None` if the step certainly had no effect.
-async fn insist(
-    world: &World,
-    principal: Principal,
-    item: &Item,
-    chance: &mut Chance,
-) -> Option<StepOutcome> {
-    let give_up_ms = now_ms() + chance.between(2_000, PATIENCE_MS);
+async fn retry(world: &World, principal: Principal, item: &Item, rng: &mut Rng) -> Option<StepOutcome> {
+    let give_up_ms = now_ms() + rng.between(2_000, PATIENCE_MS);
     let mut perhaps = false;
     while now_ms() < give_up_ms && !world.is_over() {
-        sleep_ms(chance.between(1, 3)).await;
+        sleep_ms(rng.between(1, 3)).await;
         let nodes = world.nodes();
-        let Some((_, node)) = nodes.get(chance.place(nodes.len())) else { continue };
-        let patience_ms = chance.between(200, 2_500);
+        let Some((_, node)) = nodes.get(rng.index(nodes.len())) else { continue };
+        let patience_ms = rng.between(200, 2_500);
         match propose(node, principal, item.clone(), patience_ms).await {
-            Ok(answer) => return Some(told(&answer.outcome)),
-            Err(Fate::Unknown) => perhaps = true,
-            Err(Fate::Nothing | Fate::Accepted { .. } | Fate::Stale { .. }) => {}
+            Ok(answer) => return Some(outcome_of(&answer.outcome)),
+            Err(ClientOutcome::Unknown) => perhaps = true,
+            Err(ClientOutcome::Nothing | ClientOutcome::Accepted { .. } | ClientOutcome::Stale { .. }) => {}
         }
     }
     perhaps.then_some(StepOutcome::Unknown)
 }
 
-fn told(outcome: &Outcome) -> StepOutcome {
+fn outcome_of(outcome: &Outcome) -> StepOutcome {
     match outcome {
         Outcome::Tallied { receipt, state, .. } => StepOutcome::Done {
             state: state.name().to_owned(),
@@ -137,10 +132,10 @@ fn told(outcome: &Outcome) -> StepOutcome {
 fn command(at: u64, asked: &FormStepRequest) -> Option<Command> {
     let (contest, station, revision) = (country::contest()?, country::station(at)?, asked.seen);
     let reason = REASON.to_owned();
-    Some(match asked.deed {
-        FormAction::Write { value, reason } => country::calm_submission(at, revision, value, reason)?,
+    Some(match asked.action {
+        FormAction::Write { value, reason } => country::unflagged_submission(at, revision, value, reason)?,
         FormAction::Read { value } => {
-            FormStep::Review { revision, form: country::calm_form(value) }.on(contest, station)
+            FormStep::Review { revision, form: country::unflagged_form(value) }.on(contest, station)
         }
         FormAction::Hold => FormStep::Hold { revision, reason }.on(contest, station),
         FormAction::Release => FormStep::Release { revision, reason }.on(contest, station),
@@ -182,18 +177,18 @@ fn held(view: &View<MemoryEngine>, at: u64) -> Result<NodeForm, String> {
     Ok(held)
 }
 
-/// Judges all steps against the rows of a node.
-pub(super) fn judge_node(
+/// Checks all steps against the rows of a node.
+pub(super) fn check_node(
     node: u64,
     view: &View<MemoryEngine>,
     steps: &BTreeMap<u64, Vec<Step>>,
-) -> Option<Complaint> {
-    let judged = |(station, steps): (&u64, &Vec<Step>)| {
-        let complaint = match held(view, *station) {
-            Ok(held) => judge(steps, &held, country::is_large_change),
+) -> Option<Violation> {
+    let check_station = |(station, steps): (&u64, &Vec<Step>)| {
+        let violation = match held(view, *station) {
+            Ok(held) => check(steps, &held, country::is_large_change),
             Err(error) => Some(error),
         };
-        complaint.map(|said| format!("node {node}, station {station}: {said}"))
+        violation.map(|detail| format!("node {node}, station {station}: {detail}"))
     };
-    steps.iter().find_map(judged)
+    steps.iter().find_map(check_station)
 }

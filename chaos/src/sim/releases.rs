@@ -50,7 +50,7 @@ async fn install(world: &World, id: u64, level_newest: u32) {
     let Some(site) = world.site(id) else { return };
     world.keep_down(id, false);
     site.install(level_newest);
-    world.let_up(id).await;
+    world.release(id).await;
 }
 
 /// Installs the new release on each node in turn, then raises the level.

@@ -12,12 +12,12 @@ use super::run::Summary;
 /// Every promise was kept.
 pub(super) const KEPT: u8 = 0;
 pub(super) const BROKEN: u8 = 1;
-/// Too little happened, or a judge could not decide.
+/// Too little happened, or a checker could not decide.
 pub(super) const TOO_LITTLE: u8 = 2;
 pub(super) const HARNESS: u8 = 3;
 
 pub(super) fn code(summary: &Summary) -> u8 {
-    if !summary.complaints.is_empty() {
+    if !summary.violations.is_empty() {
         BROKEN
     } else if summary.harness.is_some() {
         HARNESS
@@ -29,11 +29,11 @@ pub(super) fn code(summary: &Summary) -> u8 {
 }
 
 fn to_json(summary: &Summary) -> String {
-    let complaints: Vec<Value> =
-        summary.complaints.iter().map(|(judge, what)| json!({"judge": judge, "what": what})).collect();
+    let violations: Vec<Value> =
+        summary.violations.iter().map(|(checker, what)| json!({"judge": checker, "what": what})).collect();
     json!({
         "code": code(summary),
-        "complaints": complaints,
+        "complaints": violations,
         "too_little": summary.too_little,
         "harness": summary.harness,
         "trace": format!("{:016x}", summary.trace),
@@ -41,7 +41,7 @@ fn to_json(summary: &Summary) -> String {
         "virtual_ms": summary.virtual_ms,
         "written_again_ms": summary.healed_ms.0,
         "caught_up_ms": summary.healed_ms.1,
-        "faults": summary.struck,
+        "faults": summary.fault_counts,
         "numbers": summary.numbers,
     })
     .to_string()
@@ -51,8 +51,8 @@ fn to_text(summary: &Summary) -> String {
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     let mut line = |content: String| writeln!(text, "{content}").unwrap_or_default();
-    for (judge, what) in &summary.complaints {
-        line(format!("VIOLATION: {judge}: {what}"));
+    for (checker, what) in &summary.violations {
+        line(format!("VIOLATION: {checker}: {what}"));
     }
     for why in &summary.too_little {
         line(format!("TOO LITTLE: {why}"));
@@ -63,7 +63,7 @@ fn to_text(summary: &Summary) -> String {
     let list = |counts: &std::collections::BTreeMap<&'static str, u64>| {
         counts.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
     };
-    line(format!("faults: {}", list(&summary.struck)));
+    line(format!("faults: {}", list(&summary.fault_counts)));
     line(format!("seen: {}", list(&summary.numbers)));
     let (written_ms, caught_up_ms) = summary.healed_ms;
     line(format!(
@@ -77,7 +77,7 @@ fn to_text(summary: &Summary) -> String {
 }
 
 /// Formats the summary as JSON or text.
-pub(super) fn told(summary: &Summary, json: bool) -> String {
+pub(super) fn render(summary: &Summary, json: bool) -> String {
     if json { to_json(summary) } else { to_text(summary) }
 }
 
@@ -85,6 +85,6 @@ pub(super) fn told(summary: &Summary, json: bool) -> String {
 #[expect(clippy::exit, reason = "the thread that should end the run is the one that never will")]
 pub(super) fn stuck(summary: &Summary, json: bool) {
     // Ignore a closed stream.
-    drop(writeln!(std::io::stdout(), "{}", told(summary, json)));
+    drop(writeln!(std::io::stdout(), "{}", render(summary, json)));
     std::process::exit(i32::from(code(summary)));
 }

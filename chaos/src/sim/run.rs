@@ -1,4 +1,4 @@
-//! Runs one plan on a simulated cluster and judges the result.
+//! Runs one plan on a simulated cluster and checks the result.
 //!
 //! Invariant: one thread, only virtual time, only seeded randomness. The same seed and plan give the same trace in any
 //! process and on any machine.
@@ -11,23 +11,23 @@ use tally::command::{Command, Item, Principal};
 use tally::query::StateQueries as _;
 use tokio::runtime::{Builder, RngSeed};
 
-use super::complaints::Complaints;
+use super::bugs::InjectedBug;
 use super::country;
 use super::history::Counts;
+use super::inject::inject_all;
 use super::log;
 use super::moment::{self, now_ms, sleep_ms};
 use super::nemesis::Plan;
 use super::node::{LEVEL_OLD, Node, member};
-use super::observe::{self, look_around};
-use super::plant::Plant;
+use super::observe::{self, inspect_all};
 use super::readings;
 use super::releases::raise_level;
-use super::strike::carry_out;
-use super::workload::{self, insist};
+use super::violations::Violations;
+use super::workload::{self, retry};
 use super::world::World;
-use crate::judges::acknowledged::{self, WriteId, WriteRecord};
-use crate::judges::linearizability::{Linearizability, check};
-use crate::judges::{exactly_once, liveness};
+use crate::checkers::acknowledged::{self, WriteId, WriteRecord};
+use crate::checkers::linearizability::{Linearizability, check};
+use crate::checkers::{exactly_once, liveness};
 
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 5_000_000;
@@ -39,8 +39,8 @@ const STEPS_MIN: u64 = 20;
 
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
-    /// Each judge's complaint.
-    pub complaints: Vec<(&'static str, String)>,
+    /// Each checker's violation.
+    pub violations: Vec<(&'static str, String)>,
     /// Why the run proves too little, if it does.
     pub too_little: Vec<String>,
     /// The harness failure that prevented the run, if any.
@@ -54,35 +54,35 @@ pub struct Summary {
     /// How long it took to write again after the end of all faults, and until all had caught up.
     pub healed_ms: (Option<u64>, Option<u64>),
     /// Number of faults, by kind.
-    pub struck: BTreeMap<&'static str, u64>,
+    pub fault_counts: BTreeMap<&'static str, u64>,
     /// Other figures, by name.
     pub numbers: BTreeMap<&'static str, u64>,
 }
 
-/// Runs a plan with an optional planted fault. Violations are added to `complaints` as soon as they are seen.
-pub(super) fn run(plan: &Plan, plant: Option<Plant>, complaints: &Complaints) -> Summary {
+/// Runs a plan with an optional injected bug. Violations are added to `violations` as soon as they are seen.
+pub(super) fn run(plan: &Plan, bug: Option<InjectedBug>, violations: &Violations) -> Summary {
     let seed = RngSeed::from_bytes(&plan.seed.to_be_bytes());
     let runtime = Builder::new_current_thread().enable_time().start_paused(true).rng_seed(seed).build();
     match runtime {
-        Ok(runtime) => runtime.block_on(play(plan.clone(), plant, complaints.clone())),
+        Ok(runtime) => runtime.block_on(play(plan.clone(), bug, violations.clone())),
         Err(error) => Summary { harness: Some(error.to_string()), ..Summary::default() },
     }
 }
 
-async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summary {
+async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> Summary {
     moment::begin();
-    let world = World::new(plan.seed, plant, complaints);
+    let world = World::new(plan.seed, bug, violations);
     world.network.links.set_quality(plan.latency_ms, plan.loss_percent);
     if let Err(error) = found(&world, &plan).await {
-        let complaints = world.complaints.list();
-        return Summary { harness: Some(error), complaints, ..Summary::default() };
+        let violations = world.violations.list();
+        return Summary { harness: Some(error), violations, ..Summary::default() };
     }
     drop(tokio::spawn(observe::observe(Arc::clone(&world))));
-    drop(tokio::spawn(Arc::clone(&world).look_after()));
+    drop(tokio::spawn(Arc::clone(&world).restart_exited()));
     drop(tokio::spawn(log::backfill(Arc::clone(&world))));
     let staff = readings::start(&world);
     let clients = workload::start(&world).into_iter().chain(staff);
-    let struck = carry_out(Arc::clone(&world), plan).await;
+    let fault_counts = inject_all(Arc::clone(&world), plan).await;
     let healed_ms = heal(&world).await;
     world.finish();
     for client in clients {
@@ -96,20 +96,20 @@ async fn play(plan: Plan, plant: Option<Plant>, complaints: Complaints) -> Summa
     }
     sleep_ms(100).await;
     for id in ids {
-        world.let_up(id).await;
+        world.release(id).await;
     }
     if caught_up(&world, 30_000).await.is_none() {
-        world.complain("liveness", "not all nodes came back from the last loss of power");
+        world.report_violation("liveness", "not all nodes came back from the last loss of power");
     }
     // All nodes restarted with the new release.
     if !raise_level(&world, now_ms() + liveness::CATCH_UP_MS_MAX).await {
-        world.complain("level", "all run the new release, and its level is not raised");
+        world.report_violation("level", "all run the new release, and its level is not raised");
     }
     log::completed(&world, now_ms() + liveness::CATCH_UP_MS_MAX).await;
     caught_up(&world, liveness::CATCH_UP_MS_MAX).await;
-    look_around(&world, true);
-    let open = judge(&world);
-    summary(&world, struck, healed_ms, open)
+    inspect_all(&world, true);
+    let open = check_final_state(&world);
+    summary(&world, fault_counts, healed_ms, open)
 }
 
 /// Starts the nodes, forms the cluster and loads the country.
@@ -128,7 +128,7 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     made.await.ok_or("node 1 ended")?.map_err(|error| error.to_string())?;
     for (number, (principal, command)) in country::founding().into_iter().enumerate() {
         let key = u64::MAX - number as u64;
-        let answer = insist(world, principal, &country::keyed(key, command), now_ms() + 10_000).await;
+        let answer = retry(world, principal, &country::keyed(key, command), now_ms() + 10_000).await;
         let outcome = answer.ok_or("the country was not made")?.outcome;
         if let tally::outcome::Outcome::Refused(refusal) = outcome {
             return Err(format!("the country was refused: {refusal:?}"));
@@ -143,11 +143,11 @@ async fn heal(world: &Arc<World>) -> (Option<u64>, Option<u64>) {
     let begun_ms = now_ms();
     let give_up_ms = begun_ms + liveness::CATCH_UP_MS_MAX;
     let item = Item { request: None, command: Command::AllocateNode };
-    let written = insist(world, Principal::Operator, &item, give_up_ms).await;
+    let written = retry(world, Principal::Operator, &item, give_up_ms).await;
     let written_ms = written.map(|_| now_ms() - begun_ms);
     let caught_up_ms = caught_up(world, liveness::CATCH_UP_MS_MAX).await;
-    if let Some(complaint) = liveness::judge(written_ms, caught_up_ms) {
-        world.complain("liveness", &complaint);
+    if let Some(violation) = liveness::check(written_ms, caught_up_ms) {
+        world.report_violation("liveness", &violation);
     }
     (written_ms, caught_up_ms)
 }
@@ -193,38 +193,45 @@ fn held(node: &Node) -> Result<Vec<(WriteId, WriteRecord)>, String> {
 }
 
 /// Runs the final checks. Returns the number of stations that stayed undecided.
-fn judge(world: &World) -> usize {
+fn check_final_state(world: &World) -> usize {
     let history = world.history.lock();
     let asked = members(world);
     if asked.is_none() {
-        world.complain("acknowledged", "in the end no leader names members that all run: nobody was asked");
+        world.report_violation(
+            "acknowledged",
+            "no node was checked: at the end there is no leader, or a member is down",
+        );
     }
     for (id, node) in asked.unwrap_or_default() {
         match held(&node) {
             Ok(writes) => {
                 let effects: Vec<_> = writes.iter().map(|(place, written)| (*place, written.value)).collect();
                 let places = writes.into_iter().collect();
-                let lost = acknowledged::judge(id, &history.acknowledged, &places);
+                let lost = acknowledged::check(id, &history.acknowledged, &places);
                 if let Some(lost) = lost {
-                    world.complain("acknowledged", &lost);
+                    world.report_violation("acknowledged", &lost);
                 }
-                let twice = exactly_once::judge(&history.sent, &effects);
+                let twice = exactly_once::check(&history.sent, &effects);
                 if let Some(twice) = twice {
-                    world.complain("exactly-once", &format!("node {id}: {twice}"));
+                    world.report_violation("exactly-once", &format!("node {id}: {twice}"));
                 }
             }
-            Err(error) => world.complain("acknowledged", &format!("node {id} cannot be read: {error}")),
+            Err(error) => {
+                world.report_violation("acknowledged", &format!("node {id} cannot be read: {error}"));
+            }
         }
-        if let Some(complaint) = readings::judge_node(id, &node.cluster.view(), &history.steps) {
-            world.complain("readings", &complaint);
+        if let Some(violation) = readings::check_node(id, &node.cluster.view(), &history.steps) {
+            world.report_violation("readings", &violation);
         }
-        if let Err(complaint) = log::judge(&node.cluster.view()) {
-            world.complain("log", &format!("node {id}: {complaint}"));
+        if let Err(violation) = log::check(&node.cluster.view()) {
+            world.report_violation("log", &format!("node {id}: {violation}"));
         }
         match node.cluster.machine().recompute_hash() {
             Ok(found) if found == node.cluster.machine().state_hash() => {}
-            found => world
-                .complain("equality", &format!("the rows of node {id} do not sum up to its hash: {found:?}")),
+            found => world.report_violation(
+                "equality",
+                &format!("the rows of node {id} do not sum up to its hash: {found:?}"),
+            ),
         }
     }
     let mut open = 0_usize;
@@ -235,7 +242,7 @@ fn judge(world: &World) -> usize {
             Linearizability::Violated(place) => {
                 let (at, count) = (operations.get(place), operations.len());
                 let said = format!("station {station}: {count} operations have no order; stuck at {at:?}");
-                world.complain("linearizability", &said);
+                world.report_violation("linearizability", &said);
             }
         }
     }
@@ -244,7 +251,7 @@ fn judge(world: &World) -> usize {
 
 fn summary(
     world: &World,
-    struck: BTreeMap<&'static str, u64>,
+    fault_counts: BTreeMap<&'static str, u64>,
     healed_ms: (Option<u64>, Option<u64>),
     open: usize,
 ) -> Summary {
@@ -282,6 +289,16 @@ fn summary(
         ("installs", watch.installs),
     ]);
     let (trace, events) = world.trace.sum();
-    let (complaints, virtual_ms) = (world.complaints.list(), now_ms());
-    Summary { complaints, too_little, harness: None, trace, events, virtual_ms, healed_ms, struck, numbers }
+    let (violations, virtual_ms) = (world.violations.list(), now_ms());
+    Summary {
+        violations,
+        too_little,
+        harness: None,
+        trace,
+        events,
+        virtual_ms,
+        healed_ms,
+        fault_counts,
+        numbers,
+    }
 }

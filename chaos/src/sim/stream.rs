@@ -180,7 +180,7 @@ fn reset() -> io::Error {
 }
 
 /// Breaks a side whose bytes stay unacknowledged.
-fn run_out_of_patience(shared: &SharedConnection, side: usize, since_ms: u64) {
+fn start_timeout(shared: &SharedConnection, side: usize, since_ms: u64) {
     let shared = Arc::downgrade(shared);
     tokio::spawn(async move {
         sleep_ms(UNACKNOWLEDGED_MS).await;
@@ -264,7 +264,7 @@ impl AsyncWrite for Stream {
         }
         connection.send(side, Bytes::copy_from_slice(bytes), links);
         if let Some(since_ms) = connection.stalls(side, links) {
-            run_out_of_patience(&self.shared, side, since_ms);
+            start_timeout(&self.shared, side, since_ms);
         }
         Poll::Ready(Ok(bytes.len()))
     }

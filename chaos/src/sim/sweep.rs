@@ -1,6 +1,6 @@
 //! Runs many seeds, each in its own process, and shrinks the plan of a failing one.
 //!
-//! Invariant: seeds are judged independently, so the totals do not depend on order or parallelism.
+//! Invariant: seeds are checked independently, so the totals do not depend on order or parallelism.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, Stdio};
@@ -10,8 +10,8 @@ use std::sync::mpsc;
 use serde_json::{Value, json};
 use tally::units::millis;
 
+use super::bugs::InjectedBug;
 use super::nemesis::{Plan, kinds};
-use super::plant::Plant;
 use super::report::{BROKEN, HARNESS, KEPT, TOO_LITTLE};
 
 /// A sweep of at least this number of seeds must cover every kind of fault.
@@ -21,26 +21,26 @@ const ALL_KINDS_SEEDS: u64 = 20;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Child {
     pub(super) seconds: u64,
-    pub(super) plant: Option<Plant>,
+    pub(super) bug: Option<InjectedBug>,
 }
 
 /// The parsed output of a run.
 pub(super) struct Outcome {
     seed: u64,
     code: u8,
-    told: Value,
+    summary: Value,
     repeat: String,
 }
 
 impl Outcome {
     /// Prints any failure, with the command that repeats it.
-    pub(super) fn complain(&self, print: &mut dyn FnMut(&str)) {
+    pub(super) fn print_failure(&self, print: &mut dyn FnMut(&str)) {
         if self.code == KEPT {
             return;
         }
         print(&format!("seed {}: exit code {}", self.seed, self.code));
-        for complaint in self.complaints() {
-            print(&format!("  VIOLATION: {complaint}"));
+        for violation in self.violations() {
+            print(&format!("  VIOLATION: {violation}"));
         }
         for key in ["too_little", "harness"] {
             let why = self.of(key);
@@ -52,21 +52,23 @@ impl Outcome {
     }
 
     fn of(&self, key: &str) -> &Value {
-        self.told.get(key).unwrap_or(&Value::Null)
+        self.summary.get(key).unwrap_or(&Value::Null)
     }
 
-    fn complaints(&self) -> Vec<String> {
+    fn violations(&self) -> Vec<String> {
         let list = self.of("complaints").as_array();
         let text =
             |value: &Value, key: &str| value.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
-        let told = list.into_iter().flatten();
-        told.map(|complaint| format!("{}: {}", text(complaint, "judge"), text(complaint, "what"))).collect()
+        let summary = list.into_iter().flatten();
+        summary
+            .map(|violation| format!("{}: {}", text(violation, "judge"), text(violation, "what")))
+            .collect()
     }
 
-    /// The judges that complained.
-    fn judges(&self) -> Vec<&str> {
+    /// The checkers that found a violation.
+    fn checkers(&self) -> Vec<&str> {
         let list = self.of("complaints").as_array();
-        list.into_iter().flatten().filter_map(|complaint| complaint.get("judge")?.as_str()).collect()
+        list.into_iter().flatten().filter_map(|violation| violation.get("judge")?.as_str()).collect()
     }
 
     fn counts(&self, key: &str) -> BTreeMap<String, u64> {
@@ -79,8 +81,8 @@ impl Child {
     fn arguments(&self, seed: u64, without: &BTreeSet<usize>) -> Vec<String> {
         let mut arguments = vec!["sim".to_owned(), "--seed".to_owned(), seed.to_string()];
         arguments.extend(["--seconds".to_owned(), self.seconds.to_string()]);
-        if let Some(plant) = self.plant {
-            arguments.extend(["--plant".to_owned(), plant.name()]);
+        if let Some(bug) = self.bug {
+            arguments.extend(["--inject".to_owned(), bug.name()]);
         }
         if !without.is_empty() {
             let numbers: Vec<String> = without.iter().map(usize::to_string).collect();
@@ -100,7 +102,7 @@ impl Child {
         let failed = |why: String| Outcome {
             seed,
             code: HARNESS,
-            told: json!({"harness": why}),
+            summary: json!({"harness": why}),
             repeat: repeat.clone(),
         };
         let program = match std::env::current_exe() {
@@ -113,30 +115,30 @@ impl Child {
             Ok(output) => output,
             Err(error) => return failed(error.to_string()),
         };
-        let Ok(told) = serde_json::from_slice::<Value>(&output.stdout) else {
+        let Ok(summary) = serde_json::from_slice::<Value>(&output.stdout) else {
             let stderr = String::from_utf8_lossy(&output.stderr);
             let end = stderr.lines().rev().take(3).collect::<Vec<_>>().join(" / ");
             return failed(format!("{}: {end}", output.status));
         };
         let code = output.status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(HARNESS);
-        Outcome { seed, code, told, repeat: repeat.clone() }
+        Outcome { seed, code, summary, repeat: repeat.clone() }
     }
 
     /// Runs a seed twice. Both outputs, including the trace, must be equal.
     fn run_twice(&self, seed: u64) -> Outcome {
         let (first, second) = (self.run(seed, &BTreeSet::new()), self.run(seed, &BTreeSet::new()));
-        if first.told == second.told {
+        if first.summary == second.summary {
             return first;
         }
         let traces = [&first, &second].map(|outcome| outcome.of("trace").to_string());
         let harness = format!("the same seed went two ways: traces {}", traces.join(" and "));
-        Outcome { code: HARNESS, told: json!({"harness": harness}), ..first }
+        Outcome { code: HARNESS, summary: json!({"harness": harness}), ..first }
     }
 
-    /// The first seed at which the given judge complains, with all judges that do.
-    pub(super) fn first_noticed(
+    /// The first seed at which the given checker finds a violation, with all checkers that do.
+    pub(super) fn first_detected(
         self,
-        judge: &str,
+        checker: &str,
         first: u64,
         seeds: u64,
         jobs: usize,
@@ -147,9 +149,9 @@ impl Child {
             let sweep = Sweep { first: begin, seeds: batch, jobs, child: self, twice: false };
             let mut noticed: BTreeMap<u64, String> = BTreeMap::new();
             sweep.run(&mut |outcome| {
-                let judges = outcome.judges();
-                if outcome.code == BROKEN && judges.contains(&judge) {
-                    noticed.insert(outcome.seed, judges.join(", "));
+                let checkers = outcome.checkers();
+                if outcome.code == BROKEN && checkers.contains(&checker) {
+                    noticed.insert(outcome.seed, checkers.join(", "));
                 }
             });
             if let Some(found) = noticed.pop_first() {
@@ -229,10 +231,10 @@ impl Total {
         if outcome.code == BROKEN {
             self.failed.insert(outcome.seed);
         }
-        let told = |key: &str| outcome.of(key).as_u64().unwrap_or_default();
-        self.virtual_ms += told("virtual_ms");
-        self.written_again_ms_max = self.written_again_ms_max.max(told("written_again_ms"));
-        self.caught_up_ms_max = self.caught_up_ms_max.max(told("caught_up_ms"));
+        let summary = |key: &str| outcome.of(key).as_u64().unwrap_or_default();
+        self.virtual_ms += summary("virtual_ms");
+        self.written_again_ms_max = self.written_again_ms_max.max(summary("written_again_ms"));
+        self.caught_up_ms_max = self.caught_up_ms_max.max(summary("caught_up_ms"));
         sum_into(&mut self.faults, outcome.counts("faults"));
         sum_into(&mut self.numbers, outcome.counts("numbers"));
     }
@@ -274,7 +276,7 @@ impl Total {
         let codes: Vec<String> =
             self.by_code.iter().map(|(code, runs)| format!("{runs} with code {code}")).collect();
         let (hours, minutes) = (self.virtual_ms / 3_600_000, self.virtual_ms / 60_000 % 60);
-        let missing = if self.kinds_missing { "\nTOO LITTLE: not every kind of fault struck" } else { "" };
+        let missing = if self.kinds_missing { "\nTOO LITTLE: not every kind of fault occurred" } else { "" };
         format!(
             "{runs} runs in {} s: {}; {hours} h {minutes} min of virtual time\nfaults: {}\nseen: {}\nafter the last \
              fault: written again within {} ms, caught up within {} ms{missing}",

@@ -11,11 +11,11 @@ use tally::region::StationCode;
 use super::country;
 use super::node::Node;
 use super::trace::number_of;
-use crate::judges::Complaint;
-use crate::judges::agreement::{Agreement, EntryDigest};
-use crate::judges::equality::States;
-use crate::judges::level::Levels;
-use crate::judges::sums::{self, Count};
+use crate::checkers::Violation;
+use crate::checkers::agreement::{Agreement, EntryDigest};
+use crate::checkers::equality::States;
+use crate::checkers::level::Levels;
+use crate::checkers::sums::{self, Count};
 
 /// The observations so far.
 #[derive(Debug, Default)]
@@ -30,11 +30,11 @@ pub(super) struct Watch {
     pub(super) installs: u64,
 }
 
-pub(super) type CheckResult = Result<(), (&'static str, Complaint)>;
+pub(super) type CheckResult = Result<(), (&'static str, Violation)>;
 
-/// A complaint as an error of its judge.
-pub(super) fn judged(judge: &'static str, complaint: Option<Complaint>) -> CheckResult {
-    complaint.map_or(Ok(()), |complaint| Err((judge, complaint)))
+/// A violation as an error of its checker.
+pub(super) fn checked(checker: &'static str, violation: Option<Violation>) -> CheckResult {
+    violation.map_or(Ok(()), |violation| Err((checker, violation)))
 }
 
 fn seen(entry: &LogEntry) -> EntryDigest {
@@ -58,12 +58,12 @@ impl Watch {
         (terms, entries, self.states.len())
     }
 
-    pub(super) fn look(&mut self, id: u64, node: &Node) -> CheckResult {
+    pub(super) fn check(&mut self, id: u64, node: &Node) -> CheckResult {
         let (log, machine) = (node.cluster.log(), node.cluster.machine());
         let applied = machine.state_hash();
-        judged("equality", self.states.saw(id, applied.index, applied.hash))?;
+        checked("equality", self.states.saw(id, applied.index, applied.hash))?;
         if let Some(why) = machine.quarantine() {
-            return Err(("equality", format!("node {id} has set its state apart: {why}")));
+            return Err(("equality", format!("node {id} has quarantined its state: {why}")));
         }
         let ends = log.state();
         let purged = ends.purged.map_or(0, |purged| purged.index);
@@ -76,22 +76,22 @@ impl Watch {
         let entries = entries.map_err(|error| ("agreement", format!("the log of node {id}: {error}")))?;
         for entry in &entries {
             let index = entry.id.index;
-            judged("agreement", self.agreement.entry(id, index, seen(entry)))?;
+            checked("agreement", self.agreement.entry(id, index, seen(entry)))?;
             if index <= applied.index {
-                judged("agreement", self.agreement.committed(id, index, seen(entry)))?;
+                checked("agreement", self.agreement.committed(id, index, seen(entry)))?;
             }
         }
-        self.look_at_vote(id, node, &entries, compared)?;
+        self.check_vote(id, node, &entries, compared)?;
         self.compared.insert(id, applied.index.min(last).max(purged));
         Ok(())
     }
 
-    fn look_at_vote(&mut self, id: u64, node: &Node, entries: &[LogEntry], compared: u64) -> CheckResult {
+    fn check_vote(&mut self, id: u64, node: &Node, entries: &[LogEntry], compared: u64) -> CheckResult {
         let Ok(Some(vote)) = node.cluster.log().vote() else { return Ok(()) };
         if !vote.committed {
             return Ok(());
         }
-        judged("agreement", self.agreement.elected(id, vote.term, vote.node))?;
+        checked("agreement", self.agreement.elected(id, vote.term, vote.node))?;
         if vote.node == id && self.led.insert((id, vote.term)) {
             let known = self.agreement.last_committed().map(|(_, seen)| seen.term);
             let has = |index: u64| {
@@ -99,29 +99,29 @@ impl Watch {
                 // Entries compared earlier are known to equal the committed ones.
                 found.map(|entry| entry.id.term).or_else(|| known.filter(|_| index <= compared))
             };
-            judged("agreement", self.agreement.leads(id, vote.term, has))?;
+            checked("agreement", self.agreement.leads(id, vote.term, has))?;
         }
         Ok(())
     }
 
-    pub(super) fn look_slowly(&mut self, id: u64, node: &Node) -> CheckResult {
+    pub(super) fn check_slow(&mut self, id: u64, node: &Node) -> CheckResult {
         let view = node.cluster.view();
         let ledger = view.ledger().map_err(|error| ("level", error.to_string()))?;
-        judged("level", self.levels.saw(id, view.index(), ledger.level, ledger.log_time.0))?;
+        checked("level", self.levels.saw(id, view.index(), ledger.level, ledger.log_time.0))?;
         let newest = node.cluster.machine().levels().newest;
         let beyond = || format!("node {id} is at level {}, its release knows {newest}", ledger.level);
-        judged("level", (ledger.level > newest).then(beyond))?;
-        judged("sums", judge_sums(id, &view))?;
+        checked("level", (ledger.level > newest).then(beyond))?;
+        checked("sums", check_sums(id, &view))?;
         for point in node.cluster.machine().hash_points().iter() {
             let point = point.hash_point();
-            judged("equality", self.states.saw(id, point.index, point.hash))?;
+            checked("equality", self.states.saw(id, point.index, point.hash))?;
         }
         Ok(())
     }
 }
 
 /// Compares the sums that a view shows with its forms.
-fn judge_sums(id: u64, view: &View<MemoryEngine>) -> Option<Complaint> {
+fn check_sums(id: u64, view: &View<MemoryEngine>) -> Option<Violation> {
     let contest = country::contest()?;
     let mut kept = BTreeMap::new();
     for region in country::regions() {
@@ -149,5 +149,5 @@ fn judge_sums(id: u64, view: &View<MemoryEngine>) -> Option<Complaint> {
             Err(error) => return Some(format!("the form of {code} on node {id}: {error}")),
         }
     }
-    sums::judge(id, view.index(), &kept, &stations)
+    sums::check(id, view.index(), &kept, &stations)
 }

@@ -1,6 +1,6 @@
 //! Simulated officers and readers, who use any node that answers.
 //!
-//! Invariant: each value has one key, which retries keep unless a fault is planted. Every hop takes at least a
+//! Invariant: each value has one key, which retries keep unless a bug is injected. Every hop takes at least a
 //! millisecond, so no loop can spin without advancing time.
 
 use std::sync::Arc;
@@ -13,15 +13,15 @@ use tally::command::{Item, Principal};
 use tally::outcome::{Answer, Outcome, Refusal};
 use tally::query::StateQueries as _;
 
+use super::bugs::InjectedBug;
 use super::country::{self, OFFICER};
 use super::history::{ClientOutcome, Write};
 use super::moment::{now_ms, now_us, sleep_ms};
 use super::node::Node;
-use super::plant::Plant;
 use super::trace::Kind;
 use super::world::World;
-use crate::chance::Chance;
-use crate::judges::session::Session;
+use crate::checkers::session::Session;
+use crate::rng::Rng;
 
 const OFFICERS: u64 = 5;
 const READERS: u64 = 3;
@@ -34,13 +34,13 @@ const PATIENCE_MS: u64 = 12_000;
 struct Client {
     world: Arc<World>,
     number: u64,
-    chance: Chance,
+    rng: Rng,
     session: Session,
     /// The node it talks to until that fails.
     node: Option<u64>,
 }
 
-/// Source of unique values. With the matching planted fault it also supplies new keys for retries.
+/// Source of unique values. With the matching injected bug it also supplies new keys for retries.
 static VALUES: AtomicU64 = AtomicU64::new(1);
 
 pub(super) fn next_value() -> u64 {
@@ -48,9 +48,9 @@ pub(super) fn next_value() -> u64 {
 }
 
 /// A node's view of a station: index, revision, value.
-type Look = (u64, u32, u64);
+type StationView = (u64, u32, u64);
 
-fn look(view: &View<MemoryEngine>, at: u64) -> Option<Look> {
+fn read_station(view: &View<MemoryEngine>, at: u64) -> Option<StationView> {
     let (contest, station) = (country::contest()?, country::station(at)?);
     let tally = view.tally(&contest, station).ok()?;
     let shown = tally.map_or((0, 0), |tally| (tally.revision, country::number_of(&tally.form)));
@@ -62,53 +62,53 @@ pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let client = |number: u64| Client {
         world: Arc::clone(world),
         number,
-        chance: Chance::of(world.seed, number + 5_000),
+        rng: Rng::of(world.seed, number + 5_000),
         session: Session::default(),
         node: None,
     };
-    let officers = (0..OFFICERS).map(|number| tokio::spawn(client(number).write_on()));
+    let officers = (0..OFFICERS).map(|number| tokio::spawn(client(number).write_loop()));
     let first = OFFICERS;
-    let readers = (first..first + READERS).map(|number| tokio::spawn(client(number).read_on()));
+    let readers = (first..first + READERS).map(|number| tokio::spawn(client(number).read_loop()));
     let first = first + READERS;
-    let followers = (first..first + FOLLOWERS).map(|number| tokio::spawn(client(number).follow_on()));
+    let followers = (first..first + FOLLOWERS).map(|number| tokio::spawn(client(number).session_read_loop()));
     officers.chain(readers).chain(followers).collect()
 }
 
 impl Client {
     async fn think(&mut self) {
-        let pause_ms = self.chance.between(1, 60);
+        let pause_ms = self.rng.between(1, 60);
         sleep_ms(pause_ms).await;
     }
 
     fn place(&mut self) -> u64 {
-        if self.chance.percent(60) { self.chance.below(HOT) } else { self.chance.below(country::STATIONS) }
+        if self.rng.percent(60) { self.rng.below(HOT) } else { self.rng.below(country::STATIONS) }
     }
 
     /// The node to ask: the same one until it fails.
     async fn ask(&mut self) -> Option<(u64, Node)> {
-        sleep_ms(self.chance.between(1, 3)).await;
+        sleep_ms(self.rng.between(1, 3)).await;
         let nodes = self.world.nodes();
         if let Some(found) = nodes.iter().find(|(id, _)| Some(*id) == self.node) {
             return Some(found.clone());
         }
-        let chosen = nodes.get(self.chance.place(nodes.len())).cloned();
+        let chosen = nodes.get(self.rng.index(nodes.len())).cloned();
         self.node = chosen.as_ref().map(|(id, _)| *id);
         chosen
     }
 
     /// Switches to another node for the next request.
-    fn turn_away(&mut self) {
+    fn switch_node(&mut self) {
         self.node = None;
     }
 
-    async fn write_on(mut self) {
+    async fn write_loop(mut self) {
         while !self.world.is_over() {
             self.think().await;
             let station = self.place();
             let Some(seen) = self.seen(station).await else { continue };
             // Sometimes delay the write, so that officers race on one form.
-            if self.chance.percent(10) {
-                sleep_ms(self.chance.between(10, 400)).await;
+            if self.rng.percent(10) {
+                sleep_ms(self.rng.between(10, 400)).await;
             }
             self.write(station, seen).await;
         }
@@ -120,11 +120,11 @@ impl Client {
         let (_, node) = self.ask().await?;
         let view = node.call(move |cluster| async move {
             let view = cluster.read(ReadMode::Local, Some(asked)).await.ok()?;
-            look(&view, station)
+            read_station(&view, station)
         });
         let found = tokio::time::timeout(Duration::from_secs(1), view).await.ok().flatten().flatten();
         let Some((index, revision, _)) = found else {
-            self.turn_away();
+            self.switch_node();
             return None;
         };
         self.saw(asked, index, station, revision);
@@ -132,8 +132,8 @@ impl Client {
     }
 
     fn saw(&mut self, asked: u64, index: u64, station: u64, revision: u32) {
-        if let Some(complaint) = self.session.saw(asked, index, station, revision) {
-            self.world.complain("session", &format!("client {}: {complaint}", self.number));
+        if let Some(violation) = self.session.saw(asked, index, station, revision) {
+            self.world.report_violation("session", &format!("client {}: {violation}", self.number));
         }
         let mut history = self.world.history.lock();
         history.counts.session_reads += 1;
@@ -143,55 +143,57 @@ impl Client {
         let value = next_value();
         let Some(command) = country::submission(station, seen, value) else { return };
         let write = Write { station, seen, value, called_us: now_us() };
-        let give_up_ms = now_ms() + self.chance.between(2_000, PATIENCE_MS);
+        let give_up_ms = now_ms() + self.rng.between(2_000, PATIENCE_MS);
         let mut key = value;
         let mut attempts = 0_u64;
         let mut maybe = false;
-        let told = loop {
+        let outcome = loop {
             attempts += 1;
             match self.attempt(country::keyed(key, command.clone())).await {
                 Some(ClientOutcome::Unknown) => maybe = true,
                 Some(ClientOutcome::Nothing) | None => {}
-                Some(told) => break told,
+                Some(outcome) => break outcome,
             }
             if now_ms() >= give_up_ms || self.world.is_over() {
                 break if maybe { ClientOutcome::Unknown } else { ClientOutcome::Nothing };
             }
-            self.turn_away();
-            if self.world.plant == Some(Plant::RetryWithNewKey) {
+            self.switch_node();
+            if self.world.bug == Some(InjectedBug::RetryWithNewKey) {
                 key = next_value();
             }
         };
         let returned_us = now_us();
-        if let ClientOutcome::Accepted { revision, index } = told {
+        if let ClientOutcome::Accepted { revision, index } = outcome {
             self.session.wrote(station, revision, index);
         }
-        self.world.trace.add(Kind::Answered, &[self.number, value, number_of(told)]);
+        self.world.trace.add(Kind::Answered, &[self.number, value, number_of(outcome)]);
         let mut history = self.world.history.lock();
         history.counts.retried += attempts - 1;
-        history.wrote(write, told, returned_us);
+        history.wrote(write, outcome, returned_us);
     }
 
     /// Sends it once; `None` when it was not sent.
     async fn attempt(&mut self, item: Item) -> Option<ClientOutcome> {
         let (_, node) = self.ask().await?;
-        let patience_ms = self.chance.between(200, 2_500);
+        let patience_ms = self.rng.between(200, 2_500);
         Some(
-            propose(&node, OFFICER, item, patience_ms).await.map_or_else(|told| told, |answer| told(&answer)),
+            propose(&node, OFFICER, item, patience_ms)
+                .await
+                .map_or_else(|outcome| outcome, |answer| outcome_of(&answer)),
         )
     }
 
-    async fn read_on(mut self) {
+    async fn read_loop(mut self) {
         while !self.world.is_over() {
             self.think().await;
             let station = self.place();
             let called_us = now_us();
-            let stale = self.world.plant == Some(Plant::StaleRead);
+            let stale = self.world.bug == Some(InjectedBug::StaleRead);
             let mode = if stale { ReadMode::Local } else { ReadMode::Linearizable };
             let Some((_, node)) = self.ask().await else { continue };
             let view = node.call(move |cluster| async move {
                 let view = cluster.read(mode, None).await.ok()?;
-                look(&view, station)
+                read_station(&view, station)
             });
             let found = tokio::time::timeout(Duration::from_secs(3), view).await.ok().flatten().flatten();
             self.world.trace.add(Kind::Answered, &[self.number, found.map_or(0, |found| found.0)]);
@@ -202,23 +204,23 @@ impl Client {
             }
             drop(history);
             // Use another node each time: every node must know what one has returned.
-            self.turn_away();
+            self.switch_node();
         }
     }
 
-    async fn follow_on(mut self) {
+    async fn session_read_loop(mut self) {
         while !self.world.is_over() {
             self.think().await;
             let station = self.place();
-            self.turn_away();
-            // The read is judged inside `seen`; its result is not needed.
+            self.switch_node();
+            // The read is checked inside `seen`; its result is not needed.
             self.seen(station).await;
         }
     }
 }
 
-const fn number_of(told: ClientOutcome) -> u64 {
-    match told {
+const fn number_of(outcome: ClientOutcome) -> u64 {
+    match outcome {
         ClientOutcome::Accepted { index, .. } => index,
         ClientOutcome::Stale { .. } => 1,
         ClientOutcome::Nothing => 2,
@@ -226,7 +228,7 @@ const fn number_of(told: ClientOutcome) -> u64 {
     }
 }
 
-fn told(answer: &Answer) -> ClientOutcome {
+fn outcome_of(answer: &Answer) -> ClientOutcome {
     match &answer.outcome {
         Outcome::Tallied { receipt, .. } => {
             ClientOutcome::Accepted { revision: receipt.revision, index: receipt.index }
@@ -269,7 +271,7 @@ pub(super) async fn propose(
 }
 
 /// Proposes an item on any node until it is answered.
-pub(super) async fn insist(
+pub(super) async fn retry(
     world: &World,
     principal: Principal,
     item: &Item,

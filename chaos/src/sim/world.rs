@@ -1,7 +1,7 @@
-//! The state of a run: nodes, active faults and complaints.
+//! The state of a run: nodes, active faults and violations.
 //!
 //! Invariant: a node that exits is restarted, as by a service manager. An exit or a failed start without a fault to
-//! explain it is a complaint.
+//! explain it is a violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,32 +12,32 @@ use cluster::simulation::Process;
 use parking_lot::Mutex;
 use tally::ids::NodeId;
 
+use super::bugs::InjectedBug;
 use super::clock::WallClock;
-use super::complaints::Complaints;
 use super::disk::DiskState;
 use super::history::History;
 use super::moment::sleep_ms;
 use super::network::Network;
 use super::node::{LEVEL_NEW, Node, Site};
-use super::plant::Plant;
 use super::trace::{Kind, Trace};
+use super::violations::Violations;
 use super::watch::Watch;
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 /// Interval for polling for exited nodes.
 const ROUND_MS: u64 = 50;
 /// The simulated service manager's restart delay.
 const RESTART_MS: u64 = 700;
 
-/// The simulated cluster with its network, history and complaints.
+/// The simulated cluster with its network, history and violations.
 pub(super) struct World {
     pub(super) seed: u64,
-    pub(super) plant: Option<Plant>,
+    pub(super) bug: Option<InjectedBug>,
     pub(super) network: Network,
     pub(super) trace: Trace,
     pub(super) history: Mutex<History>,
     pub(super) watch: Mutex<Watch>,
-    pub(super) complaints: Complaints,
+    pub(super) violations: Violations,
     sites: Mutex<BTreeMap<u64, Site>>,
     running: Mutex<BTreeMap<u64, Node>>,
     /// Nodes that faults keep down, with the number of such faults.
@@ -51,17 +51,17 @@ pub(super) struct World {
 }
 
 impl World {
-    pub(super) fn new(seed: u64, plant: Option<Plant>, complaints: Complaints) -> Arc<Self> {
+    pub(super) fn new(seed: u64, bug: Option<InjectedBug>, violations: Violations) -> Arc<Self> {
         let trace = Trace::default();
-        let network = Network::new(Chance::of(seed, 1), trace.clone());
+        let network = Network::new(Rng::of(seed, 1), trace.clone());
         Arc::new(Self {
             seed,
-            plant,
+            bug,
             network,
             trace,
             history: Mutex::default(),
             watch: Mutex::default(),
-            complaints,
+            violations,
             sites: Mutex::default(),
             running: Mutex::default(),
             kept_down: Mutex::default(),
@@ -75,16 +75,16 @@ impl World {
 
     /// Adds a machine for the node `id`.
     pub(super) fn add_site(&self, id: u64) {
-        let mut disk = DiskState::new(id, Chance::of(self.seed, id + 1_000), self.trace.clone());
-        for (begin, plant) in self.plant.map(|plant| plant.in_store(id)).unwrap_or_default() {
-            disk.plant(begin, &plant);
+        let mut disk = DiskState::new(id, Rng::of(self.seed, id + 1_000), self.trace.clone());
+        for (begin, bug) in self.bug.map(|bug| bug.in_store(id)).unwrap_or_default() {
+            disk.inject(begin, &bug);
         }
-        if self.plant.is_some_and(Plant::lies_about_marks) {
-            disk.plant_lying_marks();
+        if self.bug.is_some_and(InjectedBug::lies_about_marks) {
+            disk.inject_lying_marks();
         }
         let (clock, network) = (WallClock::default(), self.network.clone());
         let level_newest = Arc::new(AtomicU32::new(LEVEL_NEW));
-        let timers = self.plant.map_or(Timers::LAN, Plant::timers);
+        let timers = self.bug.map_or(Timers::LAN, InjectedBug::timers);
         self.sites.lock().insert(id, Site { id, disk, clock, network, timers, level_newest });
     }
 
@@ -123,8 +123,8 @@ impl World {
         self.nodes().into_iter().filter_map(leads).max().map(|(_, id)| id)
     }
 
-    pub(super) fn complain(&self, judge: &'static str, what: &str) {
-        self.complaints.add(judge, what);
+    pub(super) fn report_violation(&self, checker: &'static str, what: &str) {
+        self.violations.add(checker, what);
     }
 
     /// Stops new writes and new faults.
@@ -161,7 +161,7 @@ impl World {
         self.start_site(&site).await;
         self.starting.lock().remove(&id);
         if self.kept_down.lock().contains_key(&id) || self.site(id).is_none() {
-            // A fault struck while it started.
+            // A fault took it down while it started.
             self.take_down(id, false);
         }
     }
@@ -173,8 +173,8 @@ impl World {
             *starts += 1;
             *starts
         };
-        let seed = Chance::of(self.seed, number + 2_000).next();
-        let process = if self.plant == Some(Plant::LeaderRestore) {
+        let seed = Rng::of(self.seed, number + 2_000).next();
+        let process = if self.bug == Some(InjectedBug::LeaderRestore) {
             Process::restoring_leaders(seed)
         } else {
             Process::new(seed)
@@ -189,7 +189,10 @@ impl World {
                 process.kill();
                 site.disk.settle();
                 if !self.excused.lock().contains(&id) && !self.is_outdated(id, &error) {
-                    self.complain("start", &format!("node {id} does not start on its own data: {error}"));
+                    self.report_violation(
+                        "start",
+                        &format!("node {id} does not start on its own data: {error}"),
+                    );
                 }
             }
         }
@@ -206,7 +209,7 @@ impl World {
         }
     }
 
-    /// Takes a node down until [`World::let_up`].
+    /// Takes a node down until [`World::release`].
     pub(super) fn keep_down(&self, id: u64, silently: bool) {
         let mut kept = self.kept_down.lock();
         *kept.entry(id).or_default() += 1;
@@ -215,7 +218,7 @@ impl World {
     }
 
     /// Starts it again, unless another fault keeps it down.
-    pub(super) async fn let_up(&self, id: u64) {
+    pub(super) async fn release(&self, id: u64) {
         {
             let mut kept = self.kept_down.lock();
             let left = kept.get(&id).copied().unwrap_or_default().saturating_sub(1);
@@ -229,13 +232,13 @@ impl World {
     }
 
     /// Restarts exited nodes until the run ends.
-    pub(super) async fn look_after(self: Arc<Self>) {
+    pub(super) async fn restart_exited(self: Arc<Self>) {
         while !self.is_over() {
             sleep_ms(ROUND_MS).await;
             for (id, node) in self.nodes() {
                 let Some(why) = node.failure() else { continue };
                 if !self.excused.lock().contains(&id) && !self.is_outdated(id, &why) {
-                    self.complain("failure", &format!("node {id} ended by itself: {why}"));
+                    self.report_violation("failure", &format!("node {id} ended by itself: {why}"));
                 }
                 self.take_down(id, false);
                 drop(tokio::spawn(Arc::clone(&self).start_later(id)));
@@ -258,7 +261,7 @@ impl World {
         for site in self.sites() {
             site.disk.set_flush_ms(2);
             site.disk.set_hangs(false);
-            site.disk.set_roomy();
+            site.disk.restore_space();
             site.clock.set_right();
             site.install(LEVEL_NEW);
         }

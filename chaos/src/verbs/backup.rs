@@ -6,7 +6,7 @@ use chaos::live::backup::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `backup`.
 #[derive(Args)]
@@ -15,13 +15,13 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 2_000)]
     writes: u64,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
-    let below = arguments.ground.dir.clone();
-    let played = play(&arguments.ground, |rakit| {
-        backup::run(&Plan { writes: arguments.writes, rakit, below }, &mut complain)
+    let parent_dir = arguments.common.dir.clone();
+    let played = play(&arguments.common, |rakit| {
+        backup::run(&Plan { writes: arguments.writes, rakit, parent_dir }, &mut print_stderr)
     });
     code_of(&played)
 }

@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use chaos::live::crash::{self, Plan};
-use chaos::live::{Fault, Plant};
+use chaos::live::{Fault, InjectedBug};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::{SKIPPED, complain};
+use crate::output::{SKIPPED, print_stderr};
 
 /// The arguments of `crash`.
 #[derive(Args)]
@@ -24,22 +24,22 @@ pub(crate) struct Arguments {
     /// Use only this fault; may be repeated. Default: kills and power losses of one node and of all
     #[arg(long, value_enum)]
     fault: Vec<Fault>,
-    /// Plant a fault into the nodes: the run must then fail
-    #[arg(long, value_enum)]
-    plant: Option<Plant>,
+    /// Inject a bug into the nodes: the run must then fail
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    bug: Option<InjectedBug>,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let named = &arguments.fault;
     let faults = if named.is_empty() { Fault::CRASHES.to_vec() } else { named.clone() };
-    let (rounds, seed, plant) = (arguments.rounds, arguments.seed, arguments.plant);
+    let (rounds, seed, bug) = (arguments.rounds, arguments.seed, arguments.bug);
     let database_rounds = arguments.database_rounds.unwrap_or(rounds / 2);
-    let below = arguments.ground.dir.clone();
-    complain(&format!("crash: {rounds} rounds, seed {seed}, faults {faults:?}, plant {plant:?}"));
-    let played = play(&arguments.ground, |rakit| {
-        crash::run(&Plan { rounds, database_rounds, seed, faults, rakit, below, plant }, &mut complain)
+    let parent_dir = arguments.common.dir.clone();
+    print_stderr(&format!("crash: {rounds} rounds, seed {seed}, faults {faults:?}, injected bug {bug:?}"));
+    let played = play(&arguments.common, |rakit| {
+        crash::run(&Plan { rounds, database_rounds, seed, faults, rakit, parent_dir, bug }, &mut print_stderr)
     });
     match played {
         Ok(report) if report.skipped.is_some() => ExitCode::from(SKIPPED),

@@ -6,7 +6,7 @@ use chaos::live::drill::{self, Plan};
 use clap::{Args, value_parser};
 
 use super::{CommonArguments, code_of};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `drill`.
 #[derive(Args)]
@@ -21,10 +21,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = value_parser!(u64).range(1..=2_000))]
     writes: u64,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
-pub(crate) fn run(&Arguments { nodes, level, writes, ref ground }: &Arguments) -> ExitCode {
-    let plan = |rakit| Plan { nodes: nodes.into(), level, writes, rakit, below: ground.dir.clone() };
-    code_of(&ground.rakit().and_then(|rakit| drill::run(&plan(rakit), &mut complain)))
+pub(crate) fn run(&Arguments { nodes, level, writes, ref common }: &Arguments) -> ExitCode {
+    let plan = |rakit| Plan { nodes: nodes.into(), level, writes, rakit, parent_dir: common.dir.clone() };
+    code_of(&common.rakit().and_then(|rakit| drill::run(&plan(rakit), &mut print_stderr)))
 }

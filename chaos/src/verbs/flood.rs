@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::{CommonArguments, code_of};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `flood`.
 #[derive(Args)]
@@ -14,10 +14,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..))]
     seconds: u64,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
-pub(crate) fn run(Arguments { seconds, ground }: &Arguments) -> ExitCode {
-    let flood = |rakit| chaos::live::flood::run(rakit, ground.dir.clone(), *seconds, &mut complain);
-    code_of(&ground.rakit().and_then(flood))
+pub(crate) fn run(Arguments { seconds, common }: &Arguments) -> ExitCode {
+    let flood = |rakit| chaos::live::flood::run(rakit, common.dir.clone(), *seconds, &mut print_stderr);
+    code_of(&common.rakit().and_then(flood))
 }

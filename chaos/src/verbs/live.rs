@@ -4,11 +4,11 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use chaos::live::storm::{self, Plan, Scenario, StormPlant};
+use chaos::live::scenario::{self, Plan, Scenario, ScenarioBug};
 use clap::Args;
 
 use super::{CommonArguments, code_of};
-use crate::output::{HARNESS, SKIPPED, complain};
+use crate::output::{HARNESS, SKIPPED, print_stderr};
 
 /// The arguments of `live`.
 #[derive(Args)]
@@ -38,38 +38,50 @@ pub(crate) struct Arguments {
     #[arg(long = "fault", value_name = "NAME")]
     faults: Vec<String>,
     /// Report write gaps above their limit, but do not fail.
-    #[arg(long)]
-    unjudged: bool,
-    /// Plant a fault: the run must then fail. May be given more than once.
-    #[arg(long = "plant", value_name = "PLANT", value_enum)]
-    plants: Vec<StormPlant>,
+    #[arg(long, alias = "unjudged")]
+    no_latency_limits: bool,
+    /// Inject a bug: the run must then fail. May be given more than once.
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    bugs: Vec<ScenarioBug>,
     /// Print the summary as JSON.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
-    let rakit = match arguments.ground.rakit() {
+    let rakit = match arguments.common.rakit() {
         Ok(rakit) => rakit,
-        Err(trouble) => return code_of::<()>(&Err(trouble)),
+        Err(error) => return code_of::<()>(&Err(error)),
     };
-    let (below, judged) = (arguments.ground.dir.clone(), !arguments.unjudged);
+    let (parent_dir, enforce_limits) = (arguments.common.dir.clone(), !arguments.no_latency_limits);
     let (scenario, nodes, seconds) = (arguments.scenario, arguments.nodes, arguments.seconds);
-    let (seed, plants) = (arguments.seed, arguments.plants.clone());
+    let (seed, bugs) = (arguments.seed, arguments.bugs.clone());
     let (other, level, faults) = (arguments.other.clone(), arguments.level, arguments.faults.clone());
-    let plan = Plan { scenario, nodes, seconds, seed, rakit, other, level, faults, below, plants, judged };
-    complain(&format!("{}: {}", scenario.name(), scenario.sentence()));
-    let (story, result) = storm::run(&plan, &mut complain);
-    let told = if arguments.json { story.to_json() } else { Ok(story.to_text()) };
-    let saved = arguments.report.as_ref().map_or(Ok(()), |directory| story.save(directory));
-    let printed = told.and_then(|told| writeln!(std::io::stdout(), "{told}"));
+    let plan = Plan {
+        scenario,
+        nodes,
+        seconds,
+        seed,
+        rakit,
+        other,
+        level,
+        faults,
+        parent_dir,
+        bugs,
+        enforce_limits,
+    };
+    print_stderr(&format!("{}: {}", scenario.name(), scenario.description()));
+    let (report, result) = scenario::run(&plan, &mut print_stderr);
+    let text = if arguments.json { report.to_json() } else { Ok(report.to_text()) };
+    let saved = arguments.report.as_ref().map_or(Ok(()), |directory| report.save(directory));
+    let printed = text.and_then(|text| writeln!(std::io::stdout(), "{text}"));
     if let Err(error) = saved.and(printed) {
-        complain(&format!("rakit-chaos: the report was not written: {error}"));
+        print_stderr(&format!("rakit-chaos: the report was not written: {error}"));
         return ExitCode::from(HARNESS);
     }
-    if result.is_ok() && story.skipped.is_some() {
+    if result.is_ok() && report.skipped.is_some() {
         return ExitCode::from(SKIPPED);
     }
     code_of(&result)

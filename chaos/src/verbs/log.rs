@@ -2,29 +2,29 @@
 
 use std::process::ExitCode;
 
-use chaos::live::log::{self, LogPlant, Plan};
+use chaos::live::log::{self, LogBug, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `log`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Plant only this fault; repeatable. Default: all
-    #[arg(long, value_name = "NAME")]
-    plant: Vec<LogPlant>,
+    /// Inject only this bug; repeatable. Default: all
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    bug: Vec<LogBug>,
     /// How long the offline witness stays away, on the nodes' clocks
     #[arg(long, value_name = "N", default_value_t = 24, value_parser = clap::value_parser!(u8).range(1..))]
     hours_offline: u8,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
-    let (plants, below) = (arguments.plant.clone(), arguments.ground.dir.clone());
+    let (bugs, parent_dir) = (arguments.bug.clone(), arguments.common.dir.clone());
     let hours_offline = arguments.hours_offline;
-    code_of(&play(&arguments.ground, |rakit| {
-        log::run(&Plan { plants, hours_offline, rakit, below }, &mut complain)
+    code_of(&play(&arguments.common, |rakit| {
+        log::run(&Plan { bugs, hours_offline, rakit, parent_dir }, &mut print_stderr)
     }))
 }

@@ -6,7 +6,7 @@ use chaos::live::members::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `members`.
 #[derive(Args)]
@@ -18,14 +18,14 @@ pub(crate) struct Arguments {
     #[arg(long)]
     short: bool,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let (interruptions, short) = (arguments.interruptions, arguments.short);
-    let below = arguments.ground.dir.clone();
-    let played = play(&arguments.ground, |rakit| {
-        members::run(&Plan { interruptions, short, rakit, below }, &mut complain)
+    let parent_dir = arguments.common.dir.clone();
+    let played = play(&arguments.common, |rakit| {
+        members::run(&Plan { interruptions, short, rakit, parent_dir }, &mut print_stderr)
     });
     code_of(&played)
 }

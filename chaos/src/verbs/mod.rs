@@ -7,10 +7,10 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use chaos::live::Trouble;
+use chaos::live::RunError;
 use clap::Args;
 
-use crate::output::{BROKEN, HARNESS, TOO_LITTLE, complain};
+use crate::output::{BROKEN, HARNESS, TOO_LITTLE, print_stderr};
 
 pub(crate) mod backup;
 pub(crate) mod crash;
@@ -37,37 +37,37 @@ pub(crate) struct CommonArguments {
 
 impl CommonArguments {
     /// These arguments as a command line, for a child process.
-    fn words(&self) -> Vec<String> {
+    fn to_args(&self) -> Vec<String> {
         let named = [("--dir", &self.dir), ("--rakit", &self.rakit)];
         let given = named.into_iter().filter_map(|(name, path)| Some((name, path.as_ref()?)));
         given.flat_map(|(name, path)| [name.to_owned(), path.display().to_string()]).collect()
     }
 
     /// The program under test: the given path, or `rakit` in this program's directory.
-    pub(crate) fn rakit(&self) -> Result<PathBuf, Trouble> {
-        let beside = || Some(std::env::current_exe().ok()?.parent()?.join("rakit"));
-        let rakit = self.rakit.clone().or_else(beside);
-        rakit.ok_or_else(|| Trouble::Harness("where is rakit? name it with --rakit".to_owned()))
+    pub(crate) fn rakit(&self) -> Result<PathBuf, RunError> {
+        let sibling = || Some(std::env::current_exe().ok()?.parent()?.join("rakit"));
+        let rakit = self.rakit.clone().or_else(sibling);
+        rakit.ok_or_else(|| RunError::Harness("where is rakit? name it with --rakit".to_owned()))
     }
 }
 
 /// Runs a scenario on the program under test and prints its report.
 fn play<R: Display>(
-    ground: &CommonArguments,
-    scenario: impl FnOnce(PathBuf) -> (R, Result<(), Trouble>),
-) -> Result<R, Trouble> {
-    let (report, result) = scenario(ground.rakit()?);
+    common: &CommonArguments,
+    scenario: impl FnOnce(PathBuf) -> (R, Result<(), RunError>),
+) -> Result<R, RunError> {
+    let (report, result) = scenario(common.rakit()?);
     drop(write!(std::io::stdout(), "{report}"));
     result.map(|()| report)
 }
 
 /// The exit code for a scenario's result.
-fn code_of<R>(result: &Result<R, Trouble>) -> ExitCode {
-    let Err(trouble) = result else { return ExitCode::SUCCESS };
-    complain(&trouble.to_string());
-    ExitCode::from(match trouble {
-        Trouble::Violation(_) => BROKEN,
-        Trouble::Harness(_) => HARNESS,
-        Trouble::TooLittle(_) => TOO_LITTLE,
+fn code_of<R>(result: &Result<R, RunError>) -> ExitCode {
+    let Err(error) = result else { return ExitCode::SUCCESS };
+    print_stderr(&error.to_string());
+    ExitCode::from(match error {
+        RunError::Violation(_) => BROKEN,
+        RunError::Harness(_) => HARNESS,
+        RunError::TooLittle(_) => TOO_LITTLE,
     })
 }

@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
-use chaos::live::sms::{self, Plan, SmsPlant};
+use chaos::live::sms::{self, Plan, SmsBug};
 use clap::Args;
 use clap::builder::RangedU64ValueParser;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 /// The arguments of `sms`.
 #[derive(Args)]
@@ -19,17 +19,17 @@ pub(crate) struct Arguments {
     /// Decides the forms, the network's faults and the kills
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Plant this fault; repeatable. The run must then exit with 1
-    #[arg(long, value_name = "NAME")]
-    plant: Vec<SmsPlant>,
+    /// Inject this bug; repeatable. The run must then exit with 1
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    bug: Vec<SmsBug>,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
-    let (plants, below) = (arguments.plant.clone(), arguments.ground.dir.clone());
+    let (bugs, parent_dir) = (arguments.bug.clone(), arguments.common.dir.clone());
     let (messages, seed) = (arguments.messages, arguments.seed);
-    code_of(&play(&arguments.ground, |rakit| {
-        sms::run(&Plan { messages, seed, plants, rakit, below }, &mut complain)
+    code_of(&play(&arguments.common, |rakit| {
+        sms::run(&Plan { messages, seed, bugs, rakit, parent_dir }, &mut print_stderr)
     }))
 }

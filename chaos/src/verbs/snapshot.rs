@@ -6,7 +6,7 @@ use chaos::live::snapshot::{self, Plan};
 use clap::Args;
 
 use super::{CommonArguments, code_of, play};
-use crate::output::complain;
+use crate::output::print_stderr;
 
 const MEBIBYTE: u64 = 1024 * 1024;
 
@@ -23,19 +23,19 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 2)]
     cuts: u32,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
     /// Report slow writes and leader changes, but do not fail
-    #[arg(long)]
-    unjudged: bool,
+    #[arg(long, alias = "unjudged")]
+    no_latency_limits: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let megabytes = arguments.megabytes.unwrap_or_else(|| arguments.gigabytes.saturating_mul(1024));
     let bytes = megabytes.saturating_mul(MEBIBYTE);
-    let (cuts, judged) = (arguments.cuts, !arguments.unjudged);
-    let below = arguments.ground.dir.clone();
-    let played = play(&arguments.ground, |rakit| {
-        snapshot::run(&Plan { bytes, cuts, rakit, below, judged }, &mut complain)
+    let (cuts, enforce_limits) = (arguments.cuts, !arguments.no_latency_limits);
+    let parent_dir = arguments.common.dir.clone();
+    let played = play(&arguments.common, |rakit| {
+        snapshot::run(&Plan { bytes, cuts, rakit, parent_dir, enforce_limits }, &mut print_stderr)
     });
     code_of(&played)
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use chaos::live::storm::Scenario;
+use chaos::live::scenario::Scenario;
 use chaos::soak::{self, Plan};
 use clap::Args;
 
@@ -43,19 +43,19 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     other: Option<PathBuf>,
     /// Report write gaps above their limit, but do not fail
-    #[arg(long)]
-    unjudged: bool,
+    #[arg(long, alias = "unjudged")]
+    no_latency_limits: bool,
     #[command(flatten)]
-    ground: CommonArguments,
+    common: CommonArguments,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     let or_all = |named: &[Scenario]| if named.is_empty() { Scenario::ALL.to_vec() } else { named.to_vec() };
     let nodes = if arguments.nodes.is_empty() { vec![3, 5] } else { arguments.nodes.clone() };
-    let mut passed_on = arguments.ground.words();
+    let mut passed_on = arguments.common.to_args();
     passed_on
         .extend(arguments.other.iter().flat_map(|other| ["--other".to_owned(), other.display().to_string()]));
-    passed_on.extend(arguments.unjudged.then(|| "--unjudged".to_owned()));
+    passed_on.extend(arguments.no_latency_limits.then(|| "--no-latency-limits".to_owned()));
     let plan = Plan {
         scenarios: or_all(&arguments.scenario),
         nodes,

@@ -5,20 +5,20 @@
 
 use serde_json::Value;
 
-use super::epoch::judge;
+use super::epoch::check;
 use super::report::Report;
 use crate::live::fleet::{Fleet, NAME};
 use crate::live::operator;
 use crate::live::record::Record;
 use crate::live::window::progress;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
-pub(in crate::live) async fn strike(
+pub(in crate::live) async fn inject(
     fleet: &mut Fleet,
     record: &Record,
     writes: u64,
-) -> Result<usize, Trouble> {
+) -> Result<usize, RunError> {
     let leader = fleet.require_leader().await?;
     let members = fleet.members();
     let survivor = members.iter().copied().find(|place| *place != leader);
@@ -36,13 +36,13 @@ pub(super) async fn recover(
     record: &Record,
     report: &mut Report,
     say: &mut dyn FnMut(&str),
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let (kept, _) = plan_and_apply(fleet, survivor).await?;
     report.kept_through = kept;
-    report.kept = judge(fleet, record, kept).await?;
+    report.kept = check(fleet, record, kept).await?;
     report.lost = report.acknowledged - report.kept;
     if report.lost == 0 {
-        return Err(Trouble::TooLittle("nothing was lost".to_owned()));
+        return Err(RunError::TooLittle("nothing was lost".to_owned()));
     }
     say(&format!("announced: receipts above index {kept} are lost; lost: exactly these {}", report.lost));
     Ok(())
@@ -52,7 +52,7 @@ pub(super) async fn recover(
 pub(in crate::live) async fn plan_and_apply(
     fleet: &mut Fleet,
     survivor: usize,
-) -> Result<(u64, Value), Trouble> {
+) -> Result<(u64, Value), RunError> {
     let (data, old) = (fleet.data_of(survivor)?, fleet.directory(survivor)?.join("data-old"));
     std::fs::rename(&data, &old).map_err(harness)?;
     let old = old.display().to_string();
@@ -65,8 +65,8 @@ pub(in crate::live) async fn plan_and_apply(
     }
     let gone = plan.get("unreachable").and_then(Value::as_array).cloned().unwrap_or_default();
     let config = fleet.directory(survivor)?.join("rakit.toml").display().to_string();
-    let words = ["--json", "recover", "apply", "--from", &old, "--config", &config, "--name", NAME];
-    let mut apply = kit::command::rakit(fleet.rakit(), words);
+    let args = ["--json", "recover", "apply", "--from", &old, "--config", &config, "--name", NAME];
+    let mut apply = kit::command::rakit(fleet.rakit(), args);
     for id in gone.iter().filter_map(Value::as_u64) {
         apply.args(["--unreachable", &id.to_string()]);
     }

@@ -2,14 +2,14 @@
 
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::record::Record;
-use crate::live::{Trouble, checks, country, log_checks, violation};
+use crate::live::{RunError, checks, country, log_checks, violation};
 
 /// Distance between the first indexes of consecutive epochs.
-const LEAP: u64 = 1_000_000_000;
+const EPOCH_DISTANCE: u64 = 1_000_000_000;
 
 /// Checks that a cluster of a later epoch has exactly the writes up to `index`, and gives new writes much higher
 /// indexes. Returns the number of those writes.
-pub(super) async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, Trouble> {
+pub(super) async fn check(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, RunError> {
     let officers = fleet.officers(0);
     sign_in(&officers).await?;
     let kept = checks::exact_writes(fleet, record, 0, index).await?;
@@ -19,7 +19,7 @@ pub(super) async fn judge(fleet: &Fleet, record: &Record, index: u64) -> Result<
     let answer =
         answer.map_err(|error| violation(format!("the resulting cluster accepts no forms: {error}")))?;
     let at = answer.value.receipt.index;
-    if at < LEAP {
+    if at < EPOCH_DISTANCE {
         return Err(violation(format!("a new receipt has index {at}, which an old one may have")));
     }
     log_checks::succeeds(fleet, record, index).await?;

@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Trouble, checks, log_checks, on_one_thread};
+use super::{RunError, checks, log_checks, on_one_thread};
 pub use report::Report;
 
 #[derive(Clone, Debug)]
@@ -23,29 +23,29 @@ pub struct Plan {
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
 }
 
 /// Runs the plan and reports each step to `say`.
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
-    let blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
     let mut report = Report::default();
     let result =
         on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
     (report, result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     let disasters = stage.under_load(Load::Abandoned, 0, async |stage| {
         progress(stage.record, plan.writes).await?;
         log_checks::signed(&stage.fleet, stage.record).await?;
         let backup = restored::take(&stage.fleet, report).await?;
         (stage.say)(&format!("a backup was taken at index {} while officers wrote", backup.index));
         progress(stage.record, plan.writes).await?;
-        Ok((backup, disaster::strike(&mut stage.fleet, stage.record, plan.writes).await?))
+        Ok((backup, disaster::inject(&mut stage.fleet, stage.record, plan.writes).await?))
     });
     let (backup, survivor) = disasters.await?;
     report.acknowledged = stage.record.writes();

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use super::epoch::judge;
+use super::epoch::check;
 use super::report::Report;
 use crate::live::fleet::Fleet;
 use crate::live::operator;
 use crate::live::record::Record;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// A backup that was taken and verified.
 pub(super) struct BackupCopy {
@@ -21,22 +21,22 @@ pub(super) struct BackupCopy {
     content_hash: String,
 }
 
-fn text(answer: &Value, key: &str) -> Result<String, Trouble> {
+fn text(answer: &Value, key: &str) -> Result<String, RunError> {
     let value = answer.get(key).and_then(Value::as_str);
     value.map(str::to_owned).ok_or_else(|| harness(format!("no {key} in {answer}")))
 }
 
-async fn backed_up(fleet: &Fleet, name: &str) -> Result<(PathBuf, Value), Trouble> {
+async fn backed_up(fleet: &Fleet, name: &str) -> Result<(PathBuf, Value), RunError> {
     let dir = fleet.folder().join(name);
     let path = dir.display().to_string();
-    operator::json(&mut fleet.order(&["--json", "backup", &path]), "a backup").await?;
+    operator::json(&mut fleet.command(&["--json", "backup", &path]), "a backup").await?;
     let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &path]);
     let verified = operator::json(&mut verify, "the verification of a backup").await?;
     Ok((dir, verified))
 }
 
 /// Takes a backup while officers write, and verifies it.
-pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCopy, Trouble> {
+pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCopy, RunError> {
     let (dir, verified) = backed_up(fleet, "backups").await?;
     let index = verified.get("index").and_then(Value::as_u64);
     let index = index.ok_or_else(|| harness(format!("no index in {verified}")))?;
@@ -64,22 +64,22 @@ pub(super) async fn restore(
     record: &Record,
     report: &mut Report,
     say: &mut dyn FnMut(&str),
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let target = fleet.folder().join("restored");
     let (from, to) = (backup.dir.display().to_string(), target.display().to_string());
-    let port = fleet.port_beside().to_string();
-    let words = ["--json", "restore", &from, "--cluster-dir", &to, "--base-port", &port];
-    let printed = operator::json(&mut kit::command::rakit(fleet.rakit(), words), "a restoration").await?;
+    let port = fleet.second_cluster_port().to_string();
+    let args = ["--json", "restore", &from, "--cluster-dir", &to, "--base-port", &port];
+    let printed = operator::json(&mut kit::command::rakit(fleet.rakit(), args), "a restoration").await?;
     if text(&printed, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored data differs from the backup: {printed}")));
     }
-    let restored = fleet.beside(&target, &printed.to_string()).await?;
+    let restored = fleet.start_restored(&target, &printed.to_string()).await?;
     // Before any sign-in, which would change the account's state.
     let (_, again) = backed_up(&restored, "backups").await?;
     if text(&again, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored cluster differs from the backup: {again}")));
     }
-    report.restored = judge(&restored, record, backup.index).await?;
+    report.restored = check(&restored, record, backup.index).await?;
     say(&format!(
         "the restored cluster has the {} writes up to index {} and no others",
         report.restored, backup.index

@@ -12,10 +12,10 @@ use crate::live::fleet::{Fleet, NODES};
 use crate::live::nemesis::require_exit_code;
 use crate::live::officers::{OFFICERS, first_own};
 use crate::live::runner::Stage;
-use crate::live::{Trouble, batches, harness, violation};
+use crate::live::{RunError, batches, harness, violation};
 
 /// Fails a flush of a follower, while no officer writes. Returns with all nodes up.
-pub(super) async fn strike(stage: &mut Stage<'_>) -> Result<usize, Trouble> {
+pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let Stage { fleet, officers, record, say, .. } = stage;
     wait_for_segments(fleet).await?;
     let leader = fleet.require_leader().await?;
@@ -37,7 +37,7 @@ pub(super) async fn strike(stage: &mut Stage<'_>) -> Result<usize, Trouble> {
 }
 
 /// After a raise of the level, the nodes take a moment to move their logs.
-async fn wait_for_segments(fleet: &Fleet) -> Result<(), Trouble> {
+async fn wait_for_segments(fleet: &Fleet) -> Result<(), RunError> {
     if fleet.operator(0)?.cluster().await.map_err(harness)?.value.level < store::SEGMENTS_LEVEL {
         return Ok(());
     }
@@ -51,15 +51,15 @@ async fn wait_for_segments(fleet: &Fleet) -> Result<(), Trouble> {
 }
 
 /// Waits until the node has ended, repairs its disk and starts it at once. Returns how it ended.
-async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, Trouble> {
+async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, RunError> {
     let end = poll(PATIENCE, async || fleet.how_ended(target)).await;
     fleet.disk(target)?.set_failing(false).map_err(harness)?;
     let end = end.ok_or_else(|| violation("a node runs on after a failed flush"))?;
-    if let Err(trouble) = fleet.start(&[target]).await {
+    if let Err(error) = fleet.start(&[target]).await {
         // ext4 may have lost its journal, or refuse to read the file, until the next mount.
         let refusal = fleet.last_lines(target, 1);
         if !["Input/output error", "Read-only file system"].iter().any(|error| refusal.contains(error)) {
-            return Err(trouble);
+            return Err(error);
         }
         say("the node refuses its old mount");
         fleet.disk(target)?.restore().map_err(harness)?;

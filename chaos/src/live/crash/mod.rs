@@ -13,12 +13,12 @@ use futures_util::future::try_join_all;
 use tokio::time::sleep;
 
 use self::report::Round;
+use super::bugs::InjectedBug;
 use super::fleet::{Blueprint, NODES};
-use super::plant::Plant;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Fault, Trouble, checks, officers, on_one_thread, violation};
-use crate::chance::Chance;
+use super::{Fault, RunError, checks, officers, on_one_thread, violation};
+use crate::rng::Rng;
 
 pub use self::report::Report;
 
@@ -48,25 +48,25 @@ pub struct Plan {
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
-    /// The fault planted into the nodes, if any.
-    pub plant: Option<Plant>,
+    pub parent_dir: Option<PathBuf>,
+    /// The bug injected into the nodes, if any.
+    pub bug: Option<InjectedBug>,
 }
 
 /// Runs the plan and reports each round to `say`. Stops at the first error.
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let power = plan.faults.iter().any(|fault| fault.needs_disks());
-    let plant = plan.plant.or_else(|| plan.faults.contains(&Fault::HangLeader).then_some(Plant::Machine));
+    let bug = plan.bug.or_else(|| plan.faults.contains(&Fault::HangLeader).then_some(InjectedBug::Machine));
     let overrides = vec![("RAKIT_LOG_ENTRIES_KEPT".to_owned(), ENTRIES_KEPT.to_string())];
     let blueprint = Blueprint {
-        plant,
+        bug,
         power,
         overrides,
         level: 1,
-        ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
+        ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
     };
     let mut report = Report::default();
     let result =
@@ -74,16 +74,16 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Troubl
     (report, result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     report.skipped.clone_from(&stage.skipped);
     let faults: Vec<Fault> =
         plan.faults.iter().copied().filter(|fault| stage.skipped.is_none() || !fault.needs_disks()).collect();
-    let mut chance = Chance::new(plan.seed);
+    let mut rng = Rng::new(plan.seed);
     let mut deck: Vec<Fault> = Vec::new();
     for number in 1..=plan.rounds {
         if deck.is_empty() {
             deck.clone_from(&faults);
-            chance.shuffle(&mut deck);
+            rng.shuffle(&mut deck);
         }
         let Some(fault) = deck.pop() else { break };
         if number.checked_sub(1) == Some(plan.database_rounds) {
@@ -96,13 +96,13 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         if number.is_multiple_of(SNAPSHOT_ROUNDS) {
             try_join_all((0..NODES).map(|place| stage.fleet.build_snapshot(place))).await?;
         }
-        let result = round(stage, fault, &Choices::draw(&mut chance)).await;
+        let result = round(stage, fault, &Choices::draw(&mut rng)).await;
         let line = result.as_ref().map_or_else(|_| format!("{}: failed", fault.name()), Round::to_string);
         (stage.say)(&format!("round {number}/{}: {line}", plan.rounds));
         report.add(result?);
     }
     // Check all writes again: a later fault may have damaged an earlier write.
-    stage.judge().await?;
+    stage.check().await?;
     report.acknowledged = stage.record.writes();
     Ok(())
 }
@@ -118,22 +118,22 @@ struct Choices {
 }
 
 impl Choices {
-    fn draw(chance: &mut Chance) -> Self {
+    fn draw(rng: &mut Rng) -> Self {
         Self {
-            before: chance.below(BEFORE_MORE) + BEFORE_MIN,
-            jitter: Duration::from_millis(chance.below(JITTER_MS)),
-            disk_first: chance.coin(),
-            leader: chance.coin(),
-            other: chance.place(NODES),
-            load_seed: chance.below(u64::MAX),
+            before: rng.below(BEFORE_MORE) + BEFORE_MIN,
+            jitter: Duration::from_millis(rng.below(JITTER_MS)),
+            disk_first: rng.coin(),
+            leader: rng.coin(),
+            other: rng.index(NODES),
+            load_seed: rng.below(u64::MAX),
         }
     }
 }
 
 /// Injects one fault under load, then checks the stations that changed.
-async fn round(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, Trouble> {
+async fn round(stage: &mut Stage<'_>, fault: Fault, choices: &Choices) -> Result<Round, RunError> {
     let first_index = stage.record.index();
-    let failed = if fault == Fault::FailFlush { Some(failed_flush::strike(stage).await?) } else { None };
+    let failed = if fault == Fault::FailFlush { Some(failed_flush::inject(stage).await?) } else { None };
     let script = async |stage: &mut Stage<'_>| conduct(stage, fault, failed, choices).await;
     let round = stage.under_load(Load::Narrow, choices.load_seed, script).await?;
     checks::exact_writes(&stage.fleet, stage.record, first_index, stage.record.index()).await?;
@@ -146,7 +146,7 @@ async fn conduct(
     fault: Fault,
     target: Option<usize>,
     choices: &Choices,
-) -> Result<Round, Trouble> {
+) -> Result<Round, RunError> {
     let (record, begin) = (stage.record, stage.record.writes());
     progress(record, choices.before).await?;
     let leader = stage.fleet.leader().await;
@@ -159,7 +159,7 @@ async fn conduct(
     let led = leader.is_some_and(|leader| targets.contains(&leader));
     sleep(choices.jitter).await;
     let before = record.writes() - begin;
-    let takeover = fault.strike(&mut stage.fleet, &targets, choices.disk_first).await?;
+    let takeover = fault.inject(&mut stage.fleet, &targets, choices.disk_first).await?;
     if fault == Fault::PauseLeader {
         for target in &targets {
             read_after_pause(stage, *target).await?;
@@ -175,8 +175,8 @@ async fn conduct(
 }
 
 /// Sends linearizable reads to a former leader that has just resumed. It may refuse them, but must not exit. The
-/// linearizability judge finds stale answers at the end of the run.
-async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), Trouble> {
+/// linearizability checker finds stale answers at the end of the run.
+async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), RunError> {
     let mut unanswered = 0_u64;
     for station in officers::first_own(0)..officers::first_own(officers::OFFICERS) {
         let answered =

@@ -1,7 +1,7 @@
 //! The `drill` scenario: every feature is in use while an operator follows each runbook under load.
 //!
-//! Invariant: users get nothing new during the drill. After each runbook they go on with the tokens, sheets, secrets and
-//! keys that they had before it. A new feature joins `users`.
+//! Invariant: users get nothing new during the drill. After each runbook they go on with the tokens, sheets, secrets
+//! and keys that they had before it. A new feature joins `users`.
 
 mod phone;
 mod plan;
@@ -15,15 +15,15 @@ use self::runbooks::Runbook;
 use self::users::Users;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
-use super::{Trouble, harness, on_one_thread, violation};
+use super::{RunError, harness, on_one_thread, violation};
 
 /// Runs the drill and reports each runbook to `say`.
 ///
 /// # Errors
 /// A broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     on_one_thread(async {
-        let parent = plan.below.clone().unwrap_or_else(std::env::temp_dir);
+        let parent = plan.parent_dir.clone().unwrap_or_else(std::env::temp_dir);
         let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
         let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
         let blueprint = Blueprint {
@@ -32,26 +32,26 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
             overrides: vec![scanner.setting(), sms],
             guests: 1,
             stations: users::STATIONS,
-            ..Blueprint::new(plan.rakit.clone(), plan.below.clone())
+            ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
         };
         runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan)).await).await
     })
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
     let mut users = Users::prepare(stage, Runbook::ALL.len()).await?;
     if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
         users.decide(&stage.fleet).await?;
     }
     (stage.say)("the rehearsal is over, and the contest is amended");
-    let mut complaints = users.go_on(stage).await?;
+    let mut violations = users.send_forms(stage).await?;
     for runbook in Runbook::ALL {
         runbook.follow(stage, &mut users, plan).await?;
-        complaints += users.go_on(stage).await?;
+        violations += users.send_forms(stage).await?;
         runbooks::fill_up(stage, &mut users, plan).await?;
-        complaints += users.check_public(stage).await?;
-        stage.judge().await?;
+        violations += users.check_public(stage).await?;
+        stage.check().await?;
         (stage.say)(&format!("{}: {} voters, {} forms", runbook.name(), plan.nodes, stage.record.writes()));
     }
-    if complaints > 0 { Err(violation(format!("users had {complaints} complaints"))) } else { Ok(()) }
+    if violations > 0 { Err(violation(format!("users found {violations} violations"))) } else { Ok(()) }
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::live::sms::encoder::{AppKey, AppWrite, code_digest, printed_code};
-use crate::live::{Officers, Trouble, country, harness, storm, violation};
+use crate::live::{Officers, RunError, country, harness, scenario, violation};
 
 /// Makes a call that must succeed, and returns its JSON.
 pub(super) async fn call(
@@ -16,7 +16,7 @@ pub(super) async fn call(
     method: Method,
     path: &str,
     body: Option<&Value>,
-) -> Result<Value, Trouble> {
+) -> Result<Value, RunError> {
     let mut call = Call::new(method, path);
     if let Some(body) = body {
         call = call.with_json(body).and_then(|call| call.with_key(Uuid::new_v4())).map_err(harness)?;
@@ -25,7 +25,7 @@ pub(super) async fn call(
     serde_json::from_slice(response.body()).map_err(harness)
 }
 
-fn field<'v, T>(value: &'v Value, pointer: &str, read: fn(&'v Value) -> Option<T>) -> Result<T, Trouble> {
+fn field<'v, T>(value: &'v Value, pointer: &str, read: fn(&'v Value) -> Option<T>) -> Result<T, RunError> {
     value.pointer(pointer).and_then(read).ok_or_else(|| harness(format!("no {pointer} in {value}")))
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Sheet {
 }
 
 impl Sheet {
-    pub(super) async fn issue(admin: &Officers, username: String) -> Result<Self, Trouble> {
+    pub(super) async fn issue(admin: &Officers, username: String) -> Result<Self, RunError> {
         let body = json!({"username": username, "role": "officer", "scope": "0"});
         let issued = call(admin, Method::POST, "/api/v1/accounts", Some(&body)).await?;
         let code = field(&issued, "/code", Value::as_str)?.replace('-', "");
@@ -47,7 +47,7 @@ impl Sheet {
     }
 
     /// Signs in by code, and fetches the secret for SMS.
-    pub(super) async fn sign_in(&self, client: &Officers) -> Result<Phone, Trouble> {
+    pub(super) async fn sign_in(&self, client: &Officers) -> Result<Phone, RunError> {
         let body = json!({"username": self.username, "code": self.code});
         let session = call(client, Method::POST, "/api/v1/session", Some(&body)).await?;
         let token = field(&session, "/token", Value::as_str)?.to_owned();
@@ -79,10 +79,10 @@ impl Phone {
         client: &Officers,
         station: &str,
         number: u64,
-    ) -> Result<String, Trouble> {
+    ) -> Result<String, RunError> {
         client.set_token(Some(self.token.clone()));
         let photo =
-            client.upload(MediaType::Jpeg, storm::photo(number)?).await.map_err(violation)?.value.sha256;
+            client.upload(MediaType::Jpeg, scenario::photo(number)?).await.map_err(violation)?.value.sha256;
         let mut body = country::body(number)?;
         body.attachments = vec![photo.clone()];
         client.put_tally((country::CONTEST, station), 0, Uuid::new_v4(), &body).await.map_err(violation)?;
@@ -90,7 +90,7 @@ impl Phone {
     }
 
     /// The app's SMS for a whole form.
-    pub(super) fn message(&self, station: &str, observed_at_ms: u64) -> Result<String, Trouble> {
+    pub(super) fn message(&self, station: &str, observed_at_ms: u64) -> Result<String, RunError> {
         let write = AppWrite {
             key: Uuid::new_v4().into_bytes(),
             station: station.parse().map_err(harness)?,

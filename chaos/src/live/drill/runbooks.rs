@@ -13,7 +13,7 @@ use crate::live::backup::disaster;
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::runner::{Load, Stage};
 use crate::live::window::progress;
-use crate::live::{Trouble, checks, harness, log_checks, operator, storm, violation};
+use crate::live::{RunError, checks, harness, log_checks, operator, scenario, violation};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Runbook {
@@ -44,7 +44,7 @@ impl Runbook {
         stage: &mut Stage<'_>,
         users: &mut Users,
         plan: &Plan,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), RunError> {
         let writes = plan.writes;
         match self {
             Self::LostNode => {
@@ -52,12 +52,12 @@ impl Runbook {
             }
             Self::Rollout => {
                 loaded(stage, writes, async |stage| {
-                    storm::roll_out_settings(&mut stage.fleet, stage.record).await
+                    scenario::roll_out_settings(&mut stage.fleet, stage.record).await
                 })
                 .await
             }
             Self::NewAuthority => {
-                loaded(stage, writes, async |stage| storm::replace_authority(&stage.fleet).await).await
+                loaded(stage, writes, async |stage| scenario::replace_authority(&stage.fleet).await).await
             }
             Self::LostMajority => recover(stage, users, writes).await,
             Self::Restore => restore(stage, users, plan).await,
@@ -69,8 +69,8 @@ impl Runbook {
 async fn loaded(
     stage: &mut Stage<'_>,
     writes: u64,
-    step: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), Trouble>,
-) -> Result<(), Trouble> {
+    step: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), RunError>,
+) -> Result<(), RunError> {
     let script = async |stage: &mut Stage<'_>| {
         progress(stage.record, writes).await?;
         step(stage).await?;
@@ -80,27 +80,27 @@ async fn loaded(
 }
 
 /// Repeats a command, as the runbooks' `until` does.
-async fn until_done(fleet: &Fleet, words: &[&str]) -> Result<(), Trouble> {
+async fn until_done(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     let mut reason = String::new();
     let attempt = async || {
-        let ended = fleet.ordered(words).await.ok()?;
+        let ended = fleet.run_command(args).await.ok()?;
         ended.reason().clone_into(&mut reason);
         ended.done().then_some(())
     };
-    poll(PATIENCE, attempt).await.ok_or_else(|| violation(format!("rakit {}: {reason}", words.join(" "))))
+    poll(PATIENCE, attempt).await.ok_or_else(|| violation(format!("rakit {}: {reason}", args.join(" "))))
 }
 
 /// lost-node.md.
-async fn replace_leader(fleet: &mut Fleet) -> Result<(), Trouble> {
+async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     let lost = fleet.require_leader().await?;
     fleet.destroy(lost)?;
-    let (_, new) = fleet.welcome(&Guest::default()).await?;
+    let (_, new) = fleet.join_and_start(&Guest::default()).await?;
     until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
 }
 
 /// lost-majority.md. The survivor has a form but not yet its photo.
-async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), Trouble> {
-    let script = async |stage: &mut Stage<'_>| disaster::strike(&mut stage.fleet, stage.record, writes).await;
+async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), RunError> {
+    let script = async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, writes).await;
     let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
     users.lose_newest_photo(&stage.fleet.data_of(survivor)?)?;
     let (kept, plan) = disaster::plan_and_apply(&mut stage.fleet, survivor).await?;
@@ -108,12 +108,12 @@ async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Resul
 }
 
 /// backup.md and restore.md. The backup has no photos.
-async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), Trouble> {
+async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
     let backups = stage.fleet.folder().join("backups").display().to_string();
     let script = async |stage: &mut Stage<'_>| {
         progress(stage.record, plan.writes).await?;
         let backup =
-            operator::json(&mut stage.fleet.order(&["--json", "backup", &backups]), "a backup").await?;
+            operator::json(&mut stage.fleet.command(&["--json", "backup", &backups]), "a backup").await?;
         progress(stage.record, plan.writes).await?;
         stage.fleet.members().into_iter().try_for_each(|place| stage.fleet.destroy(place))?;
         backup.get("index").and_then(Value::as_u64).ok_or_else(|| harness(format!("no index in {backup}")))
@@ -130,7 +130,7 @@ async fn begin_epoch(
     users: &mut Users,
     kept: u64,
     printed: &Value,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
@@ -143,11 +143,11 @@ async fn begin_epoch(
 }
 
 /// Adds voters and the edge until all are back, under load.
-pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), Trouble> {
+pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
     loaded(stage, plan.writes, async |stage| {
         let fleet = &mut stage.fleet;
         for _ in voters(fleet).await?..plan.nodes {
-            let (_, new) = fleet.welcome(&Guest::default()).await?;
+            let (_, new) = fleet.join_and_start(&Guest::default()).await?;
             until_done(fleet, &["node", "promote", &new.to_string()]).await?;
         }
         users.keep_edge(fleet).await
@@ -162,7 +162,7 @@ pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Pla
 }
 
 /// The number of voters, according to the leader.
-async fn voters(fleet: &Fleet) -> Result<usize, Trouble> {
+async fn voters(fleet: &Fleet) -> Result<usize, RunError> {
     let leader =
         poll(PATIENCE, async || fleet.leader().await).await.ok_or_else(|| violation("no node leads"))?;
     let cluster = fleet.operator(leader)?.cluster().await.map_err(harness)?.value;

@@ -1,6 +1,7 @@
 //! Every kind of user of the drill: officers online and by SMS, a gateway, readers at an edge, a witness, a verifier.
 //!
-//! Invariant: a user's complaint is reported and counted, and the drill goes on. So one run shows several faults.
+//! Invariant: a violation that a user finds is reported and counted, and the drill goes on. So one run shows several
+//! faults.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -22,7 +23,7 @@ use super::phone::{Phone, Sheet, call};
 use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::sms::gateway::Gateway;
-use crate::live::{Trouble, country, harness, officers, operator, violation};
+use crate::live::{RunError, country, harness, officers, operator, violation};
 
 /// Stations of the country. The load writes to the first few hundred.
 pub(super) const STATIONS: u64 = 600;
@@ -53,19 +54,19 @@ fn now_ms() -> u64 {
     UNIX_EPOCH.elapsed().map_or(0, tally::units::millis)
 }
 
-fn expect(holds: bool, complaint: impl FnOnce() -> String) -> Result<(), Trouble> {
-    if holds { Ok(()) } else { Err(violation(complaint())) }
+fn expect(holds: bool, detail: impl FnOnce() -> String) -> Result<(), RunError> {
+    if holds { Ok(()) } else { Err(violation(detail())) }
 }
 
-/// Reports the complaints among the results, and returns their number.
-fn complaints<const N: usize>(
+/// Reports the violations among the results, and returns their number.
+fn report_violations<const N: usize>(
     stage: &mut Stage<'_>,
-    results: [(&str, Result<(), Trouble>); N],
-) -> Result<u64, Trouble> {
+    results: [(&str, Result<(), RunError>); N],
+) -> Result<u64, RunError> {
     let mut count = 0;
     for (user, result) in results {
-        if let Err(Trouble::Violation(complaint)) = result {
-            (stage.say)(&format!("COMPLAINT of {user}: {complaint}"));
+        if let Err(RunError::Violation(detail)) = result {
+            (stage.say)(&format!("VIOLATION for {user}: {detail}"));
             count += 1;
         } else {
             result?;
@@ -75,13 +76,13 @@ fn complaints<const N: usize>(
 }
 
 /// Runs a command as the first administrator.
-async fn as_admin(fleet: &Fleet, words: &[&str]) -> Result<(), Trouble> {
+async fn as_admin(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     let password = fleet.folder().join("admin.password");
     kit::write_file(&password, PASSWORD).map_err(harness)?;
-    let mut command = kit::command::rakit(fleet.rakit(), words);
+    let mut command = kit::command::rakit(fleet.rakit(), args);
     command.args(["--reason", "gladi", "--username", ADMIN, "--endpoint", &fleet.spec(0)?.officer]);
     command.arg("--password-file").arg(password).arg("--ca").arg(fleet.authority());
-    operator::succeed(&mut command, &words.join(" ")).await.map(drop)
+    operator::succeed(&mut command, &args.join(" ")).await.map(drop)
 }
 
 fn witness(fleet: &Fleet) -> tokio::process::Command {
@@ -90,13 +91,13 @@ fn witness(fleet: &Fleet) -> tokio::process::Command {
     command
 }
 
-fn http(fleet: &Fleet) -> Result<reqwest::Client, Trouble> {
+fn http(fleet: &Fleet) -> Result<reqwest::Client, RunError> {
     let authority = std::fs::read(fleet.authority()).map_err(harness)?;
     kit::tls::trusting(&authority).map_err(harness)?.timeout(PATIENCE).build().map_err(harness)
 }
 
 /// Posts an SMS to the gateway as a provider does, until it has an answer.
-async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, Trouble> {
+async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, RunError> {
     let (http, url) = (http(fleet)?, format!("http://127.0.0.1:{}/sms", fleet.spare_port()));
     let body = json!({"id": Uuid::new_v4().to_string(), "from": "+6281234567890", "text": text, "sent_at": time(LogTime(sent_at))});
     let answer = async || {
@@ -108,7 +109,7 @@ async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, Trou
 
 impl Users {
     /// Hands out the sheets, rehearses, amends the contest, and registers the witness.
-    pub(super) async fn prepare(stage: &mut Stage<'_>, runbooks: usize) -> Result<Self, Trouble> {
+    pub(super) async fn prepare(stage: &mut Stage<'_>, runbooks: usize) -> Result<Self, RunError> {
         let Stage { fleet, officers: admin, record, .. } = stage;
         let gateway = json!({"username": GATEWAY, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
         call(admin, Method::POST, "/api/v1/master/accounts", Some(&json!({"accounts": [gateway]}))).await?;
@@ -119,7 +120,7 @@ impl Users {
         let sheet = Sheet::issue(admin, "kpps".to_owned()).await?;
         let phone = sheet.sign_in(&fleet.officers(0)).await?;
         let key = operator::succeed(witness(fleet).arg("--print-key"), "a witness's key").await?.stdout;
-        operator::succeed(&mut fleet.order(&["witnesses", "add", key.trim()]), "a registration").await?;
+        operator::succeed(&mut fleet.command(&["witnesses", "add", key.trim()]), "a registration").await?;
 
         as_admin(fleet, &["rehearsal", "begin"]).await?;
         let practice = (country::station(officers::STATIONS), now_ms());
@@ -153,7 +154,7 @@ impl Users {
     }
 
     /// Repeats the vote at a station, and disqualifies an option.
-    pub(super) async fn decide(&mut self, fleet: &Fleet) -> Result<(), Trouble> {
+    pub(super) async fn decide(&mut self, fleet: &Fleet) -> Result<(), RunError> {
         let (file, station) = (fleet.folder().join("psu.csv"), self.next_station()?);
         for row in ["60,50,40,", "40,50,30,PSU"] {
             let text = format!("kode_tps,suara_p1,suara_p2,suara_p3,psu\n{station},{row}\n");
@@ -167,15 +168,15 @@ impl Users {
     }
 
     /// Lets an edge join, unless the last one is still a member.
-    pub(super) async fn keep_edge(&mut self, fleet: &mut Fleet) -> Result<(), Trouble> {
+    pub(super) async fn keep_edge(&mut self, fleet: &mut Fleet) -> Result<(), RunError> {
         if self.edge.is_none_or(|edge| !fleet.members().contains(&edge)) {
-            self.edge = Some(fleet.welcome(&Guest { edge: true, ..Guest::default() }).await?.0);
+            self.edge = Some(fleet.join_and_start(&Guest { edge: true, ..Guest::default() }).await?.0);
         }
         Ok(())
     }
 
-    pub(super) fn lose_newest_photo(&mut self, data: &Path) -> Result<(), Trouble> {
-        let photo = self.photos.last().ok_or_else(|| Trouble::TooLittle("there is no photo".to_owned()))?;
+    pub(super) fn lose_newest_photo(&mut self, data: &Path) -> Result<(), RunError> {
+        let photo = self.photos.last().ok_or_else(|| RunError::TooLittle("there is no photo".to_owned()))?;
         self.lost_photos.insert(photo.clone());
         std::fs::remove_file(data.join("blobs").join(photo.get(..3).unwrap_or_default()).join(photo))
             .map_err(harness)
@@ -189,12 +190,12 @@ impl Users {
         self.announced.push(photos_lost);
     }
 
-    fn next_station(&mut self) -> Result<String, Trouble> {
+    fn next_station(&mut self) -> Result<String, RunError> {
         self.stations.next().map(country::station).ok_or_else(|| harness("no station is left"))
     }
 
-    /// Each officer sends a form. Returns the number of complaints.
-    pub(super) async fn go_on(&mut self, stage: &mut Stage<'_>) -> Result<u64, Trouble> {
+    /// Each officer sends a form. Returns the number of violations.
+    pub(super) async fn send_forms(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let token = fleet.folder().join("provider.token");
         kit::write_file(&token, PROVIDER_TOKEN).map_err(harness)?;
@@ -215,10 +216,10 @@ impl Users {
             ("a late practice SMS", expect(late.starts_with("DITOLAK"), || late.clone())),
             ("the gateway", gateway.stop().await),
         ];
-        complaints(stage, results)
+        report_violations(stage, results)
     }
 
-    async fn report(&mut self, stage: &Stage<'_>, is_new: bool) -> Result<(), Trouble> {
+    async fn report(&mut self, stage: &Stage<'_>, is_new: bool) -> Result<(), RunError> {
         let (client, station) = (stage.fleet.officers(0), self.next_station()?);
         let new = match self.unused.pop_if(|_| is_new) {
             Some(sheet) => Some(sheet.sign_in(&client).await?),
@@ -231,15 +232,15 @@ impl Users {
         Ok(())
     }
 
-    async fn send(&mut self, fleet: &Fleet, text: &str, station: String) -> Result<(), Trouble> {
+    async fn send(&mut self, fleet: &Fleet, text: &str, station: String) -> Result<(), RunError> {
         let answer = deliver(fleet, text, now_ms()).await?;
         expect(answer.starts_with("DITERIMA"), || answer.clone())?;
         self.reported.push(station);
         Ok(())
     }
 
-    /// Readers, the witness and the verifier check the public side. Returns the number of complaints.
-    pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, Trouble> {
+    /// Readers, the witness and the verifier check the public side. Returns the number of violations.
+    pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;
         let results = [
@@ -247,10 +248,10 @@ impl Users {
             ("the witness or the verifier", audit(fleet, edge, !self.announced.is_empty()).await),
             ("the operator", self.count_lost_photos(fleet).await),
         ];
-        complaints(stage, results)
+        report_violations(stage, results)
     }
 
-    async fn read(&self, fleet: &Fleet) -> Result<(), Trouble> {
+    async fn read(&self, fleet: &Fleet) -> Result<(), RunError> {
         let http = http(fleet)?;
         for place in fleet.members() {
             let (base, id) = (&fleet.spec(place)?.public, fleet.id(place));
@@ -284,13 +285,13 @@ impl Users {
         Ok(())
     }
 
-    async fn count_lost_photos(&mut self, fleet: &Fleet) -> Result<(), Trouble> {
+    async fn count_lost_photos(&mut self, fleet: &Fleet) -> Result<(), RunError> {
         let count = tally::units::to_u64(self.lost_photos.len());
         let announced = self.announced.pop().unwrap_or(Some(count));
         expect(announced == Some(count), || {
             format!("{count} photos are lost, and {announced:?} were announced")
         })?;
-        let ended = fleet.ordered(&["attachments", "lost"]).await?;
+        let ended = fleet.run_command(&["attachments", "lost"]).await?;
         let listed = ended.stdout.lines().filter_map(|line| line.split(' ').next());
         let holds = listed.eq(&self.lost_photos) && ended.code == if count > 0 { 3 } else { 0 };
         expect(holds, || format!("{count} photos are lost: {ended:?}"))
@@ -298,7 +299,7 @@ impl Users {
 }
 
 /// Publishes the current keys. With them the witness must cosign what the edge serves, and the verifier accept it.
-async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), Trouble> {
+async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunError> {
     let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
     let voter = fleet.spec(fleet.require_leader().await?)?;
     let mut last = Ok(());

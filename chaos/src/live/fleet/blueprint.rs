@@ -4,8 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::live::bugs::InjectedBug;
 use crate::live::country;
-use crate::live::plant::Plant;
 
 #[derive(Clone, Debug)]
 pub(in crate::live) struct Blueprint {
@@ -15,9 +15,9 @@ pub(in crate::live) struct Blueprint {
     /// under test.
     pub(in crate::live) founders: Vec<PathBuf>,
     /// Parent directory for the fleet's files. Defaults to the system's temporary directory.
-    pub(in crate::live) below: Option<PathBuf>,
-    /// The fault planted into the nodes, if any.
-    pub(in crate::live) plant: Option<Plant>,
+    pub(in crate::live) parent_dir: Option<PathBuf>,
+    /// The bug injected into the nodes, if any.
+    pub(in crate::live) bug: Option<InjectedBug>,
     /// Whether to use disks that can lose power.
     pub(in crate::live) power: bool,
     /// Number of initial nodes.
@@ -47,12 +47,12 @@ pub(in crate::live) enum Ports {
 
 impl Blueprint {
     /// Three nodes with default options.
-    pub(in crate::live) fn new(rakit: PathBuf, below: Option<PathBuf>) -> Self {
+    pub(in crate::live) fn new(rakit: PathBuf, parent_dir: Option<PathBuf>) -> Self {
         Self {
             rakit,
             founders: Vec::new(),
-            below,
-            plant: None,
+            parent_dir,
+            bug: None,
             power: false,
             nodes: NODES,
             links: false,

@@ -9,21 +9,21 @@ use kit::ports;
 
 use super::node::Node;
 use super::{Fleet, settings_of, setup};
-use crate::live::Trouble;
+use crate::live::RunError;
 use crate::live::hosts::Hosts;
 use crate::live::links::Links;
-use crate::live::storm::NodeProbe;
+use crate::live::scenario::NodeProbe;
 use crate::live::transport::HttpTransport;
 use crate::live::visitor::Visitor;
 
 impl Fleet {
     /// Makes all clients trust these CA certificates (PEM) for the officer API.
-    pub(in crate::live) fn trust(&self, authorities_pem: &[u8]) -> Result<(), Trouble> {
+    pub(in crate::live) fn trust(&self, authorities_pem: &[u8]) -> Result<(), RunError> {
         self.transport.trust(authorities_pem)
     }
 
     /// Officer clients that share one session, each starting at a different node.
-    pub(in crate::live) fn spread(
+    pub(in crate::live) fn officer_clients(
         &self,
         officers: &Client<HttpTransport>,
         count: u64,
@@ -71,7 +71,7 @@ impl Fleet {
     }
 
     /// Like `readers`, but without retries, for callers that fail over by themselves.
-    pub(in crate::live) fn passers_by(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn readers_without_retry(&self) -> Vec<Client<HttpTransport>> {
         self.nodes.iter().map(|node| self.once(&node.spec.public)).collect()
     }
 
@@ -85,7 +85,7 @@ impl Fleet {
     }
 
     /// An officer client for each single node: not signed in, no retries, short deadline.
-    pub(in crate::live) fn desks(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn officers_by_node(&self) -> Vec<Client<HttpTransport>> {
         self.nodes.iter().map(|node| self.once(&node.spec.officer)).collect()
     }
 
@@ -99,7 +99,7 @@ impl Fleet {
     }
 
     /// Clients for polling each node, which do not wait.
-    pub(in crate::live) fn lookers(&self) -> Vec<NodeProbe> {
+    pub(in crate::live) fn probes(&self) -> Vec<NodeProbe> {
         let probe = |node: &Node| NodeProbe {
             id: node.spec.id,
             public: self.client(&node.spec.public, 300),

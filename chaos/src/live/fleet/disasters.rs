@@ -4,26 +4,26 @@ use kit::ports;
 use serde_json::Value;
 
 use super::Fleet;
-use crate::live::{Trouble, harness, operator};
+use crate::live::{RunError, harness, operator};
 
 impl Fleet {
     /// Kills a node and deletes its data.
-    pub(in crate::live) fn destroy(&mut self, place: usize) -> Result<(), Trouble> {
+    pub(in crate::live) fn destroy(&mut self, place: usize) -> Result<(), RunError> {
         self.kill(place);
         self.set_member(place, false);
         std::fs::remove_dir_all(self.data_of(place)?).map_err(harness)
     }
 
-    /// Runs `rakit restore` after all members are destroyed, and starts its nodes at the next positions. Returns what it
-    /// printed.
-    pub(in crate::live) async fn restore(&mut self, backups: &str, nodes: usize) -> Result<Value, Trouble> {
+    /// Runs `rakit restore` after all members are destroyed, and starts its nodes at the next positions. Returns what
+    /// it printed.
+    pub(in crate::live) async fn restore(&mut self, backups: &str, nodes: usize) -> Result<Value, RunError> {
         let made = self.folder().join("made");
         std::fs::rename(&made, made.with_extension("old")).map_err(harness)?;
         let places: Vec<usize> = (self.nodes.len()..).take(nodes).collect();
         let [port, ..] = ports::of(self.base_port, self.nodes.len());
-        let words =
+        let args =
             ["--json", "restore", backups, "--nodes", &nodes.to_string(), "--base-port", &port.to_string()];
-        let mut command = kit::command::rakit(&self.rakit, words);
+        let mut command = kit::command::rakit(&self.rakit, args);
         let printed = operator::json(command.arg("--cluster-dir").arg(made), "a restore").await?;
         for spec in kit::node::parse(&self.rakit, &printed.to_string()).map_err(harness)? {
             self.add("restored", spec);

@@ -11,11 +11,11 @@ use kit::ports;
 
 use super::Fleet;
 use super::blueprint::NODES;
-use crate::live::{Trouble, harness, operator, violation};
+use crate::live::{RunError, harness, operator, violation};
 
 impl Fleet {
     /// Creates a directory with settings for a node that has not joined yet. Returns its position.
-    pub(in crate::live) fn add_empty(&mut self, guest: &Guest) -> Result<usize, Trouble> {
+    pub(in crate::live) fn add_empty(&mut self, guest: &Guest) -> Result<usize, RunError> {
         let place = self.nodes.len();
         let directory = self.folder().join(format!("guest-{place}"));
         let spec =
@@ -38,8 +38,8 @@ impl Fleet {
     }
 
     /// Opens an invitation.
-    pub(in crate::live) async fn host(&self, name: &str, edge: bool) -> Result<Invitation, Trouble> {
-        let mut invite = self.order(&["--json", "node", "invite"]);
+    pub(in crate::live) async fn host(&self, name: &str, edge: bool) -> Result<Invitation, RunError> {
+        let mut invite = self.command(&["--json", "node", "invite"]);
         invite.args(edge.then_some("--edge"));
         let file = self.folder().join(format!("{name}.json"));
         Invitation::open(invite, &self.folder().join("made/ca"), &file).await.map_err(violation)
@@ -51,7 +51,7 @@ impl Fleet {
         place: usize,
         invitation: &Path,
         again: bool,
-    ) -> Result<CommandOutput, Trouble> {
+    ) -> Result<CommandOutput, RunError> {
         operator::run(self.node(place)?.spec.join(invitation).args(again.then_some("--again"))).await
     }
 
@@ -61,7 +61,7 @@ impl Fleet {
         place: usize,
         guest: &Guest,
         again: bool,
-    ) -> Result<u64, Trouble> {
+    ) -> Result<u64, RunError> {
         let count = std::fs::read_dir(self.folder()).map_err(harness)?.count();
         let host = self.host(&format!("invitation-{place}-{count}"), guest.edge).await?;
         let joined = self.joined(place, &host.file, again).await?;
@@ -74,7 +74,7 @@ impl Fleet {
     }
 
     /// Invites, joins and starts a new node, and waits until it follows. Returns its position and ID.
-    pub(in crate::live) async fn welcome(&mut self, guest: &Guest) -> Result<(usize, u64), Trouble> {
+    pub(in crate::live) async fn join_and_start(&mut self, guest: &Guest) -> Result<(usize, u64), RunError> {
         // An edge gets an officer listener too, so that it can be promoted.
         let place = self.add_empty(&Guest { edge: false, ..guest.clone() })?;
         let id = self.admit(place, guest, false).await?;
@@ -83,7 +83,7 @@ impl Fleet {
     }
 
     /// Creates the CA and data of another cluster that never runs. Returns its directory.
-    pub(in crate::live) async fn foreign(&self, name: &str) -> Result<PathBuf, Trouble> {
+    pub(in crate::live) async fn foreign(&self, name: &str) -> Result<PathBuf, RunError> {
         let folder = self.folder().join(name);
         std::fs::create_dir_all(&folder).map_err(harness)?;
         kit::node::init(self.rakit(), (&folder.join("made"), name), (NODES, self.base_port), &[])
@@ -92,7 +92,7 @@ impl Fleet {
         Ok(folder)
     }
 
-    pub(in crate::live) fn data_of(&self, place: usize) -> Result<PathBuf, Trouble> {
+    pub(in crate::live) fn data_of(&self, place: usize) -> Result<PathBuf, RunError> {
         Ok(self.directory(place)?.join("data"))
     }
 }

@@ -8,9 +8,9 @@ use api_contract::client::Client;
 
 use super::Fleet;
 use super::node::settings_of;
-use crate::judges::sum_reported;
+use crate::checkers::sum_reported;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// Deadline for building a snapshot, which reads the whole state once.
 const SNAPSHOT_MS: u64 = 600_000;
@@ -22,14 +22,14 @@ impl Fleet {
     }
 
     /// Makes a node build a snapshot.
-    pub(in crate::live) async fn build_snapshot(&self, place: usize) -> Result<(), Trouble> {
+    pub(in crate::live) async fn build_snapshot(&self, place: usize) -> Result<(), RunError> {
         let urls = vec![self.node(place)?.spec.ops.clone()];
         let client = Client::new(Arc::clone(&self.transport), settings_of(urls, SNAPSHOT_MS, SNAPSHOT_MS));
         client.snapshot().await.map(drop).map_err(harness)
     }
 
     /// A node's addresses, files and environment.
-    pub(in crate::live) fn spec(&self, place: usize) -> Result<&kit::node::Node, Trouble> {
+    pub(in crate::live) fn spec(&self, place: usize) -> Result<&kit::node::Node, RunError> {
         self.node(place).map(|node| &node.spec)
     }
 
@@ -39,7 +39,7 @@ impl Fleet {
     }
 
     /// A node's whole log, across restarts.
-    pub(in crate::live) fn words(&self, place: usize) -> Result<String, Trouble> {
+    pub(in crate::live) fn log_text(&self, place: usize) -> Result<String, RunError> {
         let bytes = std::fs::read(&self.node(place)?.spec.log).map_err(harness)?;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
@@ -53,7 +53,7 @@ impl Fleet {
     }
 
     /// Separate public clients for polling the members. They do not wait.
-    pub(in crate::live) fn watchers(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn status_clients(&self) -> Vec<Client<HttpTransport>> {
         let urls = self.nodes.iter().filter(|node| node.member).map(|node| node.spec.public.clone());
         urls.map(|url| Client::new(Arc::clone(&self.transport), settings_of(vec![url], 300, 300))).collect()
     }

@@ -31,7 +31,7 @@ use super::hosts::Hosts;
 use super::links::Links;
 use super::operator;
 use super::transport::HttpTransport;
-use super::{Trouble, country, harness, plant, violation};
+use super::{RunError, bugs, country, harness, violation};
 
 pub(super) use self::blueprint::{Blueprint, NODES, Ports};
 pub(super) use self::node::settings_of;
@@ -55,11 +55,11 @@ impl Fleet {
     /// the reason.
     pub(super) async fn build(
         blueprint: &Blueprint,
-    ) -> Result<(Self, Client<HttpTransport>, Option<String>), Trouble> {
+    ) -> Result<(Self, Client<HttpTransport>, Option<String>), RunError> {
         let mut builder = tempfile::Builder::new();
         builder.prefix("rakit-chaos-");
-        let folder = match &blueprint.below {
-            Some(below) => builder.tempdir_in(below),
+        let folder = match &blueprint.parent_dir {
+            Some(parent_dir) => builder.tempdir_in(parent_dir),
             None => builder.tempdir(),
         };
         let folder = folder.map_err(harness)?;
@@ -73,7 +73,7 @@ impl Fleet {
         let specs = specs.await.map_err(harness)?;
         if let Some(hosts) = &mut hosts {
             let ops = (0..blueprint.nodes).map(|place| ports::of(base_port, place)[3]);
-            hosts.open_doors(ops).map_err(harness)?;
+            hosts.forward_ports(ops).map_err(harness)?;
         }
         let wanted = blueprint.power.then(|| setup::disks(folder.path(), blueprint.nodes));
         let (mut disks, skipped) = match wanted {
@@ -82,7 +82,7 @@ impl Fleet {
             None => (Vec::new(), None),
         };
         disks.resize_with(blueprint.nodes, || None);
-        let preload = blueprint.plant.map(|plant| plant.library(folder.path())).transpose()?;
+        let preload = blueprint.bug.map(|bug| bug.library(folder.path())).transpose()?;
         let authority = std::fs::read(folder.path().join("made/ca/ca.pem")).map_err(harness)?;
         let transport = Arc::new(HttpTransport::new(&authority)?);
         let (rakit, overrides) = (blueprint.rakit.clone(), blueprint.overrides.clone());
@@ -101,7 +101,7 @@ impl Fleet {
             }
             node.disk = disk;
             if let Some(library) = &preload {
-                plant::preload(&mut node.spec, library);
+                bugs::preload(&mut node.spec, library);
             }
             if blueprint.links {
                 node.spec.environment.push(setup::behind_its_proxy(base_port, place));
@@ -124,13 +124,13 @@ impl Fleet {
     fn add(&mut self, kind: &str, spec: kit::node::Node) -> &mut Node {
         let place = self.nodes.len();
         let log = self.folder.path().join(format!("node-{place}.log"));
-        // The judges expect a node with missing data to fail at once.
+        // The checkers expect a node with missing data to fail at once.
         let spec = kit::node::Node { log, environment: self.overrides.clone(), ..spec }.without_waiting();
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }
 
-    /// Loads the country, signs in, and makes the data durable even if a fault is planted.
-    async fn found(&self, officers: &Client<HttpTransport>, stations: u64) -> Result<(), Trouble> {
+    /// Loads the country, signs in, and makes the data durable even if a bug is injected.
+    async fn found(&self, officers: &Client<HttpTransport>, stations: u64) -> Result<(), RunError> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
         operator.define_regions(Uuid::new_v4(), &country::regions(stations)).await.map_err(harness)?;
         operator.define_contests(Uuid::new_v4(), &kit::country::contests_json()).await.map_err(harness)?;
@@ -142,7 +142,7 @@ impl Fleet {
     }
 
     /// Starts nodes together and waits until all are ready for officers. Returns the time taken.
-    pub(super) async fn start(&mut self, which: &[usize]) -> Result<Duration, Trouble> {
+    pub(super) async fn start(&mut self, which: &[usize]) -> Result<Duration, RunError> {
         let began = Instant::now();
         for place in which {
             self.launch_only(*place)?;
@@ -154,12 +154,12 @@ impl Fleet {
     }
 
     /// Starts a node without waiting for it.
-    pub(super) fn launch_only(&mut self, place: usize) -> Result<(), Trouble> {
+    pub(super) fn launch_only(&mut self, place: usize) -> Result<(), RunError> {
         let node = self.nodes.get_mut(place).ok_or_else(|| harness("no such node"))?;
-        plant::set_clock(&node.spec, 0)?;
+        bugs::set_clock(&node.spec, 0)?;
         let process = node.spec.start().map_err(harness)?;
         if let Some(links) = &self.links {
-            links.is_process(place, process.id());
+            links.set_process(place, process.id());
         }
         node.running.store(process.id(), Ordering::Relaxed);
         node.process = Some(process);
@@ -167,7 +167,7 @@ impl Fleet {
     }
 
     /// Starts those of `which` that have exited, and waits until all are ready. Returns the time taken.
-    pub(super) async fn revive(&mut self, which: &[usize]) -> Result<Duration, Trouble> {
+    pub(super) async fn revive(&mut self, which: &[usize]) -> Result<Duration, RunError> {
         let ended: Vec<usize> = which.iter().copied().filter(|node| self.ended(*node)).collect();
         let began = Instant::now();
         self.start(&ended).await?;
@@ -177,7 +177,7 @@ impl Fleet {
         Ok(began.elapsed())
     }
 
-    fn node(&self, place: usize) -> Result<&Node, Trouble> {
+    fn node(&self, place: usize) -> Result<&Node, RunError> {
         self.nodes.get(place).ok_or_else(|| harness("no such node"))
     }
 
@@ -193,7 +193,7 @@ impl Fleet {
         process.is_none_or(|process| process.is_stopped() || process.ended().is_some())
     }
 
-    pub(super) fn public(&self, node: usize) -> Result<&Client<HttpTransport>, Trouble> {
+    pub(super) fn public(&self, node: usize) -> Result<&Client<HttpTransport>, RunError> {
         self.node(node).map(|node| &node.public)
     }
 
@@ -204,7 +204,7 @@ impl Fleet {
         }
     }
 
-    pub(super) fn disk(&mut self, node: usize) -> Result<&mut PowerDisk, Trouble> {
+    pub(super) fn disk(&mut self, node: usize) -> Result<&mut PowerDisk, RunError> {
         let disk = self.nodes.get_mut(node).and_then(|node| node.disk.as_mut());
         disk.ok_or_else(|| harness("a power loss without a disk that can lose power"))
     }
@@ -221,19 +221,19 @@ impl Fleet {
     }
 
     /// Like `leader`, for steps that cannot run without one.
-    pub(super) async fn require_leader(&self) -> Result<usize, Trouble> {
+    pub(super) async fn require_leader(&self) -> Result<usize, RunError> {
         self.leader().await.ok_or_else(|| harness("there is no leader"))
     }
 
     /// Transfers leadership to any other voter.
-    pub(super) async fn transfer_leadership(&self) -> Result<(), Trouble> {
+    pub(super) async fn transfer_leadership(&self) -> Result<(), RunError> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
         let refused = |error| violation(format!("a leadership transfer was refused: {error}"));
         operator.transfer(None).await.map(drop).map_err(refused)
     }
 
     /// Whether a node other than `node` claims to be the leader.
-    pub(super) async fn leader_beside(&self, node: usize) -> bool {
+    pub(super) async fn other_node_leads(&self, node: usize) -> bool {
         let others = self.nodes.iter().enumerate().filter(|(place, other)| *place != node && other.member);
         for (_, other) in others {
             if other
@@ -260,20 +260,20 @@ impl Fleet {
     }
 
     /// The file whose presence makes a node's disk hang.
-    pub(super) fn hang_file(&self, node: usize) -> Result<PathBuf, Trouble> {
-        Ok(plant::hang_file(&self.node(node)?.spec))
+    pub(super) fn hang_file(&self, node: usize) -> Result<PathBuf, RunError> {
+        Ok(bugs::hang_file(&self.node(node)?.spec))
     }
 
     /// Offsets a node's clock by `seconds`.
-    pub(super) fn set_clock(&self, node: usize, seconds: i64) -> Result<(), Trouble> {
-        plant::set_clock(&self.node(node)?.spec, seconds)
+    pub(super) fn set_clock(&self, node: usize, seconds: i64) -> Result<(), RunError> {
+        bugs::set_clock(&self.node(node)?.spec, seconds)
     }
 
     pub(super) fn operators(&self) -> impl Iterator<Item = &Client<HttpTransport>> + Clone {
         self.nodes.iter().filter(|node| node.member).map(|node| &node.operator)
     }
 
-    pub(super) fn operator(&self, place: usize) -> Result<&Client<HttpTransport>, Trouble> {
+    pub(super) fn operator(&self, place: usize) -> Result<&Client<HttpTransport>, RunError> {
         self.node(place).map(|node| &node.operator)
     }
 
@@ -302,7 +302,7 @@ impl Fleet {
     }
 
     /// The directory of a node: settings, certificates, data.
-    pub(super) fn directory(&self, place: usize) -> Result<PathBuf, Trouble> {
+    pub(super) fn directory(&self, place: usize) -> Result<PathBuf, RunError> {
         self.node(place).map(|node| node.spec.dir.clone())
     }
 
@@ -316,16 +316,17 @@ impl Fleet {
     }
 
     /// The first port for another cluster on this machine.
-    pub(super) const fn port_beside(&self) -> u16 {
-        self.base_port + setup::PORTS_BESIDE
+    pub(super) const fn second_cluster_port(&self) -> u16 {
+        self.base_port + setup::SECOND_CLUSTER_OFFSET
     }
 
     /// Starts the cluster that `rakit restore` created in `directory`; `printed` is that command's output.
-    pub(super) async fn beside(&self, directory: &Path, printed: &str) -> Result<Self, Trouble> {
+    pub(super) async fn start_restored(&self, directory: &Path, printed: &str) -> Result<Self, RunError> {
         let folder = tempfile::tempdir_in(self.folder.path()).map_err(harness)?;
         let authority = std::fs::read(directory.join("ca/ca.pem")).map_err(harness)?;
         let transport = Arc::new(HttpTransport::new(&authority)?);
-        let (rakit, overrides, base_port) = (self.rakit.clone(), self.overrides.clone(), self.port_beside());
+        let (rakit, overrides, base_port) =
+            (self.rakit.clone(), self.overrides.clone(), self.second_cluster_port());
         let (links, hosts) = (None, None);
         let mut fleet =
             Self { nodes: Vec::new(), links, hosts, transport, base_port, overrides, rakit, folder };
@@ -338,17 +339,17 @@ impl Fleet {
     }
 
     /// Builds an operator command. Commands that contact the cluster get the addresses of all running members.
-    pub(super) fn order(&self, words: &[&str]) -> tokio::process::Command {
-        self.order_at(words, |node| node.process.is_some())
+    pub(super) fn command(&self, args: &[&str]) -> tokio::process::Command {
+        self.command_at(args, |node| node.process.is_some())
     }
 
-    /// Like `order`, but includes members that are down.
-    pub(super) fn order_all(&self, words: &[&str]) -> tokio::process::Command {
-        self.order_at(words, |_| true)
+    /// Like `command`, but includes members that are down.
+    pub(super) fn command_all(&self, args: &[&str]) -> tokio::process::Command {
+        self.command_at(args, |_| true)
     }
 
-    fn order_at(&self, words: &[&str], named: impl Fn(&Node) -> bool) -> tokio::process::Command {
-        let mut command = command::rakit(&self.rakit, words);
+    fn command_at(&self, args: &[&str], named: impl Fn(&Node) -> bool) -> tokio::process::Command {
+        let mut command = command::rakit(&self.rakit, args);
         for node in self.nodes.iter().filter(|node| node.member && named(node)) {
             command.args(["--ops", &node.spec.ops]);
         }
@@ -356,8 +357,8 @@ impl Fleet {
     }
 
     /// Runs an operator command and waits for it to exit.
-    pub(super) async fn ordered(&self, words: &[&str]) -> Result<CommandOutput, Trouble> {
-        operator::run(&mut self.order(words)).await
+    pub(super) async fn run_command(&self, args: &[&str]) -> Result<CommandOutput, RunError> {
+        operator::run(&mut self.command(args)).await
     }
 
     /// Keeps the directory for inspection and returns its path.
@@ -368,6 +369,6 @@ impl Fleet {
 }
 
 /// Signs in as the initial administrator.
-pub(super) async fn sign_in(officers: &Client<HttpTransport>) -> Result<(), Trouble> {
+pub(super) async fn sign_in(officers: &Client<HttpTransport>) -> Result<(), RunError> {
     officers.sign_in(ADMIN, PASSWORD).await.map(drop).map_err(harness)
 }

@@ -13,12 +13,12 @@ use tokio::time::Instant;
 
 use crate::live::disk::PowerDisk;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, violation};
+use crate::live::{RunError, violation};
 
 /// Longest wait for a node to be ready after its start.
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Deadline for one readiness check.
-const LOOK_MS: u64 = 300;
+const POLL_MS: u64 = 300;
 /// Deadline for reading one page. A node that lost acknowledged writes never reaches the requested index.
 const READ_MS: u64 = 10_000;
 
@@ -57,9 +57,9 @@ impl Node {
             disk: None,
             member: true,
             public: client(&spec.public, READ_MS, READ_MS),
-            status_client: client(&spec.public, LOOK_MS, LOOK_MS),
+            status_client: client(&spec.public, POLL_MS, POLL_MS),
             operator: client(&spec.ops, 30_000, 7_000),
-            ops: client(&spec.ops, LOOK_MS, LOOK_MS),
+            ops: client(&spec.ops, POLL_MS, POLL_MS),
             spec,
         }
     }
@@ -80,7 +80,7 @@ impl Node {
     }
 
     /// Waits until it is ready for officers.
-    pub(super) async fn ready(&mut self, began: Instant) -> Result<(), Trouble> {
+    pub(super) async fn ready(&mut self, began: Instant) -> Result<(), RunError> {
         loop {
             if let Some(status) = self.process.as_mut().and_then(Process::ended) {
                 let log = last_lines(&self.spec.log, 3);

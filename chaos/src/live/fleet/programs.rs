@@ -9,26 +9,26 @@ use kit::wait::{PATIENCE, poll};
 use tokio::time::Instant;
 
 use super::Fleet;
-use crate::judges::maintenance::RequestFailure;
-use crate::live::{Trouble, harness, violation};
+use crate::checkers::maintenance::RequestFailure;
+use crate::live::{RunError, harness, violation};
 
 impl Fleet {
     /// Sets the program for a node's next start.
-    pub(in crate::live) fn install(&mut self, place: usize, rakit: &Path) -> Result<(), Trouble> {
+    pub(in crate::live) fn install(&mut self, place: usize, rakit: &Path) -> Result<(), RunError> {
         let node = self.nodes.get_mut(place).ok_or_else(|| harness("no such node"))?;
         rakit.clone_into(&mut node.spec.program);
         Ok(())
     }
 
     /// Waits until the first node has carried out its founding plan, which includes the first account.
-    pub(super) async fn wait_founded(&self) -> Result<(), Trouble> {
+    pub(super) async fn wait_founded(&self) -> Result<(), RunError> {
         let plan = self.data_of(0)?.join("founding.json");
         let founded = poll(PATIENCE, async || (!plan.exists()).then_some(())).await;
         founded.ok_or_else(|| harness("the cluster is not founded"))
     }
 
     /// Raises the cluster to `level` if it is below. All its nodes must run.
-    pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), Trouble> {
+    pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), RunError> {
         let operator = self.operator(0)?;
         // A node that has just restarted may report level 0.
         let active = operator.cluster().await.map_err(harness)?.value.level.max(1);
@@ -39,7 +39,7 @@ impl Fleet {
     }
 
     /// Restarts all members with the program under test, and raises the level to its newest.
-    pub(in crate::live) async fn finish_upgrade(&mut self) -> Result<(), Trouble> {
+    pub(in crate::live) async fn finish_upgrade(&mut self) -> Result<(), RunError> {
         let (members, rakit) = (self.members(), self.rakit.clone());
         let active = self.operator(0)?.cluster().await.map_err(harness)?.value.level.max(1);
         for place in &members {
@@ -57,17 +57,17 @@ impl Fleet {
     }
 
     /// Stops holding the nodes' ports, so that they close during a restart.
-    pub(in crate::live) fn let_go_of_ports(&mut self) {
+    pub(in crate::live) fn release_ports(&mut self) {
         self.nodes.iter_mut().for_each(|node| node.spec.sockets.clear());
     }
 
     /// Returns and clears the failed requests to public and officer listeners, with their times.
-    pub(in crate::live) fn take_missed(&self) -> Vec<(Instant, RequestFailure)> {
+    pub(in crate::live) fn take_failures(&self) -> Vec<(Instant, RequestFailure)> {
         let places = 0..self.nodes.len();
         let ports = places.flat_map(|place| {
             let [public, officer, ..] = ports::of(self.base_port, place);
             [public, officer]
         });
-        self.transport.take_missed(&ports.collect::<Vec<_>>())
+        self.transport.take_failures(&ports.collect::<Vec<_>>())
     }
 }

@@ -11,14 +11,14 @@ use kit::ports;
 use crate::doctor::run;
 use crate::live::disk::PowerDisk;
 use crate::live::links::LinkProxy;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// Guests for which there are ports.
 pub(super) const GUESTS_MAX: usize = 20;
 /// Size of the port range in nodes: three initial nodes, the guests, and one for the harness.
 pub(super) const PORT_PLACES: u16 = 24;
 /// Port offset of a second cluster from the fleet's first port. It overlaps the ports of the last guests.
-pub(super) const PORTS_BESIDE: u16 = 150;
+pub(super) const SECOND_CLUSTER_OFFSET: u16 = 150;
 
 /// Creates the disks. The error says why this machine cannot.
 pub(super) fn disks(folder: &Path, count: usize) -> Result<Vec<PowerDisk>, String> {
@@ -29,7 +29,7 @@ pub(super) fn disks(folder: &Path, count: usize) -> Result<Vec<PowerDisk>, Strin
 pub(super) fn sockets(
     base_port: u16,
     place: usize,
-) -> Result<Vec<(&'static str, Arc<TcpListener>)>, Trouble> {
+) -> Result<Vec<(&'static str, Arc<TcpListener>)>, RunError> {
     let [public, officer, _, ops] = ports::of(base_port, place);
     let open = |(name, port)| {
         let listener = TcpListener::bind(("127.0.0.1", port)).map_err(harness)?;
@@ -61,7 +61,7 @@ pub(super) fn behind_its_proxy(base_port: u16, place: usize) -> (String, String)
 }
 
 /// Copies a node's directory onto its disk. Returns the new directory.
-pub(super) fn move_to_disk(directory: &Path, disk: &PowerDisk) -> Result<PathBuf, Trouble> {
+pub(super) fn move_to_disk(directory: &Path, disk: &PowerDisk) -> Result<PathBuf, RunError> {
     let target = disk.path().join("node");
     run("cp", &["-a", &directory.display().to_string(), &target.display().to_string()]).map_err(harness)?;
     disk.settle().map_err(harness)?;

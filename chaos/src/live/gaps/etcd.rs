@@ -13,10 +13,10 @@ use serde_json::json;
 
 use crate::live::fleet::settings_of;
 use crate::live::officers::OFFICERS;
-use crate::live::record::{self, Fate, Record};
+use crate::live::record::{self, Record, WriteOutcome};
 use crate::live::transport::HttpTransport;
 use crate::live::window::{Window, progress};
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// A member that forwards a put to a dead leader blocks for 5 s plus two election timeouts, so the client fails over
 /// sooner.
@@ -30,7 +30,7 @@ pub(super) async fn kills(
     timers: Timers,
     parent: &Path,
     say: &mut dyn FnMut(&str),
-) -> Result<Vec<Duration>, Trouble> {
+) -> Result<Vec<Duration>, RunError> {
     let mut etcd = Etcd::start(parent, timers).await.map_err(harness)?;
     let transport = Arc::new(HttpTransport::new(&etcd.authority)?);
     // Each client begins at another member, as the officers do.
@@ -67,7 +67,7 @@ async fn write(
     record: &Record,
     writer: u64,
     stop: &Cell<bool>,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let value = "0123456789ab".repeat(VALUE_LETTERS / 12);
     let mut turn: u64 = 0;
     while !stop.get() {
@@ -77,7 +77,7 @@ async fn write(
         let put = record::Call { client: String::new(), station: writer, called_us: record.now_us() };
         if client.send(&call.map_err(harness)?).await.is_ok() {
             // Only the times of puts are used.
-            record.wrote(&put, 0, turn, Fate::Accepted(0, 0));
+            record.wrote(&put, 0, turn, WriteOutcome::Accepted(0, 0));
         }
     }
     Ok(())

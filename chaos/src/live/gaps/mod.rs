@@ -15,7 +15,7 @@ use self::etcd::AROUND;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::{Window, percentile, progress};
-use super::{Trouble, on_one_thread, violation};
+use super::{RunError, on_one_thread, violation};
 
 /// Limit for the gap of a leadership transfer.
 const HANDOVER_MUST: Duration = Duration::from_millis(250);
@@ -30,11 +30,11 @@ pub struct Plan {
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
     /// Whether to run the same kills on etcd, if installed: once with its defaults, once with shorter timers.
-    pub beside_etcd: bool,
+    pub compare_etcd: bool,
     /// Whether a gap above its limit is a violation. Otherwise it is only reported.
-    pub judged: bool,
+    pub enforce_limits: bool,
 }
 
 /// Gaps in the order they were measured.
@@ -52,30 +52,30 @@ pub struct Gaps {
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), Trouble>) {
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), RunError>) {
     let mut gaps = Gaps::default();
     let result = on_one_thread(play(plan, &mut gaps, say));
-    let result = result.and_then(|()| if plan.judged { gaps.judge() } else { Ok(()) });
+    let result = result.and_then(|()| if plan.enforce_limits { gaps.check() } else { Ok(()) });
     (gaps, result)
 }
 
-async fn play(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
-    let blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
+async fn play(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+    let blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
     runner::run(&blueprint, say, async |stage| {
         stage.under_load(Load::Steady, 0, async |stage| events(stage, plan, gaps).await).await?;
-        stage.judge().await
+        stage.check().await
     })
     .await?;
-    if plan.beside_etcd { compare_with_etcd(plan, gaps, say).await } else { Ok(()) }
+    if plan.compare_etcd { compare_with_etcd(plan, gaps, say).await } else { Ok(()) }
 }
 
 /// Runs the same kills on etcd, after Rakit's run so that the two do not interfere.
-async fn compare_with_etcd(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), Trouble> {
+async fn compare_with_etcd(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     if kit::etcd::version().await.is_none() {
         gaps.skipped = Some("etcd is not installed (make setup)".to_owned());
         return Ok(());
     }
-    let parent = plan.below.clone().unwrap_or_else(std::env::temp_dir);
+    let parent = plan.parent_dir.clone().unwrap_or_else(std::env::temp_dir);
     for timers in [Timers::DEFAULT, Timers::QUICK] {
         let measured = etcd::kills(plan.kills, timers, &parent, say).await?;
         gaps.etcd.push(((timers.heartbeat_ms, timers.election_ms), measured));
@@ -83,7 +83,7 @@ async fn compare_with_etcd(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&st
     Ok(())
 }
 
-async fn events(stage: &mut Stage<'_>, plan: &Plan, gaps: &mut Gaps) -> Result<(), Trouble> {
+async fn events(stage: &mut Stage<'_>, plan: &Plan, gaps: &mut Gaps) -> Result<(), RunError> {
     let (fleet, record) = (&mut stage.fleet, stage.record);
     progress(record, AROUND).await?;
     for number in 1..=plan.handovers {
@@ -109,7 +109,7 @@ async fn events(stage: &mut Stage<'_>, plan: &Plan, gaps: &mut Gaps) -> Result<(
 }
 
 impl Gaps {
-    fn judge(&self) -> Result<(), Trouble> {
+    fn check(&self) -> Result<(), RunError> {
         let broken = |what: &str, gap: Duration, limit: Duration| {
             let (gap, limit) = (gap.as_millis(), limit.as_millis());
             violation(format!("{what}: {gap} ms, must be at most {limit} ms"))
@@ -156,8 +156,8 @@ mod tests {
         let gaps: Vec<Duration> = (1..=100).map(Duration::from_millis).collect();
         let mut measured =
             Gaps { handovers: gaps, kills: vec![Duration::from_millis(700)], ..Gaps::default() };
-        assert_eq!(measured.judge(), Ok(()));
+        assert_eq!(measured.check(), Ok(()));
         measured.handovers.push(Duration::from_millis(251));
-        assert!(matches!(measured.judge(), Err(Trouble::Violation(_))));
+        assert!(matches!(measured.check(), Err(RunError::Violation(_))));
     }
 }

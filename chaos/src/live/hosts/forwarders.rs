@@ -25,12 +25,13 @@ impl PortForwarders {
     /// Forwards each port to the same port in its namespace. Call from the hub namespace.
     pub(super) fn open(ports: Vec<(String, u16)>) -> Result<Self, String> {
         let (stop, stopped) = watch::channel(());
-        let mut doors = Self { stop: Some(stop), threads: Vec::new() };
+        let mut forwarders = Self { stop: Some(stop), threads: Vec::new() };
         for (space, port) in ports {
-            let said = |error: std::io::Error| format!("forwarding port {port}: {error}");
-            let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(said)?;
-            listener.set_nonblocking(true).map_err(said)?;
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(said)?;
+            let describe = |error: std::io::Error| format!("forwarding port {port}: {error}");
+            let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(describe)?;
+            listener.set_nonblocking(true).map_err(describe)?;
+            let runtime =
+                tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(describe)?;
             let stopped = stopped.clone();
             let serve = move || {
                 // If this fails, the port refuses connections, which the caller notices at once.
@@ -38,11 +39,11 @@ impl PortForwarders {
                     runtime.block_on(serve(listener, port, stopped));
                 }
             };
-            doors
-                .threads
-                .push(std::thread::Builder::new().name(format!("door-{port}")).spawn(serve).map_err(said)?);
+            forwarders.threads.push(
+                std::thread::Builder::new().name(format!("forward-{port}")).spawn(serve).map_err(describe)?,
+            );
         }
-        Ok(doors)
+        Ok(forwarders)
     }
 }
 

@@ -32,7 +32,7 @@ pub(super) struct Hosts {
     count: usize,
     /// This thread's original namespace.
     home: File,
-    doors: Option<PortForwarders>,
+    forwarders: Option<PortForwarders>,
 }
 
 fn address(number: usize) -> String {
@@ -43,10 +43,10 @@ impl Hosts {
     /// Creates `count` hosts and moves this thread to the hub. The error names the capability that this machine lacks.
     pub(super) fn new(count: usize) -> Result<Self, String> {
         let home = File::open("/proc/thread-self/ns/net").map_err(|error| error.to_string())?;
-        let hosts = Self { tag: format!("rkc{}", std::process::id()), count, home, doors: None };
+        let hosts = Self { tag: format!("rkc{}", std::process::id()), count, home, forwarders: None };
         let hub = hosts.hub();
         run("ip", &["netns", "add", &hub])?;
-        let in_hub = |words: &[&str]| run("ip", &[["-n", &hub].as_slice(), words].concat());
+        let in_hub = |args: &[&str]| run("ip", &[["-n", &hub].as_slice(), args].concat());
         in_hub(&["link", "add", "bridge", "type", "bridge"])?;
         in_hub(&["address", "add", &format!("{}/24", address(HUB)), "dev", "bridge"])?;
         in_hub(&["link", "set", "lo", "up"])?;
@@ -80,9 +80,9 @@ impl Hosts {
     }
 
     /// Forwards one port of the hub to the same loopback port of each host.
-    pub(super) fn open_doors(&mut self, ports: impl IntoIterator<Item = u16>) -> Result<(), String> {
+    pub(super) fn forward_ports(&mut self, ports: impl IntoIterator<Item = u16>) -> Result<(), String> {
         let spaces = (0..self.count).map(|place| self.space(place));
-        self.doors = Some(PortForwarders::open(spaces.zip(ports).collect())?);
+        self.forwarders = Some(PortForwarders::open(spaces.zip(ports).collect())?);
         Ok(())
     }
 
@@ -127,7 +127,7 @@ pub(super) enum Drops {
 
 impl Drop for Hosts {
     fn drop(&mut self) {
-        self.doors = None;
+        self.forwarders = None;
         // On failure the thread stays in an unnamed namespace, which is harmless.
         move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network)).ok();
         // Deleting the namespaces deletes the interfaces. It fails only for a namespace that was never created.
@@ -144,8 +144,8 @@ mod tests {
     /// Whether one host reaches another. A refused connection counts as reached.
     fn reaches_within(hosts: &Hosts, from: usize, to: usize, seconds: &str) -> bool {
         let script = format!("exec 3<>/dev/tcp/{}/9", Hosts::address(to));
-        let words = ["netns", "exec", &hosts.space(from), "timeout", seconds, "bash", "-c", &script];
-        run("ip", &words).is_err_and(|why| why.contains("refused"))
+        let args = ["netns", "exec", &hosts.space(from), "timeout", seconds, "bash", "-c", &script];
+        run("ip", &args).is_err_and(|why| why.contains("refused"))
     }
 
     /// The deadline is long because a busy machine starts `bash` slowly.

@@ -22,10 +22,10 @@ pub(super) async fn carry(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     pair: Pair,
-    mut told: watch::Receiver<LinkControls>,
+    mut controls: watch::Receiver<LinkControls>,
 ) {
     let (taken, mut arriving) = mpsc::channel::<Piece>(PIECES_MAX);
-    let orders = told.clone();
+    let orders = controls.clone();
     let take = async move {
         let mut buffer = vec![0; PIECE_BYTES];
         while let Ok(length @ 1..) = from.read(&mut buffer).await {
@@ -37,24 +37,24 @@ pub(super) async fn carry(
             }
         }
     };
-    let hand_on = async move {
+    let forward = async move {
         while let Some(Piece(bytes, at)) = arriving.recv().await {
             tokio::time::sleep_until(at).await;
-            if told.wait_for(|orders| !orders.way(pair).cut).await.is_err() {
+            if controls.wait_for(|orders| !orders.way(pair).cut).await.is_err() {
                 return;
             }
             if to.write_all(&bytes).await.is_err() {
                 return;
             }
-            let rate = told.borrow().way(pair).bytes_per_second;
+            let rate = controls.borrow().way(pair).bytes_per_second;
             tokio::time::sleep(time_of(bytes.len(), rate)).await;
         }
         // A cut delays the end of the stream, like any data.
-        if told.wait_for(|orders| !orders.way(pair).cut).await.is_ok() {
+        if controls.wait_for(|orders| !orders.way(pair).cut).await.is_ok() {
             drop(to.shutdown().await);
         }
     };
-    tokio::join!(take, hand_on);
+    tokio::join!(take, forward);
 }
 
 /// Transmission time of `bytes` at the given rate.

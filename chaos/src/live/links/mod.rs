@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 
 pub(super) use self::controls::{LinkCondition, Pair};
 use self::controls::{LinkControls, Processes};
-use super::{Trouble, harness};
+use super::{RunError, harness};
 
 /// Pause after a connection that could not be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
@@ -42,24 +42,24 @@ pub(super) struct LinkProxy {
 
 impl Links {
     /// Starts the proxies on a separate thread, so that they do not slow the clients down.
-    pub(super) fn open(doors: Vec<LinkProxy>) -> Result<Self, Trouble> {
+    pub(super) fn open(proxies: Vec<LinkProxy>) -> Result<Self, RunError> {
         let mut listeners = Vec::new();
-        for door in doors {
-            let listener = std::net::TcpListener::bind(("127.0.0.1", door.port)).map_err(harness)?;
+        for proxy in proxies {
+            let listener = std::net::TcpListener::bind(("127.0.0.1", proxy.port)).map_err(harness)?;
             listener.set_nonblocking(true).map_err(harness)?;
-            listeners.push((door, listener));
+            listeners.push((proxy, listener));
         }
-        let (orders, told) = watch::channel(LinkControls::default());
+        let (orders, controls) = watch::channel(LinkControls::default());
         let processes = Processes::default();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
         let known = Arc::clone(&processes);
-        let serve = move || runtime.block_on(serve(listeners, known, told));
+        let serve = move || runtime.block_on(serve(listeners, known, controls));
         let thread = std::thread::Builder::new().name("lines".to_owned()).spawn(serve).map_err(harness)?;
         Ok(Self { orders: Some(orders), processes, thread: Some(thread) })
     }
 
     /// Records a node's current PID.
-    pub(super) fn is_process(&self, node: usize, process: u32) {
+    pub(super) fn set_process(&self, node: usize, process: u32) {
         self.processes.lock().insert(node, process);
     }
 
@@ -98,22 +98,22 @@ impl Drop for Links {
 async fn serve(
     listeners: Vec<(LinkProxy, std::net::TcpListener)>,
     processes: Processes,
-    mut told: watch::Receiver<LinkControls>,
+    mut controls: watch::Receiver<LinkControls>,
 ) {
-    let mut doors = JoinSet::new();
-    for (door, listener) in listeners {
+    let mut proxies = JoinSet::new();
+    for (proxy, listener) in listeners {
         let Ok(listener) = TcpListener::from_std(listener) else { continue };
-        doors.spawn(attend(door, listener, Arc::clone(&processes), told.clone()));
+        proxies.spawn(attend(proxy, listener, Arc::clone(&processes), controls.clone()));
     }
     // Run until the sender is dropped.
-    while told.changed().await.is_ok() {}
+    while controls.changed().await.is_ok() {}
 }
 
 async fn attend(
-    door: LinkProxy,
+    proxy: LinkProxy,
     listener: TcpListener,
     processes: Processes,
-    told: watch::Receiver<LinkControls>,
+    controls: watch::Receiver<LinkControls>,
 ) {
     let mut lines = JoinSet::new();
     loop {
@@ -123,30 +123,30 @@ async fn attend(
             continue;
         };
         let Some(caller) = caller::of(address, &processes) else { continue };
-        let (door, told) = (door.clone(), told.clone());
-        lines.spawn(line(outside, (caller, door.node), door.target, told));
+        let (proxy, controls) = (proxy.clone(), controls.clone());
+        lines.spawn(line(outside, (caller, proxy.node), proxy.target, controls));
         // Reap finished connections.
         while lines.try_join_next().is_some() {}
     }
 }
 
 /// Proxies one connection until both ends close it or it is reset.
-async fn line(outside: TcpStream, pair: Pair, target: String, mut told: watch::Receiver<LinkControls>) {
-    let resets = told.borrow_and_update().resets(pair);
+async fn line(outside: TcpStream, pair: Pair, target: String, mut controls: watch::Receiver<LinkControls>) {
+    let resets = controls.borrow_and_update().resets(pair);
     // A connection attempt hangs while the link is cut.
-    if told.wait_for(|orders| !orders.way(pair).cut).await.is_err() {
+    if controls.wait_for(|orders| !orders.way(pair).cut).await.is_err() {
         return;
     }
-    if told.borrow().resets(pair) != resets {
+    if controls.borrow().resets(pair) != resets {
         return;
     }
     let Ok(inside) = TcpStream::connect(target).await else { return };
     drop((outside.set_nodelay(true), inside.set_nodelay(true)));
     let (from_caller, to_caller) = outside.into_split();
     let (from_node, to_node) = inside.into_split();
-    let there = carry::carry(from_caller, to_node, pair, told.clone());
-    let back = carry::carry(from_node, to_caller, (pair.1, pair.0), told.clone());
-    let reset = async { drop(told.wait_for(|orders| orders.resets(pair) != resets).await) };
+    let there = carry::carry(from_caller, to_node, pair, controls.clone());
+    let back = carry::carry(from_node, to_caller, (pair.1, pair.0), controls.clone());
+    let reset = async { drop(controls.wait_for(|orders| orders.resets(pair) != resets).await) };
     tokio::select! {
         ((), ()) = async { tokio::join!(there, back) } => {}
         () = reset => {}
@@ -175,7 +175,7 @@ mod tests {
         let port = free.local_addr().unwrap().port();
         drop(free);
         let links = Links::open(vec![LinkProxy { node: 1, port, target }]).unwrap();
-        links.is_process(7, std::process::id());
+        links.set_process(7, std::process::id());
         (links, port)
     }
 
@@ -226,7 +226,7 @@ mod tests {
     #[tokio::test]
     async fn unknown_caller_is_not_forwarded() {
         let (links, port) = answering().await;
-        links.is_process(7, u32::MAX);
+        links.set_process(7, u32::MAX);
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
         let mut heard = Vec::new();
         drop(stream.write_all(b"halo").await);

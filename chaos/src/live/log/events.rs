@@ -1,4 +1,4 @@
-//! The faults that change the cluster: a replaced key, a restore, and a day without a witness.
+//! The injected bugs that change the cluster: a replaced key, a restore, and a day without a witness.
 //!
 //! Invariant: after each of them a witness accepts the honest log again.
 
@@ -10,17 +10,17 @@ use tally::command::LOG_TIME_STEP_MS_MAX;
 
 use super::forgery::key_of;
 use super::history::{History, WRITES_LATER, copy, first, grow};
-use super::lies::{Verdicts, both_notice};
+use super::lies::{Verdicts, both_detect};
 use super::outsiders::kinds;
-use crate::judges::log::SignedCheckpoint;
+use crate::checkers::log::SignedCheckpoint;
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::log_files::{KEYS, PACE, TOTALS, file};
 use crate::live::runner::Stage;
-use crate::live::{Trouble, harness, log_checks, operator, violation};
+use crate::live::{RunError, harness, log_checks, operator, violation};
 
 const HOUR_MS: u64 = 3_600_000;
 
-fn require(holds: bool, what: &str, found: &impl std::fmt::Debug) -> Result<(), Trouble> {
+fn require(holds: bool, what: &str, found: &impl std::fmt::Debug) -> Result<(), RunError> {
     if holds { Ok(()) } else { Err(violation(format!("{what}: {found:?}"))) }
 }
 
@@ -30,7 +30,7 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
     let keys = [key_of(fleet, 0, origin)?, key_of(fleet, 1, origin)?];
     let [stolen, _] = &keys;
     let alone = history.late.forked().signed(std::slice::from_ref(stolen))?;
-    let before = both_notice(fleet, history, alone, "signature").await?;
+    let before = both_detect(fleet, history, alone, "signature").await?;
 
     fleet.operator(0)?.send(&Call::new(Method::POST, "/api/v1/log-key")).await.map_err(violation)?;
     let (node, stolen) = (first(fleet)?, stolen.verifier().to_string());
@@ -53,10 +53,10 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
 
 pub(super) async fn restored_backup(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, (backup, index)) = (&stage.fleet, &history.backup);
-    let (target, port) = (fleet.folder().join("restored"), fleet.port_beside().to_string());
+    let (target, port) = (fleet.folder().join("restored"), fleet.second_cluster_port().to_string());
     let mut restore = kit::command::rakit(fleet.rakit(), ["--json", "restore", backup, "--base-port", &port]);
     let printed = operator::json(restore.arg("--cluster-dir").arg(&target), "a restoration").await?;
-    let restored = fleet.beside(&target, &printed.to_string()).await?;
+    let restored = fleet.start_restored(&target, &printed.to_string()).await?;
     log_checks::succeeds(&restored, stage.record, *index).await?;
 
     let url = &restored.spec(0)?.public;
@@ -93,7 +93,7 @@ async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
 }
 
 /// Sets all clocks ahead, and waits for the log time, which follows in steps of one entry each.
-async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), Trouble> {
+async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;
     let wanted = before.saturating_add(time_ms.div_ceil(LOG_TIME_STEP_MS_MAX));

@@ -10,10 +10,10 @@ use tlog::tree::{Frontier, Hash, leaf_hash};
 use transparency::checkpoint::Statement;
 
 use super::mirror::Files;
-use crate::judges::log::head_of;
+use crate::checkers::log::head_of;
 use crate::live::fleet::Fleet;
 use crate::live::log_files::{CHECKPOINT, TOTALS, tiles};
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// A checkpoint with totals, and its entries.
 #[derive(Clone)]
@@ -23,7 +23,7 @@ pub(super) struct LogCopy {
 }
 
 /// Reads a node's signing key from its data directory.
-pub(super) fn key_of(fleet: &Fleet, place: usize, origin: &str) -> Result<SigningKey, Trouble> {
+pub(super) fn key_of(fleet: &Fleet, place: usize, origin: &str) -> Result<SigningKey, RunError> {
     let text = std::fs::read_to_string(fleet.data_of(place)?.join("log.key")).map_err(harness)?;
     let byte = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
     let seed: Option<Vec<u8>> = text.trim().as_bytes().chunks(2).map(byte).collect();
@@ -48,7 +48,7 @@ impl LogCopy {
     }
 
     /// Its entry bundles and hash tiles.
-    pub(super) fn tiles(&self) -> Result<Files, Trouble> {
+    pub(super) fn tiles(&self) -> Result<Files, RunError> {
         let (size, width, mut files) = (self.statement.head.size, usize::from(FULL_WIDTH), Files::new());
         for (tile, entries) in tiles(TileKind::Entries, size).zip(self.entries.chunks(width)) {
             let bundle = files.entry(format!("/log/{}", tile.path())).or_default();
@@ -67,7 +67,7 @@ impl LogCopy {
     }
 
     /// Its tiles, and both checkpoint files signed with these keys.
-    pub(super) fn signed(&self, keys: &[SigningKey]) -> Result<Files, Trouble> {
+    pub(super) fn signed(&self, keys: &[SigningKey]) -> Result<Files, RunError> {
         let (mut files, mut statement) = (self.tiles()?, self.statement.clone());
         for path in [TOTALS, CHECKPOINT] {
             let text = statement.to_string();

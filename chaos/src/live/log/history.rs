@@ -8,7 +8,7 @@ use crate::live::record::Record;
 use crate::live::runner::{Load, Stage};
 use crate::live::visitor::Visitor;
 use crate::live::window::progress;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// Writes between two cosignatures.
 pub(super) const WRITES_LATER: u64 = 20;
@@ -26,13 +26,13 @@ pub(super) struct History {
 }
 
 /// Lets the officers write, and copies the log once its totals are signed.
-pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, Trouble> {
+pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, RunError> {
     stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
     copy(&stage.fleet, stage.record).await
 }
 
 /// Copies the first node's log once both checkpoints cover all writes and name the current key list.
-pub(super) async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, Trouble> {
+pub(super) async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, RunError> {
     let node = first(fleet)?;
     log_files::covering(&node, CHECKPOINT, record, record.index()).await.map_err(violation)?;
     let signed = log_files::covering(&node, TOTALS, record, record.index()).await.map_err(violation)?;
@@ -40,6 +40,6 @@ pub(super) async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, Trou
     Ok(LogCopy { statement: signed.statement, entries })
 }
 
-pub(super) fn first(fleet: &Fleet) -> Result<Visitor, Trouble> {
+pub(super) fn first(fleet: &Fleet) -> Result<Visitor, RunError> {
     fleet.visitors().into_iter().next().ok_or_else(|| harness("no nodes"))
 }

@@ -1,4 +1,4 @@
-//! The faults in which a site lies and the cluster stays honest.
+//! The injected bugs in which a site lies and the cluster stays honest.
 //!
 //! Invariant: none of them changes the cluster or the state of a witness.
 
@@ -12,18 +12,18 @@ use super::mirror::{Files, Mirror};
 use super::outsiders::rejected;
 use crate::live::fleet::Fleet;
 use crate::live::log_files::{self, file};
-use crate::live::{Trouble, country, harness, violation};
+use crate::live::{RunError, country, harness, violation};
 
-/// The verdicts of the outsiders that noticed a fault.
-pub(super) type Verdicts = Result<Vec<String>, Trouble>;
+/// The verdicts of the outsiders that detected a bug.
+pub(super) type Verdicts = Result<Vec<String>, RunError>;
 
 /// Starts a mirror of the first node with these files.
-pub(super) async fn serve(fleet: &Fleet, files: Files) -> Result<Mirror, Trouble> {
+pub(super) async fn serve(fleet: &Fleet, files: Files) -> Result<Mirror, RunError> {
     Mirror::start(first(fleet)?, files).await
 }
 
 /// The keys of two of the three nodes.
-pub(super) fn majority(fleet: &Fleet, log: &LogCopy) -> Result<[SigningKey; 2], Trouble> {
+pub(super) fn majority(fleet: &Fleet, log: &LogCopy) -> Result<[SigningKey; 2], RunError> {
     Ok([key_of(fleet, 0, &log.statement.origin)?, key_of(fleet, 1, &log.statement.origin)?])
 }
 
@@ -34,7 +34,7 @@ fn without_witnesses(mut files: Files) -> Files {
 }
 
 /// Serves the files to a witness and to the verifier. Both must report a fault of this kind.
-pub(super) async fn both_notice(fleet: &Fleet, history: &History, files: Files, kind: &str) -> Verdicts {
+pub(super) async fn both_detect(fleet: &Fleet, history: &History, files: Files, kind: &str) -> Verdicts {
     let mirror = serve(fleet, files).await?;
     let (witness, verifier) = tokio::try_join!(
         history.behind.refuses(fleet, &mirror.url, kind),
@@ -44,7 +44,7 @@ pub(super) async fn both_notice(fleet: &Fleet, history: &History, files: Files, 
 }
 
 pub(super) async fn other_tree(fleet: &Fleet, history: &History) -> Verdicts {
-    both_notice(fleet, history, history.late.forked().tiles()?, "tile").await
+    both_detect(fleet, history, history.late.forked().tiles()?, "tile").await
 }
 
 pub(super) async fn replaced_form(fleet: &Fleet, history: &History) -> Verdicts {
@@ -53,7 +53,7 @@ pub(super) async fn replaced_form(fleet: &Fleet, history: &History) -> Verdicts 
     let mut forms = file(&first(fleet)?, &path).await.map_err(violation)?.to_vec();
     // The last byte is the last option's votes.
     *forms.last_mut().ok_or_else(|| violation("an empty bundle of forms"))? ^= 1;
-    both_notice(fleet, history, Files::from([(path, forms)]), "form").await
+    both_detect(fleet, history, Files::from([(path, forms)]), "form").await
 }
 
 pub(super) async fn wrong_total(fleet: &Fleet, history: &History) -> Verdicts {
@@ -64,9 +64,9 @@ pub(super) async fn wrong_total(fleet: &Fleet, history: &History) -> Verdicts {
     let votes = page.pointer_mut(&format!("/totals/votes/{option}")).ok_or_else(|| harness("no votes"))?;
     *votes = votes.as_u64().unwrap_or_default().saturating_add(1).into();
     let published =
-        both_notice(fleet, history, Files::from([(path, page.to_string().into())]), "total").await?;
+        both_detect(fleet, history, Files::from([(path, page.to_string().into())]), "total").await?;
     let files = without_witnesses(history.late.with_other_totals().signed(&majority(fleet, &history.late)?)?);
-    Ok([published, both_notice(fleet, history, files, "totals-root").await?].concat())
+    Ok([published, both_detect(fleet, history, files, "totals-root").await?].concat())
 }
 
 pub(super) async fn old_checkpoint(fleet: &Fleet, history: &History) -> Verdicts {

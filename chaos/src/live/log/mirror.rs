@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::live::log_files::FILE_MAX;
 use crate::live::visitor::Visitor;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// Largest head of a request.
 const HEAD_BYTES_MAX: u64 = 16 * 1024;
@@ -27,7 +27,7 @@ pub(super) struct Mirror {
 }
 
 impl Mirror {
-    pub(super) async fn start(node: Visitor, files: Files) -> Result<Self, Trouble> {
+    pub(super) async fn start(node: Visitor, files: Files) -> Result<Self, RunError> {
         let listener = TcpListener::bind("127.0.0.1:0").await.map_err(harness)?;
         let url = format!("http://{}", listener.local_addr().map_err(harness)?);
         let site = Arc::new((node, files));

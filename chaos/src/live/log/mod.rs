@@ -1,6 +1,6 @@
-//! The `log` scenario: plants faults into what the transparency log shows, and checks that outsiders notice each.
+//! The `log` scenario: injects bugs into what the transparency log shows, and checks that outsiders notice each.
 //!
-//! Invariant: witnesses and verifier first accept the honest log, so that a rejection is due to the planted fault.
+//! Invariant: witnesses and verifier first accept the honest log, so that a rejection is due to the injected bug.
 
 mod events;
 mod forgery;
@@ -16,14 +16,14 @@ use tokio::time::Instant;
 
 use self::history::{History, WRITES_LATER, grow};
 use self::outsiders::Witness;
+use super::bugs::InjectedBug;
 use super::fleet::Blueprint;
-use super::plant::Plant;
 use super::runner::{self, Stage};
-use super::{Trouble, on_one_thread, operator};
+use super::{RunError, on_one_thread, operator};
 
-/// A planted fault. They are planted in this order.
+/// An injected bug. They are injected in this order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum LogPlant {
+pub enum LogBug {
     /// A node serves the tiles of another tree under the true checkpoint.
     OtherTree,
     /// A number of a logged form is changed in place.
@@ -44,14 +44,14 @@ pub enum LogPlant {
 
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The faults to plant. Empty means all.
-    pub plants: Vec<LogPlant>,
+    /// The bugs to inject. Empty means all.
+    pub bugs: Vec<LogBug>,
     /// How long the offline witness stays away.
     pub hours_offline: u8,
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
 }
 
 /// Writes before the first cosignature: more than one tile.
@@ -60,10 +60,12 @@ const WRITES_EARLY: u64 = 260;
 /// Runs the plan. Reports each step to `say`, and returns one line for each verdict of an outsider.
 ///
 /// # Errors
-/// A fault that was not noticed, another broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), Trouble>) {
-    let blueprint =
-        Blueprint { plant: Some(Plant::Machine), ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+/// An injected bug that was not detected, another broken promise, or a harness failure.
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
+    let blueprint = Blueprint {
+        bug: Some(InjectedBug::Machine),
+        ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
+    };
     let mut report = Vec::new();
     let result = on_one_thread(runner::run(&blueprint, say, async |stage| {
         Box::pin(play(stage, plan, &mut report)).await
@@ -71,35 +73,35 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), Troubl
     (report.concat(), result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Vec<String>) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Vec<String>) -> Result<(), RunError> {
     let history = prepare(stage).await?;
-    let is_planned = |plant: &&LogPlant| plan.plants.is_empty() || plan.plants.contains(plant);
-    for plant in LogPlant::value_variants().iter().filter(is_planned) {
-        let name = plant.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
+    let is_planned = |bug: &&LogBug| plan.bugs.is_empty() || plan.bugs.contains(bug);
+    for bug in LogBug::value_variants().iter().filter(is_planned) {
+        let name = bug.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
         let (fleet, began) = (&stage.fleet, Instant::now());
-        let verdicts = match plant {
-            LogPlant::OtherTree => lies::other_tree(fleet, &history).await,
-            LogPlant::ReplacedForm => lies::replaced_form(fleet, &history).await,
-            LogPlant::WrongTotal => lies::wrong_total(fleet, &history).await,
-            LogPlant::OldCheckpoint => lies::old_checkpoint(fleet, &history).await,
-            LogPlant::SplitView => lies::split_view(fleet, &history).await,
-            LogPlant::StolenKey => events::stolen_key(stage, &history).await,
-            LogPlant::RestoredBackup => events::restored_backup(stage, &history).await,
-            LogPlant::OfflineWitness => events::offline_witness(stage, &history, plan.hours_offline).await,
+        let verdicts = match bug {
+            LogBug::OtherTree => lies::other_tree(fleet, &history).await,
+            LogBug::ReplacedForm => lies::replaced_form(fleet, &history).await,
+            LogBug::WrongTotal => lies::wrong_total(fleet, &history).await,
+            LogBug::OldCheckpoint => lies::old_checkpoint(fleet, &history).await,
+            LogBug::SplitView => lies::split_view(fleet, &history).await,
+            LogBug::StolenKey => events::stolen_key(stage, &history).await,
+            LogBug::RestoredBackup => events::restored_backup(stage, &history).await,
+            LogBug::OfflineWitness => events::offline_witness(stage, &history, plan.hours_offline).await,
         };
         (stage.say)(&format!("{name}: {} ms", began.elapsed().as_millis()));
         report.extend(verdicts?.iter().map(|verdict| format!("noticed {name}: {verdict}\n")));
     }
-    stage.judge().await
+    stage.check().await
 }
 
-async fn prepare(stage: &mut Stage<'_>) -> Result<History, Trouble> {
+async fn prepare(stage: &mut Stage<'_>) -> Result<History, RunError> {
     let behind = Witness::register(&stage.fleet, "redaksi.example").await?;
     let current = Witness::register(&stage.fleet, "kampus.example").await?;
     let early = grow(stage, WRITES_EARLY).await?;
     behind.cosigns(&stage.fleet).await?;
     let folder = stage.fleet.folder().join("backups").display().to_string();
-    operator::json(&mut stage.fleet.order(&["--json", "backup", &folder]), "a backup").await?;
+    operator::json(&mut stage.fleet.command(&["--json", "backup", &folder]), "a backup").await?;
     let backup = (folder, stage.record.index());
     let late = grow(stage, WRITES_LATER).await?;
     current.cosigns(&stage.fleet).await?;

@@ -8,7 +8,7 @@ use serde_json::Value;
 use tokio::process::Command;
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness, operator, violation};
+use crate::live::{RunError, harness, operator, violation};
 
 /// The exit code of both programs after a failed check.
 const FAULT: i32 = 3;
@@ -28,7 +28,7 @@ pub(super) fn kinds<'r>(report: &'r Value, list: &str) -> Vec<&'r str> {
 }
 
 /// Runs a command that must report a fault of this kind. Returns the fault's text.
-async fn fault(command: &mut Command, who: &str, kind: &str) -> Result<String, Trouble> {
+async fn fault(command: &mut Command, who: &str, kind: &str) -> Result<String, RunError> {
     let output = operator::run(command).await?;
     let report: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
     let mut faults = report.get("faults").and_then(Value::as_array).into_iter().flatten();
@@ -46,28 +46,28 @@ fn verify(fleet: &Fleet, url: &str) -> Command {
 }
 
 /// `rakit verify results` must accept the site.
-pub(super) async fn verified(fleet: &Fleet, url: &str) -> Result<(), Trouble> {
+pub(super) async fn verified(fleet: &Fleet, url: &str) -> Result<(), RunError> {
     operator::succeed(&mut verify(fleet, url), "a recount of an honest log").await.map(drop)
 }
 
 /// `rakit verify results` must report a fault of this kind.
-pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<String, Trouble> {
+pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<String, RunError> {
     fault(&mut verify(fleet, url), "verify", kind).await
 }
 
 impl Witness {
     /// Creates its key and registers it with the cluster.
-    pub(super) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, Trouble> {
+    pub(super) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, RunError> {
         let witness =
             Self { name, state: fleet.folder().join(format!("{name}.json")), environment: Vec::new() };
         let key =
             operator::succeed(witness.command(fleet).arg("--print-key"), "a witness's key").await?.stdout;
-        operator::succeed(&mut fleet.order(&["witnesses", "add", key.trim()]), "a registration").await?;
+        operator::succeed(&mut fleet.command(&["witnesses", "add", key.trim()]), "a registration").await?;
         Ok(witness)
     }
 
     /// The same witness with a copy of its state, so that one fault leaves no trace for the next.
-    pub(super) fn copy(&self, folder: &Path) -> Result<Self, Trouble> {
+    pub(super) fn copy(&self, folder: &Path) -> Result<Self, RunError> {
         let folder = tempfile::tempdir_in(folder).map_err(harness)?.keep();
         let state = folder.join("witness.json");
         std::fs::copy(&self.state, &state).map_err(harness)?;
@@ -88,19 +88,19 @@ impl Witness {
     }
 
     /// One round on a site, with a cosignature for the fleet's first node.
-    pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, Trouble> {
+    pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, RunError> {
         let mut command = self.check(fleet, url);
         command.args(["--officer", &fleet.spec(0)?.officer, "--ca"]).arg(fleet.authority());
         Ok(command)
     }
 
     /// It must cosign the log of the fleet's first node. Returns its report.
-    pub(super) async fn cosigns(&self, fleet: &Fleet) -> Result<Value, Trouble> {
+    pub(super) async fn cosigns(&self, fleet: &Fleet) -> Result<Value, RunError> {
         operator::json(&mut self.round(fleet, &fleet.spec(0)?.public)?, "a witness of an honest log").await
     }
 
     /// A copy of it must report a fault of this kind, and so not cosign.
-    pub(super) async fn refuses(&self, fleet: &Fleet, url: &str, kind: &str) -> Result<String, Trouble> {
+    pub(super) async fn refuses(&self, fleet: &Fleet, url: &str, kind: &str) -> Result<String, RunError> {
         fault(&mut self.copy(fleet.folder())?.round(fleet, url)?, "witness", kind).await
     }
 }

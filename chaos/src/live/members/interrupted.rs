@@ -9,7 +9,7 @@ use kit::node::Guest;
 use tokio::time::{Instant, sleep};
 
 use super::run::{MembersRun, Plan, remove, voter};
-use crate::live::{Trouble, violation};
+use crate::live::{RunError, violation};
 
 /// When the leader is killed, in percent of a command's duration. Most of that duration is the command's start-up.
 const SHARES: [u32; 8] = [85, 60, 95, 70, 75, 90, 50, 80];
@@ -19,21 +19,21 @@ const USUAL: Duration = Duration::from_millis(25);
 
 /// Runs two promotions at once, then two removals. Each succeeds or is refused with a reason, and both succeed when
 /// repeated.
-pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
-    let (first, one) = stage.fleet.welcome(&Guest::default()).await?;
-    let (second, two) = stage.fleet.welcome(&Guest::default()).await?;
+pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
+    let (first, one) = stage.fleet.join_and_start(&Guest::default()).await?;
+    let (second, two) = stage.fleet.join_and_start(&Guest::default()).await?;
     for verb in ["promote", "remove"] {
         let [one, two] = [one, two].map(|id| id.to_string());
         let (one, two) = (["node", verb, &one], ["node", verb, &two]);
-        let both = try_join(stage.fleet.ordered(&one), stage.fleet.ordered(&two));
+        let both = try_join(stage.fleet.run_command(&one), stage.fleet.run_command(&two));
         let (first_ended, second_ended) = both.await?;
-        for (words, ended) in [(&one, &first_ended), (&two, &second_ended)] {
+        for (args, ended) in [(&one, &first_ended), (&two, &second_ended)] {
             if !ended.done() {
-                (stage.say)(&format!("during another change, {}: {}", words.join(" "), ended.reason()));
+                (stage.say)(&format!("during another change, {}: {}", args.join(" "), ended.reason()));
                 if ended.reason().is_empty() {
-                    return Err(violation(format!("`rakit {}`: refused silently", words.join(" "))));
+                    return Err(violation(format!("`rakit {}`: refused silently", args.join(" "))));
                 }
-                stage.insist(words).await?;
+                stage.retry(args).await?;
             }
         }
     }
@@ -49,11 +49,11 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), Troubl
 }
 
 /// Kills the leader during changes. The first round is undisturbed and times a change; a short run assumes that time.
-pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), Trouble> {
+pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), RunError> {
     let mut took = [USUAL; 2];
     for number in u32::from(plan.short)..=plan.interruptions {
         // Each round adds and removes a guest, building on the previous round.
-        let comes = async |stage: &mut MembersRun<'_>| stage.fleet.welcome(&Guest::default()).await;
+        let comes = async |stage: &mut MembersRun<'_>| stage.fleet.join_and_start(&Guest::default()).await;
         let (place, id) = stage.measured("a node comes, to be interrupted", comes).await?;
         for (verb, took) in ["promote", "remove"].into_iter().zip(&mut took) {
             let Some(percent) = number.checked_sub(1).and_then(share) else {
@@ -74,7 +74,7 @@ fn share(round: u32) -> Option<u32> {
 }
 
 /// Promotes or removes the node without a fault. Returns the command's duration.
-async fn change(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<Duration, Trouble> {
+async fn change(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<Duration, RunError> {
     let began = Instant::now();
     stage.order(&["node", verb, &id.to_string()]).await?;
     let took = began.elapsed();
@@ -83,7 +83,7 @@ async fn change(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -
 }
 
 /// Checks the state after a completed change.
-async fn settle(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<(), Trouble> {
+async fn settle(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<(), RunError> {
     if verb == "promote" {
         return voter(stage, id).await;
     }
@@ -98,12 +98,12 @@ async fn interrupt(
     place: usize,
     id: u64,
     delay: Duration,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let number = id.to_string();
-    let words = ["node", verb, &number];
+    let args = ["node", verb, &number];
     let leader = stage.fleet.require_leader().await?;
     let given = {
-        let order = stage.fleet.ordered(&words);
+        let order = stage.fleet.run_command(&args);
         match select(std::pin::pin!(order), std::pin::pin!(sleep(delay))).await {
             Either::Left((ended, _)) => ended?.done(),
             Either::Right(_) => false,
@@ -115,7 +115,7 @@ async fn interrupt(
     if !given {
         stage.report.repeated += 1;
     }
-    stage.insist(&words).await?;
+    stage.retry(&args).await?;
     if leader != place || verb == "promote" {
         stage.fleet.start(&[leader]).await?;
     }

@@ -15,7 +15,7 @@ use self::run::MembersRun;
 pub use self::run::Plan;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{Trouble, on_one_thread};
+use super::{RunError, on_one_thread};
 pub use report::Report;
 
 /// Maximum number of guests in a run.
@@ -25,15 +25,16 @@ const GUESTS: usize = 8;
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
-    let blueprint = Blueprint { guests: GUESTS, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let blueprint =
+        Blueprint { guests: GUESTS, ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone()) };
     let mut report = Report::default();
     let result =
         on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
     (report, result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     let changes = stage.under_load(Load::Strict, 0, async |stage| {
         let mut run = MembersRun { fleet: &mut stage.fleet, record: stage.record, report, say: stage.say };
         sequence::play(&mut run, plan).await
@@ -41,5 +42,5 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
     let result = changes.await;
     report.acknowledged = stage.record.writes();
     result?;
-    stage.judge().await
+    stage.check().await
 }

@@ -12,7 +12,7 @@ use super::report::Report;
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
 use crate::live::window::{Window, progress};
-use crate::live::{Trouble, operator, violation};
+use crate::live::{RunError, operator, violation};
 
 /// Writes acknowledged before and after each change.
 const AROUND: u64 = 20;
@@ -26,7 +26,7 @@ pub struct Plan {
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
 }
 
 /// Each member's role, by node ID.
@@ -45,8 +45,8 @@ impl MembersRun<'_> {
     pub(super) async fn measured<T>(
         &mut self,
         what: &str,
-        step: impl AsyncFnOnce(&mut Self) -> Result<T, Trouble>,
-    ) -> Result<T, Trouble> {
+        step: impl AsyncFnOnce(&mut Self) -> Result<T, RunError>,
+    ) -> Result<T, RunError> {
         progress(self.record, AROUND).await?;
         let window = Window::open(self.record);
         let done = step(self).await?;
@@ -64,29 +64,29 @@ impl MembersRun<'_> {
     }
 
     /// Like `cluster`, waiting for a leader.
-    pub(super) async fn led_cluster(&self) -> Result<Cluster, Trouble> {
+    pub(super) async fn led_cluster(&self) -> Result<Cluster, RunError> {
         poll(PATIENCE, async || self.cluster().await).await.ok_or_else(|| violation("there is no leader"))
     }
 
     /// The members as the leader knows them.
-    pub(super) async fn roster(&self) -> Result<Roster, Trouble> {
+    pub(super) async fn roster(&self) -> Result<Roster, RunError> {
         let nodes = self.led_cluster().await?.nodes;
         Ok(nodes.into_iter().map(|node| (node.id, node.role.name().to_owned())).collect())
     }
 
     /// Runs a command that must succeed.
-    pub(super) async fn order(&self, words: &[&str]) -> Result<(), Trouble> {
-        operator::succeed(&mut self.fleet.order(words), &format!("`rakit {}`", words.join(" ")))
+    pub(super) async fn order(&self, args: &[&str]) -> Result<(), RunError> {
+        operator::succeed(&mut self.fleet.command(args), &format!("`rakit {}`", args.join(" ")))
             .await
             .map(drop)
     }
 
     /// Repeats a command until it succeeds, as an operator does after an interruption. Returns the number of tries.
-    pub(super) async fn insist(&self, words: &[&str]) -> Result<u32, Trouble> {
+    pub(super) async fn retry(&self, args: &[&str]) -> Result<u32, RunError> {
         let began = Instant::now();
         let mut times: u32 = 0;
         loop {
-            let ended = self.fleet.ordered(words).await?;
+            let ended = self.fleet.run_command(args).await?;
             times += 1;
             if ended.done() {
                 return Ok(times);
@@ -95,7 +95,7 @@ impl MembersRun<'_> {
             if ended.code != 4 || began.elapsed() > PATIENCE {
                 return Err(violation(format!(
                     "`rakit {}`, interrupted and repeated {times} times: exit {}: {}",
-                    words.join(" "),
+                    args.join(" "),
                     ended.code,
                     ended.reason()
                 )));
@@ -110,7 +110,7 @@ impl MembersRun<'_> {
         ended: &CommandOutput,
         why: &str,
         before: &Roster,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), RunError> {
         let line = ended.reason().lines().last().unwrap_or_default().to_owned();
         if ended.done() {
             return Err(violation(format!("{what}: it was carried out")));
@@ -130,14 +130,14 @@ impl MembersRun<'_> {
     }
 
     /// Runs a command that must be refused.
-    pub(super) async fn refuses(&mut self, words: &[&str], why: &str) -> Result<(), Trouble> {
+    pub(super) async fn refuses(&mut self, args: &[&str], why: &str) -> Result<(), RunError> {
         let before = self.roster().await?;
-        let ended = self.fleet.ordered(words).await?;
-        self.refused(&words.join(" "), &ended, why, &before).await
+        let ended = self.fleet.run_command(args).await?;
+        self.refused(&args.join(" "), &ended, why, &before).await
     }
 }
 
-pub(super) async fn unchanged(what: &str, stage: &MembersRun<'_>, before: &Roster) -> Result<(), Trouble> {
+pub(super) async fn unchanged(what: &str, stage: &MembersRun<'_>, before: &Roster) -> Result<(), RunError> {
     let after = stage.roster().await?;
     if after == *before {
         return Ok(());
@@ -145,7 +145,7 @@ pub(super) async fn unchanged(what: &str, stage: &MembersRun<'_>, before: &Roste
     Err(violation(format!("{what}: the members were {before:?}, are {after:?}")))
 }
 
-pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), Trouble> {
+pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), RunError> {
     let roster = stage.roster().await?;
     match roster.get(&id).map(String::as_str) {
         Some("voter") => Ok(()),
@@ -154,7 +154,7 @@ pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), Trouble
 }
 
 /// Removes a node from the cluster and leaves its process running.
-pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(), Trouble> {
+pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(), RunError> {
     let id = stage.fleet.id(place);
     stage.order(&["node", "remove", &id.to_string()]).await?;
     stage.fleet.set_member(place, false);
@@ -164,5 +164,5 @@ pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(
     if before.contains_key(&id) {
         return Err(violation(format!("node {id} was removed and is a member: {before:?}")));
     }
-    unchanged("a removal said twice", stage, &before).await
+    unchanged("a removal repeated", stage, &before).await
 }

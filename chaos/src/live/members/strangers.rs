@@ -14,21 +14,21 @@ use super::run::{MembersRun, unchanged, voter};
 use crate::doctor::run as run_tool;
 use crate::live::operator;
 use crate::live::window::progress;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// Deadline for a rejected node to exit.
 const END_MAX: Duration = Duration::from_secs(30);
 /// Writes to wait for while a removed node tries to reconnect.
-const KNOCKS: u64 = 300;
+const REJOIN_WRITES: u64 = 300;
 /// Exit code of a node with the wrong data or certificates.
 const PRECONDITION: &str = "exit status: 5";
 
 /// Restarts a removed node. It must not become ready, change the term or affect officers.
-pub(super) async fn comes_back(stage: &mut MembersRun<'_>, place: usize) -> Result<(), Trouble> {
+pub(super) async fn restart_removed(stage: &mut MembersRun<'_>, place: usize) -> Result<(), RunError> {
     let term = stage.led_cluster().await?.term;
     let before = stage.roster().await?;
     stage.fleet.launch_only(place)?;
-    progress(stage.record, KNOCKS).await?;
+    progress(stage.record, REJOIN_WRITES).await?;
     let ready = !stage.fleet.ended(place) && stage.fleet.is_ready(place).await;
     let last_line = stage.fleet.last_lines(place, 1);
     stage.fleet.kill(place);
@@ -43,7 +43,7 @@ pub(super) async fn comes_back(stage: &mut MembersRun<'_>, place: usize) -> Resu
 }
 
 /// Starts a node that must exit by itself.
-async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<(), Trouble> {
+async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<(), RunError> {
     stage.fleet.launch_only(place)?;
     let status = poll(END_MAX, async || stage.fleet.how_ended(place)).await;
     let status = status.ok_or_else(|| violation(format!("{what}: it runs")))?;
@@ -57,7 +57,7 @@ async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<()
 }
 
 /// Tries reused, forged and foreign invitations, and the data of another cluster.
-pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(), Trouble> {
+pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -> Result<(), RunError> {
     let place = stage.fleet.add_empty(&Guest::default())?;
     let host = stage.fleet.host("knock", false).await?;
     let file = host.file.clone();
@@ -85,7 +85,7 @@ pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(),
             return Err(violation(format!("{name}: data was made")));
         }
     }
-    let mut command = stage.fleet.order(&["node", "invite", "--minutes", "1"]);
+    let mut command = stage.fleet.command(&["node", "invite", "--minutes", "1"]);
     command
         .arg("--ca-dir")
         .arg(foreign.join("made/ca"))
@@ -118,14 +118,14 @@ pub(super) async fn knock(stage: &mut MembersRun<'_>, short: bool) -> Result<(),
     stage.order(&["node", "remove", &id.to_string()]).await
 }
 
-fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), Trouble> {
+fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), RunError> {
     let place = invitation.get_mut(key).ok_or_else(|| harness(format!("no {key} in an invitation")))?;
     *place = Value::String(text.to_owned());
     Ok(())
 }
 
 /// A voter loses its data. It cannot return under its old ID, but joins under a new one and replaces itself.
-pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
+pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
     // Pick a guest: the initial nodes keep their certificates elsewhere.
     let guests = stage.fleet.members().into_iter().filter(|place| *place >= super::super::fleet::NODES);

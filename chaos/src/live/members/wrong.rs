@@ -7,13 +7,13 @@ use kit::node::Guest;
 use kit::wait::{PATIENCE, poll};
 
 use super::run::MembersRun;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// A node ID that was never assigned.
 const NEVER: &str = "999";
 
 /// The members' IDs, the leader's last.
-async fn numbers(stage: &MembersRun<'_>) -> Result<Vec<String>, Trouble> {
+async fn numbers(stage: &MembersRun<'_>) -> Result<Vec<String>, RunError> {
     let leader = stage.fleet.require_leader().await?;
     let mut places = stage.fleet.members();
     places.sort_by_key(|place| *place == leader);
@@ -21,7 +21,7 @@ async fn numbers(stage: &MembersRun<'_>) -> Result<Vec<String>, Trouble> {
 }
 
 /// Tries the invalid commands for five running nodes.
-pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result<(), Trouble> {
+pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result<(), RunError> {
     let numbers = numbers(stage).await?;
     let [one, two, ..] = numbers.as_slice() else { return Err(harness("too few nodes")) };
     stage.refuses(&["node", "promote", NEVER], "not a member").await?;
@@ -35,11 +35,11 @@ pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result
     stage
         .refuses(&["node", "remove", one, "--force", "--name", "another"], "the name of this cluster")
         .await?;
-    unheard(stage, one, short).await
+    never_started(stage, one, short).await
 }
 
 /// A node that joined but never started cannot vote, lead or replace another.
-async fn unheard(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> Result<(), Trouble> {
+async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> Result<(), RunError> {
     let place = stage.fleet.add_empty(&Guest::default())?;
     let id = stage.fleet.admit(place, &Guest::default(), false).await?.to_string();
     // It is not running, so do not query it.
@@ -48,16 +48,16 @@ async fn unheard(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> Result
     if !short {
         let before = stage.roster().await?;
         let orders = [vec!["node", "promote", &id], vec!["node", "replace", voter, &id]];
-        let ended = try_join_all(orders.iter().map(|words| stage.fleet.ordered(words))).await?;
-        for (words, ended) in orders.iter().zip(&ended) {
-            stage.refused(&words.join(" "), ended, "does not answer at", &before).await?;
+        let ended = try_join_all(orders.iter().map(|args| stage.fleet.run_command(args))).await?;
+        for (args, ended) in orders.iter().zip(&ended) {
+            stage.refused(&args.join(" "), ended, "does not answer at", &before).await?;
         }
     }
     stage.order(&["node", "remove", &id]).await
 }
 
 /// With two of five nodes dead, changes that need either of them are refused.
-pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
+pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
     let others: Vec<usize> = stage.fleet.members().into_iter().filter(|place| *place != leader).collect();
     let [first, second, living, ..] = others.as_slice() else { return Err(harness("too few nodes")) };
@@ -74,7 +74,7 @@ pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), Trouble>
 }
 
 /// Waits until the leader has noticed that nodes are gone.
-async fn unreachable(stage: &MembersRun<'_>, gone: [usize; 2]) -> Result<(), Trouble> {
+async fn unreachable(stage: &MembersRun<'_>, gone: [usize; 2]) -> Result<(), RunError> {
     let gone = gone.map(|place| stage.fleet.id(place));
     let noticed = poll(PATIENCE, async || {
         let nodes = stage.cluster().await?.nodes;
@@ -84,7 +84,7 @@ async fn unreachable(stage: &MembersRun<'_>, gone: [usize; 2]) -> Result<(), Tro
 }
 
 /// With three voters, removing one must be forced.
-pub(super) async fn with_three(stage: &mut MembersRun<'_>) -> Result<(), Trouble> {
+pub(super) async fn with_three(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let numbers = numbers(stage).await?;
     let [one, .., leader] = numbers.as_slice() else { return Err(harness("too few nodes")) };
     stage.refuses(&["node", "remove", one], "replace this one").await?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// Long enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
@@ -17,7 +17,7 @@ const FAILED_WRITE: [&str; 2] = ["the database failed", "No space left on device
 
 /// Fills the targets' disks, waits, and frees the space. Kills a node whose database failed meanwhile: it may exit
 /// seconds later, and `docs/operating/full-disk.md` asks for a restart. Every other node must continue by itself.
-pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize]) -> Result<(), Trouble> {
+pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {
     let mut failed_before = Vec::new();
     for target in targets {
         failed_before.push(failed_writes(fleet, *target)?);
@@ -33,7 +33,7 @@ pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize]) -> Result<(), T
     Ok(())
 }
 
-fn failed_writes(fleet: &Fleet, node: usize) -> Result<usize, Trouble> {
-    let log = fleet.words(node)?;
+fn failed_writes(fleet: &Fleet, node: usize) -> Result<usize, RunError> {
+    let log = fleet.log_text(node)?;
     Ok(log.lines().filter(|line| FAILED_WRITE.iter().all(|part| line.contains(part))).count())
 }

@@ -8,7 +8,7 @@ use kit::write_file;
 use tokio::time::{Instant, interval};
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// Deadline for another node to become leader.
 const TAKEOVER_MAX: Duration = Duration::from_secs(3);
@@ -17,7 +17,7 @@ const END_MAX: Duration = Duration::from_secs(20);
 const PACE: Duration = Duration::from_millis(10);
 
 /// Hangs the targets' disks, waits until the nodes have lost leadership and exited, then releases the disks.
-pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize]) -> Result<Duration, Trouble> {
+pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<Duration, RunError> {
     let began = Instant::now();
     let mut takeover = None;
     for target in targets {
@@ -31,11 +31,11 @@ pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize]) -> Result<Durat
     takeover.ok_or_else(|| harness("the fault has no target"))
 }
 
-async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Duration, Trouble> {
+async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Duration, RunError> {
     let mut pace = interval(PACE);
     loop {
         pace.tick().await;
-        if fleet.leader_beside(target).await {
+        if fleet.other_node_leads(target).await {
             break;
         }
         if began.elapsed() > TAKEOVER_MAX {

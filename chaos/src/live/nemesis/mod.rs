@@ -1,6 +1,6 @@
-//! The faults of the `crash` scenario. Storms use them too.
+//! The faults of the `crash` scenario. Live scenarios use them too.
 //!
-//! Invariant: when a strike returns, its targets have exited and write nothing more. The exceptions are a pause and a
+//! Invariant: after a fault, its targets have exited and write nothing more. The exceptions are a pause and a
 //! full disk, which a process may survive.
 
 mod fill;
@@ -11,7 +11,7 @@ mod power;
 use std::time::Duration;
 
 use super::fleet::Fleet;
-use super::{Trouble, violation};
+use super::{RunError, violation};
 
 /// Far longer than any election.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -84,27 +84,27 @@ impl Fault {
 
     /// Injects the fault into the targets. With `disk_first` the disk fails before the process dies, and the node must
     /// not acknowledge writes that it cannot flush. Returns the failover time, if the fault requires a failover.
-    pub(super) async fn strike(
+    pub(super) async fn inject(
         self,
         fleet: &mut Fleet,
         targets: &[usize],
         disk_first: bool,
-    ) -> Result<Option<Duration>, Trouble> {
+    ) -> Result<Option<Duration>, RunError> {
         match self {
             Self::KillOne | Self::KillAll => targets.iter().for_each(|target| fleet.kill(*target)),
             Self::CutOne | Self::CutAll | Self::FailFlush => {
-                power::strike(fleet, targets, disk_first).await?;
+                power::inject(fleet, targets, disk_first).await?;
             }
-            Self::HangLeader => return hang::strike(fleet, targets).await.map(Some),
-            Self::PauseLeader => pause::strike(fleet, targets, PAUSE).await?,
-            Self::FillOne => fill::strike(fleet, targets).await?,
+            Self::HangLeader => return hang::inject(fleet, targets).await.map(Some),
+            Self::PauseLeader => pause::inject(fleet, targets, PAUSE).await?,
+            Self::FillOne => fill::inject(fleet, targets).await?,
         }
         Ok(None)
     }
 }
 
 /// A service manager restarts a node that a signal ended, and leaves one alone that exited with 5.
-pub(super) fn require_exit_code(end: &str) -> Result<(), Trouble> {
+pub(super) fn require_exit_code(end: &str) -> Result<(), RunError> {
     if end == "exit status: 5" {
         return Ok(());
     }

@@ -1,20 +1,20 @@
 //! Pauses a process for a while: `SIGSTOP`, then `SIGCONT`.
 //!
-//! Invariant: the process is never killed. When a strike returns, it runs again but has not caught up yet.
+//! Invariant: the process is never killed. After a fault, it runs again but has not caught up yet.
 
 use std::time::Duration;
 
 use tokio::time::sleep;
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// Pauses the targets, waits, and resumes them.
-pub(in crate::live) async fn strike(
+pub(in crate::live) async fn inject(
     fleet: &Fleet,
     targets: &[usize],
     pause: Duration,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     for target in targets {
         fleet.signal(*target, rustix::process::Signal::STOP).map_err(harness)?;
     }

@@ -9,7 +9,7 @@ use rustix::process::Signal;
 use tokio::time::{Instant, sleep};
 
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 /// How long a node may take to finish its flushes and stop.
 const STOP_MAX: Duration = Duration::from_secs(10);
@@ -19,7 +19,7 @@ const WITHOUT_DISK_MAX: Duration = Duration::from_millis(50);
 const POLL_PAUSE: Duration = Duration::from_millis(1);
 
 /// Cuts and restores the targets' power. Their processes stay down.
-pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize], disk_first: bool) -> Result<(), Trouble> {
+pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize], disk_first: bool) -> Result<(), RunError> {
     if disk_first {
         signal(fleet, targets, Signal::STOP)?;
         if !wait_until_halted(fleet, targets, STOP_MAX).await {
@@ -40,7 +40,7 @@ pub(super) async fn strike(fleet: &mut Fleet, targets: &[usize], disk_first: boo
 }
 
 /// Sends a signal to the targets that have not ended.
-fn signal(fleet: &mut Fleet, targets: &[usize], signal: Signal) -> Result<(), Trouble> {
+fn signal(fleet: &mut Fleet, targets: &[usize], signal: Signal) -> Result<(), RunError> {
     for target in targets {
         if !fleet.ended(*target) {
             fleet.signal(*target, signal).map_err(harness)?;
@@ -61,6 +61,6 @@ async fn wait_until_halted(fleet: &mut Fleet, targets: &[usize], limit: Duration
     true
 }
 
-fn cut(fleet: &mut Fleet, targets: &[usize]) -> Result<(), Trouble> {
+fn cut(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {
     targets.iter().try_for_each(|target| fleet.disk(*target)?.cut().map_err(harness))
 }

@@ -14,7 +14,7 @@ use kit::wait::{PATIENCE, poll};
 use serde_json::{Value, json};
 
 use super::network::Arrival;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 const PHONE_PREFIX: &str = "+62812";
 const TOKEN: &str = "token-penyedia-untuk-klaster-uji";
@@ -28,7 +28,7 @@ fn phone_number(phone: u64) -> String {
 pub(super) struct Spool(PathBuf);
 
 impl Spool {
-    pub(super) fn create(parent: &Path) -> Result<Self, Trouble> {
+    pub(super) fn create(parent: &Path) -> Result<Self, RunError> {
         let spool = parent.join("spool");
         for folder in ["inbox", "outbox", "sent", "error"] {
             std::fs::create_dir_all(spool.join(folder)).map_err(harness)?;
@@ -41,7 +41,7 @@ impl Spool {
     }
 
     /// Writes a message as the daemon does: in place, under the first free serial number. So a name can recur.
-    pub(super) fn receive(&self, arrival: &Arrival, sent_at: Timestamp) -> Result<(), Trouble> {
+    pub(super) fn receive(&self, arrival: &Arrival, sent_at: Timestamp) -> Result<(), RunError> {
         let time = sent_at.to_zoned(TimeZone::system()).strftime("%Y%m%d_%H%M%S").to_string();
         let sender = phone_number(arrival.delivery.sender);
         for serial in 0..100 {
@@ -57,19 +57,19 @@ impl Spool {
         Err(harness("no free name in the inbox"))
     }
 
-    fn names(&self, folder: &str, prefix: &str) -> Result<Vec<String>, Trouble> {
+    fn names(&self, folder: &str, prefix: &str) -> Result<Vec<String>, RunError> {
         let entries = std::fs::read_dir(self.0.join(folder)).map_err(harness)?;
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         Ok(names.filter(|name| name.starts_with(prefix)).collect())
     }
 
     /// The number of messages that the gateway has not taken yet.
-    pub(super) fn backlog(&self) -> Result<usize, Trouble> {
+    pub(super) fn backlog(&self) -> Result<usize, RunError> {
         Ok(self.names("inbox", "IN")?.len())
     }
 
     /// Sends the outbox, and returns each recipient and text. With `keep` the files stay, and are sent again.
-    pub(super) fn send(&self, keep: bool) -> Result<Vec<(u64, String)>, Trouble> {
+    pub(super) fn send(&self, keep: bool) -> Result<Vec<(u64, String)>, RunError> {
         let send = |name: String| {
             let path = self.0.join("outbox").join(&name);
             let phone =
@@ -97,7 +97,7 @@ pub(super) struct Provider {
 }
 
 impl Provider {
-    pub(super) fn create(parent: &Path, port: u16) -> Result<Self, Trouble> {
+    pub(super) fn create(parent: &Path, port: u16) -> Result<Self, RunError> {
         let token_file = parent.join("provider.token");
         kit::write_file(&token_file, TOKEN).map_err(harness)?;
         let authority = std::fs::read(parent.join("made/ca/ca.pem")).map_err(harness)?;
@@ -121,7 +121,7 @@ impl Provider {
         id: usize,
         arrival: &Arrival,
         sent_at: Timestamp,
-    ) -> Result<Option<String>, Trouble> {
+    ) -> Result<Option<String>, RunError> {
         let from = phone_number(arrival.delivery.sender);
         let body =
             json!({"id": id.to_string(), "from": from, "text": arrival.text, "sent_at": sent_at.to_string()});

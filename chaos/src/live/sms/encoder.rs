@@ -6,7 +6,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
 use tally::units::to_u64;
 
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 const ALPHABET: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-*";
 /// The table of the Damm algorithm, one row for each interim digit.
@@ -74,7 +74,7 @@ fn first_characters(hash: &[u8], count: usize) -> String {
     characters(&bits_of(hash)).take(count).collect()
 }
 
-fn hmac(key: &[u8], text: &str) -> Result<[u8; 32], Trouble> {
+fn hmac(key: &[u8], text: &str) -> Result<[u8; 32], RunError> {
     Ok(Hmac::<Sha256>::new_from_slice(key)
         .map_err(harness)?
         .chain_update(text)
@@ -129,7 +129,7 @@ impl AppWrite<'_> {
     }
 
     /// Its one to four messages.
-    pub(in crate::live) fn messages(mut self, key: &AppKey) -> Result<Vec<String>, Trouble> {
+    pub(in crate::live) fn messages(mut self, key: &AppKey) -> Result<Vec<String>, RunError> {
         self.votes.sort_unstable();
         let fields = self.fields(key);
         let options: Vec<&str> = self.votes.iter().map(|(option, _)| option.as_str()).collect();
@@ -155,7 +155,7 @@ pub(in crate::live) fn code_digest(username: &str, code: &str) -> [u8; 32] {
 }
 
 /// The 16 digits on an officer's sheet.
-pub(in crate::live) fn printed_code(account: u64, code_digest: &[u8; 32]) -> Result<String, Trouble> {
+pub(in crate::live) fn printed_code(account: u64, code_digest: &[u8; 32]) -> Result<String, RunError> {
     let mac = hmac(code_digest, "rakit sms code 1")?;
     let secret = u64::from_be_bytes(mac.first_chunk().copied().unwrap_or_default()) % 100_000_000;
     let digits = format!("{account:07}{secret:08}");

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use kit::node::PASSWORD;
 use tokio::process::Child;
 
-use crate::judges::words;
+use crate::checkers::node_logs;
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 pub(in crate::live) struct Gateway {
     name: &'static str,
@@ -21,7 +21,7 @@ pub(in crate::live) struct Gateway {
     process: Child,
 }
 
-fn spawn(arguments: &[OsString], log: &Path) -> Result<Child, Trouble> {
+fn spawn(arguments: &[OsString], log: &Path) -> Result<Child, RunError> {
     let log = File::options().create(true).append(true).open(log).map_err(harness)?;
     let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
     command.args(arguments).stdout(log.try_clone().map_err(harness)?).stderr(log).spawn().map_err(harness)
@@ -33,7 +33,7 @@ impl Gateway {
         fleet: &Fleet,
         name: &'static str,
         channel: &[OsString],
-    ) -> Result<Self, Trouble> {
+    ) -> Result<Self, RunError> {
         let directory = fleet.folder().join(name);
         let (log, password) = (directory.with_extension("log"), directory.with_extension("password"));
         kit::write_file(&password, PASSWORD).map_err(harness)?;
@@ -51,20 +51,20 @@ impl Gateway {
     }
 
     /// Fails if the process has ended by itself.
-    pub(in crate::live) fn check_alive(&mut self) -> Result<(), Trouble> {
+    pub(in crate::live) fn check_alive(&mut self) -> Result<(), RunError> {
         let Some(status) = self.process.try_wait().map_err(harness)? else { return Ok(()) };
         let log = kit::process::last_lines(&self.log, 3);
         Err(violation(format!("{} has ended ({status}):\n    {log}", self.name)))
     }
 
     /// Kills it, and waits until its port and directory are free. Fails if it had ended by itself.
-    pub(in crate::live) async fn stop(mut self) -> Result<(), Trouble> {
+    pub(in crate::live) async fn stop(mut self) -> Result<(), RunError> {
         self.check_alive()?;
         self.process.kill().await.map_err(harness)
     }
 
     /// Kills it with SIGKILL and starts it again, without its directory if `wipe` is set.
-    pub(in crate::live) async fn restart(&mut self, wipe: bool) -> Result<(), Trouble> {
+    pub(in crate::live) async fn restart(&mut self, wipe: bool) -> Result<(), RunError> {
         self.check_alive()?;
         self.process.kill().await.map_err(harness)?;
         if wipe && self.directory.exists() {
@@ -74,10 +74,10 @@ impl Gateway {
         Ok(())
     }
 
-    /// A complaint about a panic or an error in its log.
-    pub(in crate::live) fn judge_log(&self) -> Result<Option<String>, Trouble> {
+    /// A violation about a panic or an error in its log.
+    pub(in crate::live) fn check_log(&self) -> Result<Option<String>, RunError> {
         let log = std::fs::read(&self.log).map_err(harness)?;
-        let complaint = words::judge(0, &String::from_utf8_lossy(&log), &[]);
-        Ok(complaint.map(|complaint| complaint.replacen("node 0", self.name, 1)))
+        let detail = node_logs::check(0, &String::from_utf8_lossy(&log), &[]);
+        Ok(detail.map(|detail| detail.replacen("node 0", self.name, 1)))
     }
 }

@@ -3,6 +3,7 @@
 //! Invariant: the seed determines the forms, the network's faults and the kills. Only the secrets and the timing of the
 //! processes differ between runs.
 
+mod bugs;
 mod channels;
 pub(super) mod encoder;
 pub(super) mod gateway;
@@ -10,7 +11,6 @@ mod nemesis;
 mod network;
 mod outcome;
 mod paper;
-mod plant;
 mod register;
 mod rounds;
 mod traffic;
@@ -24,20 +24,20 @@ use futures_util::future::{Either, select, try_join};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
+pub use self::bugs::SmsBug;
 use self::channels::{Provider, Spool};
 use self::gateway::Gateway;
 use self::nemesis::Nemesis;
 use self::network::NetworkFaults;
-pub use self::plant::SmsPlant;
 use self::register::{GATEWAYS, Register};
 use self::rounds::Courier;
 use self::traffic::{Event, Traffic};
 use super::fleet::{Blueprint, Fleet};
 use super::runner::{self, Stage};
-use super::{Trouble, on_one_thread, violation};
-use crate::chance::Chance;
-use crate::judges::sms::{self, SmsHistory};
-use crate::judges::words;
+use super::{RunError, on_one_thread, violation};
+use crate::checkers::node_logs;
+use crate::checkers::sms::{self, SmsHistory};
+use crate::rng::Rng;
 
 /// The pause of the modem between two scans of its directories.
 const MODEM_PAUSE: Duration = Duration::from_millis(20);
@@ -47,21 +47,21 @@ pub struct Plan {
     /// The least number of messages that arrive.
     pub messages: usize,
     pub seed: u64,
-    /// The faults to plant.
-    pub plants: Vec<SmsPlant>,
+    /// The bugs to inject.
+    pub bugs: Vec<SmsBug>,
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
 }
 
 /// Runs the plan. Reports each step to `say`, and returns the figures.
 ///
 /// # Errors
 /// A broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), Trouble>) {
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
     let overrides = vec![("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001,+628110000002".to_owned())];
-    let blueprint = Blueprint { overrides, ..Blueprint::new(plan.rakit.clone(), plan.below.clone()) };
+    let blueprint = Blueprint { overrides, ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone()) };
     let mut report = String::new();
     let result = on_one_thread(runner::run(&blueprint, say, async |stage| {
         Box::pin(play(stage, plan, &mut report)).await
@@ -69,14 +69,14 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), Troubl
     (report, result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
     let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
     // A station sends more than 5/3 messages on average.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
-    let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.plants)?;
+    let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.bugs)?;
     let events = traffic.first_round();
-    let nemesis = Nemesis::plan(events.len(), Chance::of(plan.seed, 1));
+    let nemesis = Nemesis::plan(events.len(), Rng::of(plan.seed, 1));
     say(&format!("seed {}: {stations} stations are ready after {} s", plan.seed, began.elapsed().as_secs()));
 
     let courier = Courier {
@@ -84,7 +84,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
         traffic: &traffic,
         admin,
         spool: Spool::create(fleet.folder())?,
-        provider: Provider::create(fleet.folder(), fleet.port_beside())?,
+        provider: Provider::create(fleet.folder(), fleet.second_cluster_port())?,
         history: RefCell::new(SmsHistory { forms: traffic.sent.clone(), ..SmsHistory::default() }),
         progress: Cell::new(0),
         progress_max: Cell::new(0),
@@ -97,14 +97,13 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
         Gateway::start(fleet, with_provider, &courier.provider.flags())?,
     ];
     let sending = Instant::now();
-    let strikes =
-        nemesis.run(fleet, &mut gateways, &courier, plan.plants.contains(&SmsPlant::WipedDirectory));
+    let kills = nemesis.run(fleet, &mut gateways, &courier, plan.bugs.contains(&SmsBug::WipedDirectory));
     let rounds = Box::pin(async {
-        try_join(courier.round(events), strikes).await?;
+        try_join(courier.round(events), kills).await?;
         say(&format!("the first round is answered after {} s", sending.elapsed().as_secs()));
         later_rounds(&courier, plan).await
     });
-    let modem = Box::pin(run_modem(&courier, plan.plants.contains(&SmsPlant::KeptOutbox)));
+    let modem = Box::pin(run_modem(&courier, plan.bugs.contains(&SmsBug::KeptOutbox)));
     match select(rounds, modem).await {
         Either::Left((result, _)) | Either::Right((result, _)) => result?,
     }
@@ -113,21 +112,21 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
     let mut history = courier.history.take();
     outcome::read(fleet, &mut history).await?;
     *report = figures(&traffic, &history, &nemesis, sending, began.elapsed());
-    let complaints = [sms::judge(&history), judge_logs(fleet, &mut gateways)?].concat();
-    if !complaints.is_empty() {
-        return Err(violation(format!("one form by SMS counts once (P12):\n  {}", complaints.join("\n  "))));
+    let violations = [sms::check(&history), check_logs(fleet, &mut gateways)?].concat();
+    if !violations.is_empty() {
+        return Err(violation(format!("one form by SMS counts once (P12):\n  {}", violations.join("\n  "))));
     }
     report.push_str("kept   one form by SMS counts once (P12)\n");
     Ok(())
 }
 
 /// Officers repeat the corrections that have no receipt. Then some phones find a data network.
-async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), Trouble> {
+async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError> {
     let corrections = courier.traffic.second_round(&courier.history.borrow());
     courier.round(corrections).await?;
     let online = &courier.traffic.online_later;
     courier.deliver_all(online.iter().copied().map(Event::Online).collect()).await?;
-    if plan.plants.contains(&SmsPlant::NewKey) {
+    if plan.bugs.contains(&SmsBug::NewKey) {
         for position in online {
             courier.write_online(*position, Some(Uuid::new_v4())).await?;
         }
@@ -136,8 +135,8 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), Trouble>
 }
 
 /// Runs until it fails.
-async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), Trouble> {
-    // Many, because a phone may get one answer for each message, and another plant loses answers.
+async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
+    // Many, because a phone may get one answer for each message, and another bug loses answers.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;
@@ -146,16 +145,16 @@ async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), Tr
     }
 }
 
-fn judge_logs(fleet: &Fleet, gateways: &mut [Gateway]) -> Result<Vec<String>, Trouble> {
-    let mut complaints = Vec::new();
+fn check_logs(fleet: &Fleet, gateways: &mut [Gateway]) -> Result<Vec<String>, RunError> {
+    let mut violations = Vec::new();
     for place in fleet.members() {
-        complaints.extend(words::judge(fleet.id(place), &fleet.words(place)?, &[]));
+        violations.extend(node_logs::check(fleet.id(place), &fleet.log_text(place)?, &[]));
     }
     for gateway in gateways {
         gateway.check_alive()?;
-        complaints.extend(gateway.judge_log()?);
+        violations.extend(gateway.check_log()?);
     }
-    Ok(complaints)
+    Ok(violations)
 }
 
 fn figures(

@@ -9,65 +9,65 @@ use rustix::process::Signal;
 
 use super::gateway::Gateway;
 use super::rounds::{CONCURRENT_MAX, Courier, MODEM};
-use crate::chance::Chance;
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
+use crate::rng::Rng;
 
 /// Events for each kill of a gateway, on average.
 const EVENTS_PER_KILL: usize = 2_000;
 const KILLS_MIN: usize = 6;
 const PROGRESS_POLL: Duration = Duration::from_millis(2);
-/// Longest wait for the next strike. The deliveries have shorter deadlines.
+/// Longest wait for the next fault. The deliveries have shorter deadlines.
 const PROGRESS_MAX: Duration = Duration::from_hours(1);
 const PAUSED_TRAFFIC_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug)]
-enum Strike {
+enum Fault {
     RestartGateway(usize),
     KillLeader,
     StartNode,
 }
 
-/// The strikes of a run, each with its progress.
-pub(super) struct Nemesis(Vec<(usize, Strike)>);
+/// The faults of a run, each with its progress.
+pub(super) struct Nemesis(Vec<(usize, Fault)>);
 
 impl Nemesis {
-    pub(super) fn plan(events: usize, mut chance: Chance) -> Self {
+    pub(super) fn plan(events: usize, mut rng: Rng) -> Self {
         let kills = (events / EVENTS_PER_KILL).max(KILLS_MIN);
         let stretch = events / kills;
         let kill = |number: usize| {
-            let progress = number * stretch + chance.place(stretch);
-            (progress, Strike::RestartGateway(number % 2))
+            let progress = number * stretch + rng.index(stretch);
+            (progress, Fault::RestartGateway(number % 2))
         };
-        let mut strikes: Vec<_> = (0..kills).map(kill).collect();
-        let down = events / 4 + chance.place(events / 4);
-        strikes.extend([(down, Strike::KillLeader), (down + events / 10, Strike::StartNode)]);
-        strikes.sort_by_key(|(progress, _)| *progress);
-        Self(strikes)
+        let mut faults: Vec<_> = (0..kills).map(kill).collect();
+        let down = events / 4 + rng.index(events / 4);
+        faults.extend([(down, Fault::KillLeader), (down + events / 10, Fault::StartNode)]);
+        faults.sort_by_key(|(progress, _)| *progress);
+        Self(faults)
     }
 
     pub(super) fn gateway_kills(&self) -> usize {
-        self.0.iter().filter(|(_, strike)| matches!(strike, Strike::RestartGateway(_))).count()
+        self.0.iter().filter(|(_, fault)| matches!(fault, Fault::RestartGateway(_))).count()
     }
 
-    /// Strikes in turn. With `wipe`, each kill also removes the gateway's directory.
+    /// Injects the faults in turn. With `wipe`, each kill also removes the gateway's directory.
     pub(super) async fn run(
         &self,
         fleet: &mut Fleet,
         gateways: &mut [Gateway],
         courier: &Courier<'_>,
         wipe: bool,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), RunError> {
         let mut killed = Vec::new();
-        for (progress, strike) in &self.0 {
+        for (progress, fault) in &self.0 {
             courier.progress_max.set(progress + CONCURRENT_MAX);
             let reached = poll_every(PROGRESS_POLL, PROGRESS_MAX, async || {
                 let alive = gateways.iter_mut().try_for_each(Gateway::check_alive);
                 (alive.is_err() || courier.progress.get() >= *progress).then_some(alive)
             });
             reached.await.ok_or_else(|| harness("the traffic stands still"))??;
-            match strike {
-                Strike::RestartGateway(gateway) => {
+            match fault {
+                Fault::RestartGateway(gateway) => {
                     let target = gateways.get_mut(*gateway).ok_or_else(|| harness("no such gateway"))?;
                     if wipe && *gateway == MODEM {
                         wipe_with_waiting_messages(fleet, target, courier).await?;
@@ -75,12 +75,12 @@ impl Nemesis {
                         target.restart(wipe).await?;
                     }
                 }
-                Strike::KillLeader => {
+                Fault::KillLeader => {
                     let leader = fleet.leader().await.unwrap_or(0);
                     fleet.kill(leader);
                     killed.push(leader);
                 }
-                Strike::StartNode => drop(fleet.start(&killed).await?),
+                Fault::StartNode => drop(fleet.start(&killed).await?),
             }
         }
         courier.progress_max.set(usize::MAX);
@@ -93,7 +93,7 @@ async fn wipe_with_waiting_messages(
     fleet: &mut Fleet,
     gateway: &mut Gateway,
     courier: &Courier<'_>,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     // A killed node cannot be paused, and need not be.
     let paused: Vec<usize> =
         fleet.members().into_iter().filter(|node| fleet.signal(*node, Signal::STOP).is_ok()).collect();

@@ -4,8 +4,8 @@
 
 use super::encoder::has_checksum;
 use super::typing::Message;
-use crate::chance::Chance;
-use crate::judges::sms::Delivery;
+use crate::checkers::sms::Delivery;
+use crate::rng::Rng;
 
 pub(super) const MINUTE_S: u64 = 60;
 pub(super) const HOUR_S: u64 = 60 * MINUTE_S;
@@ -41,16 +41,16 @@ pub(super) struct NetworkFaults {
 }
 
 /// Returns true with a chance of `percent`, and counts that.
-fn happens(count: &mut usize, percent: u64, chance: &mut Chance) -> bool {
-    let happens = chance.percent(percent);
+fn happens(count: &mut usize, percent: u64, rng: &mut Rng) -> bool {
+    let happens = rng.percent(percent);
     *count += usize::from(happens);
     happens
 }
 
-fn damaged(message: &Message, chance: &mut Chance) -> String {
+fn damaged(message: &Message, rng: &mut Rng) -> String {
     loop {
-        let (mut bytes, place) = (message.text.clone().into_bytes(), chance.place(message.text.len()));
-        if let Some((byte, noise)) = bytes.get_mut(place).zip(NOISE.get(chance.place(NOISE.len()))) {
+        let (mut bytes, place) = (message.text.clone().into_bytes(), rng.index(message.text.len()));
+        if let Some((byte, noise)) = bytes.get_mut(place).zip(NOISE.get(rng.index(NOISE.len()))) {
             *byte = *noise;
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
@@ -67,21 +67,20 @@ impl NetworkFaults {
         &mut self,
         message: &Message,
         (intended, sent_s): (Delivery, u64),
-        chance: &mut Chance,
+        rng: &mut Rng,
     ) -> Vec<(u64, Arrival)> {
         let mut copies = Vec::new();
-        let mut arrives = !happens(&mut self.lost, LOST_PERCENT, chance);
+        let mut arrives = !happens(&mut self.lost, LOST_PERCENT, rng);
         while arrives {
-            let is_stray = !copies.is_empty() && chance.percent(STRAY_PERCENT);
-            let is_damaged = happens(&mut self.damaged, DAMAGED_PERCENT, chance);
-            let text = if is_damaged { damaged(message, chance) } else { message.text.clone() };
-            let is_delayed = happens(&mut self.delayed, DELAYED_PERCENT, chance);
-            let delay_s =
-                if is_delayed { chance.between(HOUR_S, DELAY_S_MAX) } else { chance.below(MINUTE_S) };
+            let is_stray = !copies.is_empty() && rng.percent(STRAY_PERCENT);
+            let is_damaged = happens(&mut self.damaged, DAMAGED_PERCENT, rng);
+            let text = if is_damaged { damaged(message, rng) } else { message.text.clone() };
+            let is_delayed = happens(&mut self.delayed, DELAYED_PERCENT, rng);
+            let delay_s = if is_delayed { rng.between(HOUR_S, DELAY_S_MAX) } else { rng.below(MINUTE_S) };
             let gateway = intended.gateway ^ usize::from(is_stray);
             let delivery = Delivery { gateway, damaged: is_damaged, ..intended };
             copies.push((sent_s + delay_s, Arrival { delivery, text, sent_s }));
-            arrives = copies.len() < COPIES_MAX && happens(&mut self.repeated, COPY_PERCENT, chance);
+            arrives = copies.len() < COPIES_MAX && happens(&mut self.repeated, COPY_PERCENT, rng);
         }
         copies
     }

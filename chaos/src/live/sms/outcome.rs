@@ -6,11 +6,11 @@ use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use api_contract::limits::LIST_MAX;
 
 use super::paper::{Ballot, digest};
-use crate::judges::sms::{RegionTotals, RevisionId, SmsHistory, StoredForm};
+use crate::checkers::sms::{RegionTotals, RevisionId, SmsHistory, StoredForm};
 use crate::live::fleet::Fleet;
-use crate::live::{Trouble, checks, violation};
+use crate::live::{RunError, checks, violation};
 
-async fn feed(fleet: &Fleet, last_index: u64) -> Result<Vec<StoredForm>, Trouble> {
+async fn feed(fleet: &Fleet, last_index: u64) -> Result<Vec<StoredForm>, RunError> {
     let (mut stored, mut after) = (Vec::new(), 0);
     while after < last_index {
         let page = fleet.public(0)?.changes(after, LIST_MAX, 1_000).await.map_err(violation)?.value;
@@ -38,7 +38,7 @@ async fn feed(fleet: &Fleet, last_index: u64) -> Result<Vec<StoredForm>, Trouble
 }
 
 /// Adds the feed to the history, and each node's totals of the nation and the provinces.
-pub(super) async fn read(fleet: &Fleet, history: &mut SmsHistory) -> Result<(), Trouble> {
+pub(super) async fn read(fleet: &Fleet, history: &mut SmsHistory) -> Result<(), RunError> {
     checks::equal_states(fleet).await?;
     let index = fleet.operator(0)?.state_hash(None).await.map_err(violation)?.value.index;
     history.stored = feed(fleet, index).await?;

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
-use crate::chance::Chance;
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
+use crate::rng::Rng;
 
 /// Registered voters of each station.
 pub(super) const REGISTERED: u32 = 250;
@@ -71,23 +71,23 @@ const fn people(total: u32) -> People {
 }
 
 impl Paper {
-    pub(super) fn random(ballot: Ballot, chance: &mut Chance) -> Self {
+    pub(super) fn random(ballot: Ballot, rng: &mut Rng) -> Self {
         let mut votes = vec![0_u32; ballot.options().len()];
-        for _ in 0..chance.between(80, 230) {
+        for _ in 0..rng.between(80, 230) {
             // The first options get more votes than the last.
-            let place = chance.place(votes.len()).min(chance.place(votes.len()));
+            let place = rng.index(votes.len()).min(rng.index(votes.len()));
             if let Some(count) = votes.get_mut(place) {
                 *count += 1;
             }
         }
-        Self { ballot, votes, invalid: u32::try_from(chance.below(12)).unwrap_or(0) }
+        Self { ballot, votes, invalid: u32::try_from(rng.below(12)).unwrap_or(0) }
     }
 
     /// The same with a few more votes for one option.
-    pub(super) fn recounted(&self, chance: &mut Chance) -> Self {
+    pub(super) fn recounted(&self, rng: &mut Rng) -> Self {
         let mut paper = self.clone();
-        if let Some(count) = paper.votes.get_mut(chance.place(self.votes.len())) {
-            *count += u32::try_from(chance.between(1, 5)).unwrap_or(1);
+        if let Some(count) = paper.votes.get_mut(rng.index(self.votes.len())) {
+            *count += u32::try_from(rng.between(1, 5)).unwrap_or(1);
         }
         paper
     }
@@ -105,7 +105,7 @@ impl Paper {
     }
 
     /// The boxes of [`Self::whole_form`] but the votes, in the order of the paper.
-    pub(super) fn boxes(&self) -> Result<[u32; 25], Trouble> {
+    pub(super) fn boxes(&self) -> Result<[u32; 25], RunError> {
         let row = |total| [people(total).male, people(total).female, total];
         let total = self.total();
         let voters = [REGISTERED, total, 0, 0, total].map(row).concat();
@@ -144,7 +144,7 @@ impl Paper {
 }
 
 /// The digest of `docs/using/digest.md`.
-pub(super) fn digest(form: &Form) -> Result<String, Trouble> {
+pub(super) fn digest(form: &Form) -> Result<String, RunError> {
     let mut canonical = serde_json::to_value(form).map_err(harness)?;
     canonical.sort_all_objects();
     Ok(hex(&Sha256::digest(canonical.to_string())))

@@ -16,8 +16,8 @@ use super::channels::{Provider, Spool};
 use super::network::Arrival;
 use super::register::{GATEWAYS, Register};
 use super::traffic::{Event, Traffic};
-use crate::judges::sms::{OnlineWrite, SmsAnswer, SmsHistory};
-use crate::live::{Officers, Trouble, harness, violation};
+use crate::checkers::sms::{OnlineWrite, SmsAnswer, SmsHistory};
+use crate::live::{Officers, RunError, harness, violation};
 
 /// The positions of the gateways in [`GATEWAYS`].
 pub(super) const MODEM: usize = 0;
@@ -56,7 +56,7 @@ impl Courier<'_> {
     }
 
     /// One turn of the modem. Returns the number of answers that it sent.
-    pub(super) fn run_modem(&self, keep_files: bool) -> Result<usize, Trouble> {
+    pub(super) fn run_modem(&self, keep_files: bool) -> Result<usize, RunError> {
         self.backlog.set(self.spool.backlog()?);
         let answers = self.spool.send(keep_files)?;
         let count = answers.len();
@@ -67,7 +67,7 @@ impl Courier<'_> {
     }
 
     /// Posts a message. Returns it if the response has no answer.
-    async fn post(&self, (id, arrival): (usize, Arrival)) -> Result<Option<(usize, Arrival)>, Trouble> {
+    async fn post(&self, (id, arrival): (usize, Arrival)) -> Result<Option<(usize, Arrival)>, RunError> {
         let sent_at = self.traffic.timestamp(arrival.sent_s)?;
         let Some(text) = self.provider.post(id, &arrival, sent_at).await? else {
             return Ok(Some((id, arrival)));
@@ -81,7 +81,7 @@ impl Courier<'_> {
         &self,
         position: usize,
         new_key: Option<Uuid>,
-    ) -> Result<OnlineWrite, Trouble> {
+    ) -> Result<OnlineWrite, RunError> {
         let form = self.traffic.sent.get(position).zip(self.traffic.forms.get(position));
         let (sent, form) = form.ok_or_else(|| harness("no such form"))?;
         let officer = self.register.officers.get(form.village).ok_or_else(|| harness("no such officer"))?;
@@ -97,7 +97,7 @@ impl Courier<'_> {
         Ok(OnlineWrite { form: position, receipt })
     }
 
-    async fn deliver(&self, event: Event) -> Result<(), Trouble> {
+    async fn deliver(&self, event: Event) -> Result<(), RunError> {
         let is_open = || self.progress.get() < self.progress_max.get() && self.backlog.get() < BACKLOG_MAX;
         if !is_open() {
             let opened = poll(PATIENCE * 2, async || is_open().then_some(())).await;
@@ -123,7 +123,7 @@ impl Courier<'_> {
     }
 
     /// Waits until a gateway reports that it has passed on and answered every message.
-    async fn drain(&self, gateway: usize, name: &str) -> Result<(), Trouble> {
+    async fn drain(&self, gateway: usize, name: &str) -> Result<(), RunError> {
         let delivered = self.history.borrow().deliveries.iter().filter(|it| it.gateway == gateway).count();
         let (mut times, mut last) = (BTreeSet::new(), None);
         let drained = poll_every(REPORT_POLL, DRAIN_MAX, async || {
@@ -142,13 +142,13 @@ impl Courier<'_> {
     }
 
     /// Delivers the events, roughly in their order.
-    pub(super) async fn deliver_all(&self, events: Vec<Event>) -> Result<(), Trouble> {
+    pub(super) async fn deliver_all(&self, events: Vec<Event>) -> Result<(), RunError> {
         let deliveries = stream::iter(events).map(|event| self.deliver(event));
         deliveries.buffer_unordered(CONCURRENT_MAX).try_collect().await
     }
 
     /// Delivers the events, and waits for their answers.
-    pub(super) async fn round(&self, events: Vec<Event>) -> Result<(), Trouble> {
+    pub(super) async fn round(&self, events: Vec<Event>) -> Result<(), RunError> {
         self.deliver_all(events).await?;
         let is_empty = poll(DRAIN_MAX, async || (self.backlog.get() == 0).then_some(())).await;
         is_empty.ok_or_else(|| violation("the gateway does not empty its inbox"))?;

@@ -9,15 +9,15 @@ use api_contract::dto::submission::TallyBody;
 use jiff::Timestamp;
 use uuid::Uuid;
 
+use super::bugs::SmsBug;
 use super::encoder::{AppKey, AppWrite, printed_code};
 use super::network::{Arrival, DELAY_S_MAX, HOUR_S, MINUTE_S, NetworkFaults};
 use super::paper::{Ballot, Paper, digest};
-use super::plant::SmsPlant;
 use super::register::{Register, Station};
 use super::typing::{Message, one_of, typed};
-use crate::chance::Chance;
-use crate::judges::sms::{Delivery, RevisionId, SentForm, SmsHistory, receipt_code};
-use crate::live::{Trouble, harness};
+use crate::checkers::sms::{Delivery, RevisionId, SentForm, SmsHistory, receipt_code};
+use crate::live::{RunError, harness};
+use crate::rng::Rng;
 
 /// First forms are sent within this time.
 const COUNTING_S: u64 = 4 * HOUR_S;
@@ -58,7 +58,7 @@ pub(super) struct PhoneForm {
 pub(super) struct Traffic {
     /// The time at which the count began, in seconds since 1970.
     began_s: u64,
-    /// The same forms twice: for the judge, and for their phones.
+    /// The same forms twice: for the checker, and for their phones.
     pub(super) sent: Vec<SentForm>,
     pub(super) forms: Vec<PhoneForm>,
     /// The first round, by time of arrival.
@@ -69,8 +69,8 @@ pub(super) struct Traffic {
     pub(super) kinds: BTreeMap<&'static str, usize>,
     pub(super) faults: NetworkFaults,
     phones: u64,
-    chance: Chance,
-    plants: Vec<SmsPlant>,
+    rng: Rng,
+    bugs: Vec<SmsBug>,
 }
 
 impl Traffic {
@@ -79,8 +79,8 @@ impl Traffic {
         register: &Register,
         messages: usize,
         seed: u64,
-        plants: &[SmsPlant],
-    ) -> Result<Self, Trouble> {
+        bugs: &[SmsBug],
+    ) -> Result<Self, RunError> {
         let now_s = u64::try_from(Timestamp::now().as_second()).map_err(harness)?;
         let mut traffic = Self {
             began_s: now_s - END_S,
@@ -91,13 +91,13 @@ impl Traffic {
             kinds: BTreeMap::new(),
             faults: NetworkFaults::default(),
             phones: 0,
-            chance: Chance::of(seed, 0),
-            plants: plants.to_vec(),
+            rng: Rng::of(seed, 0),
+            bugs: bugs.to_vec(),
         };
         let mut stations = register.stations.iter();
         while traffic.kinds.values().sum::<usize>() < messages {
             let station = stations.next().ok_or_else(|| harness("too few stations for the messages"))?;
-            let kind = traffic.chance.below(100);
+            let kind = traffic.rng.below(100);
             if kind >= 3 {
                 traffic.officer(register, station)?;
             }
@@ -113,7 +113,7 @@ impl Traffic {
     }
 
     /// The network's time stamp for a time of the count.
-    pub(super) fn timestamp(&self, at_s: u64) -> Result<Timestamp, Trouble> {
+    pub(super) fn timestamp(&self, at_s: u64) -> Result<Timestamp, RunError> {
         Timestamp::from_second((self.began_s + at_s).try_into().map_err(harness)?).map_err(harness)
     }
 
@@ -123,46 +123,46 @@ impl Traffic {
     }
 
     fn new_form(&mut self, station: &Station, paper: Paper, source: Source) -> PhoneForm {
-        let chance = &mut self.chance;
+        let rng = &mut self.rng;
         // The reason makes a large ballot take two, three or four messages.
-        let reason = (paper.ballot == Ballot::Council && chance.coin())
-            .then(|| "Dicocokkan dengan C.Hasil dan saksi. ".repeat(chance.place(6) + 1));
+        let reason = (paper.ballot == Ballot::Council && rng.coin())
+            .then(|| "Dicocokkan dengan C.Hasil dan saksi. ".repeat(rng.index(6) + 1));
         PhoneForm {
             paper,
             source,
             village: station.village,
-            key: Uuid::from_u64_pair(chance.next(), chance.next()),
+            key: Uuid::from_u64_pair(rng.next(), rng.next()),
             reason: reason.map(|reason| reason.trim_end().to_owned()),
-            sent_s: chance.below(COUNTING_S),
-            gateway: chance.place(2),
+            sent_s: rng.below(COUNTING_S),
+            gateway: rng.index(2),
             messages: Vec::new(),
         }
     }
 
-    fn officer(&mut self, register: &Register, station: &Station) -> Result<(), Trouble> {
-        let (ballot, source) = match self.chance.below(10) {
+    fn officer(&mut self, register: &Register, station: &Station) -> Result<(), RunError> {
+        let (ballot, source) = match self.rng.below(10) {
             0..4 => (Ballot::President, Source::App),
             4..6 => (Ballot::Council, Source::App),
             _ => (Ballot::President, Source::Typed),
         };
-        let (paper, sender) = (Paper::random(ballot, &mut self.chance), self.new_phone());
+        let (paper, sender) = (Paper::random(ballot, &mut self.rng), self.new_phone());
         let first = self.new_form(station, paper.clone(), source);
         let (position, first_s) = (self.forms.len(), first.sent_s);
         let has_arrived = self.send(register, station, first, (1, sender, false))?;
-        if source == Source::App && self.chance.percent(10) {
-            self.events.push((self.chance.below(END_S), Event::Online(position)));
+        if source == Source::App && self.rng.percent(10) {
+            self.events.push((self.rng.below(END_S), Event::Online(position)));
         }
-        if source == Source::App && has_arrived && self.chance.percent(10) {
+        if source == Source::App && has_arrived && self.rng.percent(10) {
             self.online_later.push(position);
         }
-        if self.chance.percent(15) {
+        if self.rng.percent(15) {
             // A whole form may replace a typed one, but not the other way round.
-            let source = if self.chance.percent(30) { Source::App } else { source };
-            let recounted = paper.recounted(&mut self.chance);
+            let source = if self.rng.percent(30) { Source::App } else { source };
+            let recounted = paper.recounted(&mut self.rng);
             let mut correction = self.new_form(station, recounted, source);
-            correction.sent_s = first_s + self.chance.between(MINUTE_S, 30 * MINUTE_S);
+            correction.sent_s = first_s + self.rng.between(MINUTE_S, 30 * MINUTE_S);
             correction.reason.get_or_insert_with(|| "Salah salin".to_owned());
-            if source == Source::App && has_arrived && self.chance.percent(20) {
+            if source == Source::App && has_arrived && self.rng.percent(20) {
                 self.online_later.push(self.forms.len());
             }
             self.send(register, station, correction, (2, sender, false))?;
@@ -170,27 +170,27 @@ impl Traffic {
         Ok(())
     }
 
-    fn forger(&mut self, register: &Register, station: &Station) -> Result<(), Trouble> {
-        let source = if self.chance.coin() { Source::App } else { Source::Typed };
-        // No officer has this number of invalid votes, so the judge can tell the forms apart.
-        let paper = Paper { invalid: 12, ..Paper::random(Ballot::President, &mut self.chance) };
+    fn forger(&mut self, register: &Register, station: &Station) -> Result<(), RunError> {
+        let source = if self.rng.coin() { Source::App } else { Source::Typed };
+        // No officer has this number of invalid votes, so the checker can tell the forms apart.
+        let paper = Paper { invalid: 12, ..Paper::random(Ballot::President, &mut self.rng) };
         let (form, sender) = (self.new_form(station, paper, source), self.new_phone());
         self.send(register, station, form, (1, sender, true)).map(drop)
     }
 
     fn stranger(&mut self) {
-        let (sender, gateway) = (self.new_phone(), self.chance.place(2));
-        for _ in 0..self.chance.between(1, 3) {
-            let message = Message::plain(one_of(&UNKNOWN_TEXTS, &mut self.chance).to_owned());
+        let (sender, gateway) = (self.new_phone(), self.rng.index(2));
+        for _ in 0..self.rng.between(1, 3) {
+            let message = Message::plain(one_of(&UNKNOWN_TEXTS, &mut self.rng).to_owned());
             let delivery = Delivery { gateway, sender, part: None, damaged: false, resent: false };
-            let sent_s = self.chance.below(COUNTING_S);
+            let sent_s = self.rng.below(COUNTING_S);
             self.transmit("unknown texts", &message, (delivery, sent_s));
         }
     }
 
     /// Passes a message to the network. Returns whether an intact copy reaches the intended gateway.
     fn transmit(&mut self, kind: &'static str, message: &Message, intended: (Delivery, u64)) -> bool {
-        let copies = self.faults.carry(message, intended, &mut self.chance);
+        let copies = self.faults.carry(message, intended, &mut self.rng);
         *self.kinds.entry(kind).or_default() += copies.len();
         let is_intact = |copy: &Delivery| !copy.damaged && copy.gateway == intended.0.gateway;
         let has_arrived = copies.iter().any(|(_, copy)| is_intact(&copy.delivery));
@@ -205,26 +205,19 @@ impl Traffic {
         form: &PhoneForm,
         revision: u32,
         is_forged: bool,
-    ) -> Result<Vec<Message>, Trouble> {
+    ) -> Result<Vec<Message>, RunError> {
         let officer = register.officers.get(station.village).ok_or_else(|| harness("no such officer"))?;
-        let is_guessed = is_forged && !self.plants.contains(&SmsPlant::StolenSecret);
+        let is_guessed = is_forged && !self.bugs.contains(&SmsBug::StolenSecret);
         if form.source == Source::Typed {
             let guess = is_guessed.then(|| printed_code(officer.key.account, &[0; 32])).transpose()?;
             let own = station.own_code.as_ref().filter(|_| !is_guessed);
             let code = guess.as_ref().or(own).unwrap_or(&officer.printed_code);
             let mut paper = form.paper.clone();
-            if self.plants.contains(&SmsPlant::SwappedNumbers) && self.chance.percent(20) {
+            if self.bugs.contains(&SmsBug::SwappedNumbers) && self.rng.percent(20) {
                 paper.votes.reverse();
             }
 
-            return Ok(vec![typed(
-                code,
-                &station.code,
-                own.is_some(),
-                &paper,
-                revision > 1,
-                &mut self.chance,
-            )]);
+            return Ok(vec![typed(code, &station.code, own.is_some(), &paper, revision > 1, &mut self.rng)]);
         }
         let write = AppWrite {
             key: form.key.into_bytes(),
@@ -248,7 +241,7 @@ impl Traffic {
         station: &Station,
         mut form: PhoneForm,
         (revision, sender, forged): (u32, u64, bool),
-    ) -> Result<bool, Trouble> {
+    ) -> Result<bool, RunError> {
         form.messages = self.compose(register, station, &form, revision, forged)?;
         let kind = match (form.source, form.messages.len()) {
             _ if forged => "forgeries",
@@ -309,7 +302,7 @@ impl Traffic {
     }
 
     /// The request that the messages of an app's form stand for.
-    pub(super) fn body(&self, form: &PhoneForm) -> Result<TallyBody, Trouble> {
+    pub(super) fn body(&self, form: &PhoneForm) -> Result<TallyBody, RunError> {
         Ok(TallyBody {
             form: form.paper.whole_form(),
             confirm: Vec::new(),

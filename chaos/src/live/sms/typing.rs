@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::paper::Paper;
-use crate::chance::Chance;
+use crate::rng::Rng;
 
 const SEPARATORS: [&str; 10] = [" ", " ", " ", ",", ", ", "\n", "#", ".", "  ", " - "];
 
@@ -21,13 +21,13 @@ impl Message {
     }
 }
 
-pub(super) fn one_of<'t>(texts: &[&'t str], chance: &mut Chance) -> &'t str {
-    texts.get(chance.place(texts.len())).copied().unwrap_or_default()
+pub(super) fn one_of<'t>(texts: &[&'t str], rng: &mut Rng) -> &'t str {
+    texts.get(rng.index(texts.len())).copied().unwrap_or_default()
 }
 
-fn spelled(count: u32, chance: &mut Chance) -> String {
-    match (count, chance.below(10)) {
-        (0, 0..5) => one_of(&["nol", "NIHIL", "O", "xxx"], chance).to_owned(),
+fn spelled(count: u32, rng: &mut Rng) -> String {
+    match (count, rng.below(10)) {
+        (0, 0..5) => one_of(&["nol", "NIHIL", "O", "xxx"], rng).to_owned(),
         (_, 0) => format!("{count:03}"),
         (_, 1) => format!("{count:X>3}"),
         // A number needs one real digit.
@@ -39,10 +39,10 @@ fn spelled(count: u32, chance: &mut Chance) -> String {
 }
 
 /// The words that name a station; none for its own account, unless the officer adds them.
-fn station_words(station: &str, is_own: bool, chance: &mut Chance) -> String {
+fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     let number = station.get(10..).unwrap_or_default();
-    match chance.below(5) {
-        _ if is_own && chance.percent(80) => String::new(),
+    match rng.below(5) {
+        _ if is_own && rng.percent(80) => String::new(),
         0 => format!("TPS {station} "),
         1 => format!("tps{} ", number.trim_start_matches('0')),
         2 => format!("Tps: {number}, "),
@@ -57,19 +57,19 @@ pub(super) fn typed(
     is_own: bool,
     paper: &Paper,
     is_correction: bool,
-    chance: &mut Chance,
+    rng: &mut Rng,
 ) -> Message {
-    let separator = one_of(&SEPARATORS, chance);
+    let separator = one_of(&SEPARATORS, rng);
     let groups: Vec<_> = code.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
-    let keyword = one_of(&["", "", "", "RAKIT ", "kode "], chance);
-    let code = groups.join(one_of(&[" ", " ", "", "-"], chance));
-    let ballot = one_of(&["", "", "", " PRESIDEN", " presiden"], chance);
+    let keyword = one_of(&["", "", "", "RAKIT ", "kode "], rng);
+    let code = groups.join(one_of(&[" ", " ", "", "-"], rng));
+    let ballot = one_of(&["", "", "", " PRESIDEN", " presiden"], rng);
     let start = format!("{keyword}{code}{ballot}");
-    let correction = if is_correction { one_of(&["RALAT ", "ralat, ", "Ralat\n"], chance) } else { "" };
-    let target = format!(" {}{correction}", station_words(station, is_own, chance));
+    let correction = if is_correction { one_of(&["RALAT ", "ralat, ", "Ralat\n"], rng) } else { "" };
+    let target = format!(" {}{correction}", station_words(station, is_own, rng));
     let counts = paper.votes.iter().copied().chain([paper.invalid, paper.total()]);
-    let numbers: Vec<String> = counts.map(|count| spelled(count, chance)).collect();
-    let end = one_of(&["", "", ".", "\n"], chance);
+    let numbers: Vec<String> = counts.map(|count| spelled(count, rng)).collect();
+    let end = one_of(&["", "", ".", "\n"], rng);
     Message {
         unchecked: start.len()..start.len() + target.len(),
         text: format!("{start}{target}{}{end}", numbers.join(separator)),

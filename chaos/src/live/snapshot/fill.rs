@@ -14,10 +14,10 @@ use uuid::Uuid;
 
 use super::plan::FILLED;
 use super::report::{Report, mebibytes, mebibytes_a_second};
-use crate::chance::Chance;
 use crate::live::fleet::Fleet;
 use crate::live::transport::HttpTransport;
-use crate::live::{Trouble, country, harness, violation};
+use crate::live::{RunError, country, harness, violation};
+use crate::rng::Rng;
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
@@ -32,7 +32,7 @@ const SAY_EVERY: Duration = Duration::from_secs(20);
 const ATTEMPTS_MAX: u32 = 100;
 const BUSY: u16 = 503;
 const BUSY_PAUSE: Duration = Duration::from_millis(500);
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Writes until the leader's snapshot has the target size.
 pub(super) async fn fill(
@@ -41,7 +41,7 @@ pub(super) async fn fill(
     bytes: u64,
     report: &mut Report,
     say: &mut dyn FnMut(&str),
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let began = Instant::now();
     let sent = Cell::new(0_u64);
     let revisions: Vec<Cell<u32>> = (0..FILLED).map(|_| Cell::new(0)).collect();
@@ -58,7 +58,7 @@ pub(super) async fn fill(
         let printing = async {
             let mut printed_at = Instant::now();
             while !stop.get() {
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
                 if printed_at.elapsed() >= SAY_EVERY {
                     printed_at = Instant::now();
                     let rate = mebibytes_a_second(sent.get(), began.elapsed());
@@ -89,7 +89,7 @@ pub(super) async fn fill(
 }
 
 /// Size of the newest snapshot of a node, from its files.
-fn newest(data: &Path) -> Result<u64, Trouble> {
+fn newest(data: &Path) -> Result<u64, RunError> {
     let mut snapshots = Vec::new();
     for entry in std::fs::read_dir(data.join("snapshots")).map_err(harness)? {
         let entry = entry.map_err(harness)?;
@@ -112,9 +112,9 @@ async fn send(
     revisions: &[Cell<u32>],
     sent: &Cell<u64>,
     wanted: u64,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let own: Vec<u64> = (0..FILLED).filter(|number| number % FILLERS == filler).collect();
-    let mut chance = Chance::new(filler + sent.get());
+    let mut rng = Rng::new(filler + sent.get());
     for batch in own.chunks(FORMS).cycle() {
         if sent.get() >= wanted {
             return Ok(());
@@ -123,7 +123,7 @@ async fn send(
         for number in batch {
             let revision = usize::try_from(*number).ok().and_then(|place| revisions.get(place));
             let revision = revision.ok_or_else(|| harness("no such station"))?;
-            items.push(item(*number, revision.get(), &mut chance)?);
+            items.push(item(*number, revision.get(), &mut rng)?);
             revision.set(revision.get() + 1);
         }
         let count = items.len() as u64;
@@ -134,7 +134,7 @@ async fn send(
 }
 
 /// Resends a batch until all its forms are accepted. A busy node defers forms individually.
-async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) -> Result<(), Trouble> {
+async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) -> Result<(), RunError> {
     for _ in 0..ATTEMPTS_MAX {
         let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
         let answer = answer.map_err(|error| violation(format!("a batch was not taken: {error}")))?;
@@ -154,7 +154,7 @@ async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) ->
     Err(violation("forms of a batch were deferred too often"))
 }
 
-fn item(number: u64, revision: u32, chance: &mut Chance) -> Result<BatchItem, Trouble> {
+fn item(number: u64, revision: u32, rng: &mut Rng) -> Result<BatchItem, RunError> {
     let body = country::body(u64::from(revision) + number)?;
     Ok(BatchItem {
         key: Uuid::new_v4().hyphenated().to_string(),
@@ -164,7 +164,7 @@ fn item(number: u64, revision: u32, chance: &mut Chance) -> Result<BatchItem, Tr
         form: body.form,
         confirm: Vec::new(),
         // Random letters compress poorly.
-        reason: Some(chance.text(REASON_BYTES)),
+        reason: Some(rng.text(REASON_BYTES)),
         attachments: Vec::new(),
         observed_at: None,
         count_kind: None,

@@ -14,7 +14,7 @@ pub use self::plan::Plan;
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{Trouble, country, on_one_thread};
+use super::{RunError, country, on_one_thread};
 pub use report::Report;
 
 /// From this snapshot size on, the nodes use their default log retention.
@@ -24,8 +24,8 @@ const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Trouble>) {
-    let mut blueprint = Blueprint::new(plan.rakit.clone(), plan.below.clone());
+pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let mut blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
     blueprint.stations = country::STATIONS + FILLED;
     if plan.bytes < DEFAULT_RETENTION_FROM {
         // Even with little data, the log must be purged so that a new node needs the snapshot.
@@ -38,16 +38,16 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), Troubl
     (report, result)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), Trouble> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     fill::fill(&stage.fleet, &stage.officers, plan.bytes, report, stage.say).await?;
     transfer::prepare(&stage.fleet).await?;
-    // The proxy must live until the new node has been judged.
+    // The proxy must live until the new node has been checked.
     let proxy = Proxy::new(stage.fleet.spare_port(), stage.fleet.next_peer_address())?;
     stage
         .under_load(Load::Strict, 0, async |stage| transfer::play(stage, &proxy, plan, report).await)
         .await?;
     report.acknowledged = stage.record.writes();
     (stage.say)("checking every acknowledged write on every node");
-    stage.judge().await?;
-    report.judge(plan.judged)
+    stage.check().await?;
+    report.check(plan.enforce_limits)
 }

@@ -14,7 +14,7 @@ pub struct Plan {
     /// The program under test.
     pub rakit: PathBuf,
     /// Parent directory for the run's files.
-    pub below: Option<PathBuf>,
+    pub parent_dir: Option<PathBuf>,
     /// Whether slower writes and leader changes are violations. Otherwise they are only reported.
-    pub judged: bool,
+    pub enforce_limits: bool,
 }

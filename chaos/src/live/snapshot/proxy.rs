@@ -12,14 +12,14 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::live::{Trouble, harness};
+use crate::live::{RunError, harness};
 
 const BUFFER_BYTES: usize = 64 * 1024;
 
 /// The proxy's controls: a reset counter and the byte limit.
 #[derive(Clone, Copy, Debug)]
 struct ProxyControls {
-    slammed: u64,
+    closings: u64,
     mark: u64,
 }
 
@@ -32,15 +32,15 @@ pub(super) struct Proxy {
 
 impl Proxy {
     /// Forwards `port` to `target` on a separate thread, so that it does not slow the clients down.
-    pub(super) fn new(port: u16, target: String) -> Result<Self, Trouble> {
+    pub(super) fn new(port: u16, target: String) -> Result<Self, RunError> {
         let listener = std::net::TcpListener::bind(("127.0.0.1", port)).map_err(harness)?;
         listener.set_nonblocking(true).map_err(harness)?;
         let passed: Arc<AtomicU64> = Arc::default();
-        let (orders, controls) = watch::channel(ProxyControls { slammed: 0, mark: u64::MAX });
+        let (orders, controls) = watch::channel(ProxyControls { closings: 0, mark: u64::MAX });
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
         let counted = Arc::clone(&passed);
         let serve = move || runtime.block_on(serve(listener, target, counted, controls));
-        let thread = std::thread::Builder::new().name("door".to_owned()).spawn(serve).map_err(harness)?;
+        let thread = std::thread::Builder::new().name("proxy".to_owned()).spawn(serve).map_err(harness)?;
         Ok(Self { passed, orders: Some(orders), thread: Some(thread) })
     }
 
@@ -57,9 +57,9 @@ impl Proxy {
     }
 
     /// Closes every connection.
-    pub(super) fn slam(&self) {
+    pub(super) fn close_all(&self) {
         if let Some(orders) = &self.orders {
-            orders.send_modify(|orders| orders.slammed += 1);
+            orders.send_modify(|orders| orders.closings += 1);
         }
     }
 }
@@ -90,20 +90,20 @@ async fn serve(
         };
         let Ok((outside, _)) = accepted else { continue };
         let (target, passed, controls) = (target.clone(), Arc::clone(&passed), controls.clone());
-        connections.spawn(async move { hand_on(outside, &target, &passed, controls).await });
+        connections.spawn(async move { forward(outside, &target, &passed, controls).await });
         // Reap finished connections.
         while connections.try_join_next().is_some() {}
     }
 }
 
-/// Forwards one connection until either side or `slam` closes it.
-async fn hand_on(
+/// Forwards one connection until either side or `close_all` closes it.
+async fn forward(
     outside: TcpStream,
     target: &str,
     passed: &AtomicU64,
     mut controls: watch::Receiver<ProxyControls>,
 ) {
-    let slammed = controls.borrow_and_update().slammed;
+    let closings = controls.borrow_and_update().closings;
     let Ok(inside) = TcpStream::connect(target).await else { return };
     drop((outside.set_nodelay(true), inside.set_nodelay(true)));
     let (mut from_peer, mut to_peer) = outside.into_split();
@@ -125,10 +125,10 @@ async fn hand_on(
         }
     };
     let outwards = async { drop(tokio::io::copy(&mut from_node, &mut to_peer).await) };
-    let slam = async { drop(controls.wait_for(|orders| orders.slammed != slammed).await) };
+    let close_all = async { drop(controls.wait_for(|orders| orders.closings != closings).await) };
     tokio::select! {
         () = inwards => {}
         () = outwards => {}
-        () = slam => {}
+        () = close_all => {}
     }
 }

@@ -8,14 +8,14 @@ use std::time::Duration;
 use tally::units::millis;
 
 use crate::live::window::WriteFigures;
-use crate::live::{Trouble, violation};
+use crate::live::{RunError, violation};
 
 /// Write latency during a transfer may reach this multiple of the baseline, or `SLOW_MAX` if that is larger.
 const SLOWER_MAX: u32 = 5;
 /// Write latency up to this is always accepted.
 const SLOW_MAX: Duration = Duration::from_millis(500);
 /// Allowed traffic in addition to the snapshot and log entries: once, plus once per interruption.
-const BESIDE_BYTES: u64 = 8 * 1024 * 1024;
+const OVERHEAD_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
 #[derive(Clone, Debug, Default)]
@@ -32,7 +32,7 @@ pub struct Report {
     pub(super) age_during_ms: u64,
     pub(super) cuts: u32,
     /// Leader kills, and observed leader changes.
-    pub(super) planted: u64,
+    pub(super) leader_kills: u64,
     pub(super) leader_changes: u64,
     /// From the start of the empty node to the last byte, and to its being ready.
     pub(super) transferred_in: Duration,
@@ -48,23 +48,23 @@ pub struct Report {
 
 impl Report {
     /// Checks the figures against the limits.
-    pub(super) fn judge(&self, judged: bool) -> Result<(), Trouble> {
+    pub(super) fn check(&self, enforce_limits: bool) -> Result<(), RunError> {
         // A new leader's snapshot has different files, so the transfer restarts.
-        let times = self.planted + 1;
+        let times = self.leader_kills + 1;
         let lost = u64::from(self.cuts) * LOST_BYTES;
         let most = self.snapshot_bytes * times + lost;
-        let most_passed = most + most / 10 + BESIDE_BYTES;
+        let most_passed = most + most / 10 + OVERHEAD_BYTES;
         if self.passed_bytes > most_passed || self.sent_bytes > most {
             return Err(violation(format!(
                 "a snapshot of {} bytes, cut {} times: {} were sent and {} passed, so some were sent twice",
                 self.snapshot_bytes, self.cuts, self.sent_bytes, self.passed_bytes
             )));
         }
-        if self.planted == 0 && self.cuts > 0 && self.resumed_bytes == 0 {
+        if self.leader_kills == 0 && self.cuts > 0 && self.resumed_bytes == 0 {
             return Err(violation("the receiver says that nothing was resumed"));
         }
         // A leader kill may cause more than one election.
-        if judged && self.leader_changes > 0 && self.planted == 0 {
+        if enforce_limits && self.leader_changes > 0 && self.leader_kills == 0 {
             let age_ms = self.age_during_ms;
             return Err(violation(format!(
                 "leadership changed {} times during the transfer; heartbeats were late by {age_ms} ms",
@@ -72,7 +72,7 @@ impl Report {
             )));
         }
         let (before, during) = (self.before.percentile_99, self.during.percentile_99);
-        if judged && during > SLOW_MAX && during > before * SLOWER_MAX {
+        if enforce_limits && during > SLOW_MAX && during > before * SLOWER_MAX {
             return Err(violation(format!(
                 "99 % of the writes took {} ms before and {} ms during the transfer",
                 before.as_millis(),
@@ -116,9 +116,9 @@ impl fmt::Display for Report {
         }
         writeln!(
             formatter,
-            "changes of leader: {} (planted deaths: {}); longest gap between writes {} ms; {} writes acknowledged",
+            "changes of leader: {} (leader kills: {}); longest gap between writes {} ms; {} writes acknowledged",
             self.leader_changes,
-            self.planted,
+            self.leader_kills,
             self.during.gap.as_millis(),
             self.acknowledged
         )
@@ -152,7 +152,7 @@ mod tests {
             during: within(40),
             ..Report::default()
         };
-        assert_eq!(good.judge(true), Ok(()));
+        assert_eq!(good.check(true), Ok(()));
         let broken = [
             Report { sent_bytes: 133 * mebibyte, ..good.clone() },
             Report { passed_bytes: 200 * mebibyte, ..good.clone() },
@@ -161,9 +161,9 @@ mod tests {
             Report { during: within(600), ..good.clone() },
         ];
         for report in broken {
-            assert!(matches!(report.judge(true), Err(Trouble::Violation(_))), "{report}");
+            assert!(matches!(report.check(true), Err(RunError::Violation(_))), "{report}");
         }
-        let planted = Report { sent_bytes: 180 * mebibyte, planted: 1, leader_changes: 1, ..good };
-        assert_eq!(planted.judge(true), Ok(()));
+        let leader_kills = Report { sent_bytes: 180 * mebibyte, leader_kills: 1, leader_changes: 1, ..good };
+        assert_eq!(leader_kills.check(true), Ok(()));
     }
 }

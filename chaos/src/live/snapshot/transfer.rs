@@ -21,7 +21,7 @@ use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::transport::HttpTransport;
 use crate::live::window::{Window, progress};
-use crate::live::{Trouble, harness, violation};
+use crate::live::{RunError, harness, violation};
 
 /// Writes before the transfer that set the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
@@ -35,7 +35,7 @@ const AGE_PACE: Duration = Duration::from_millis(20);
 
 /// Builds snapshots and waits for the log purge, so that any later leader must send a snapshot. Call before writes
 /// start.
-pub(super) async fn prepare(fleet: &Fleet) -> Result<(), Trouble> {
+pub(super) async fn prepare(fleet: &Fleet) -> Result<(), RunError> {
     for member in fleet.members() {
         fleet.build_snapshot(member).await?;
         let cut = async || fleet.metric(member, "rakit_raft_purged_index").await > 0;
@@ -49,9 +49,9 @@ pub(super) async fn play(
     proxy: &Proxy,
     plan: &Plan,
     report: &mut Report,
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let (fleet, record) = (&mut stage.fleet, stage.record);
-    let voters = fleet.watchers();
+    let voters = fleet.status_clients();
     let window = Window::open(record);
     report.age_before_ms = oldest(&voters, progress(record, USUAL_WRITES)).await?.0;
     report.before = window.close();
@@ -61,7 +61,8 @@ pub(super) async fn play(
     let id = fleet.admit(place, &guest, false).await?;
     let term = term(fleet).await?;
     let window = Window::open(record);
-    report.age_during_ms = oldest(&voters, course(fleet, place, proxy, plan, report, stage.say)).await?.0;
+    report.age_during_ms =
+        oldest(&voters, run_transfer(fleet, place, proxy, plan, report, stage.say)).await?.0;
     report.during = window.close();
     report.passed_bytes = proxy.passed();
     report.leader_changes = self::term(fleet).await?.saturating_sub(term);
@@ -70,7 +71,7 @@ pub(super) async fn play(
         let sent = fleet.metric(member, "rakit_snapshot_sent_bytes_total").await;
         report.sent_bytes = report.sent_bytes.saturating_add(sent);
     }
-    let promoted = fleet.ordered(&["node", "promote", &id.to_string()]).await?;
+    let promoted = fleet.run_command(&["node", "promote", &id.to_string()]).await?;
     if promoted.done() {
         return Ok(());
     }
@@ -78,14 +79,14 @@ pub(super) async fn play(
 }
 
 /// Runs the transfer, from the start of the empty node until it is ready.
-async fn course(
+async fn run_transfer(
     fleet: &mut Fleet,
     place: usize,
     proxy: &Proxy,
     plan: &Plan,
     report: &mut Report,
     say: &mut dyn FnMut(&str),
-) -> Result<(), Trouble> {
+) -> Result<(), RunError> {
     let began = Instant::now();
     let parts = u64::from(plan.cuts) + 1;
     let mark = |number: u32| report.snapshot_bytes.saturating_mul(u64::from(number)) / parts;
@@ -99,19 +100,19 @@ async fn course(
         let what = match number % 3 {
             0 => {
                 fleet.kill(place);
-                proxy.slam();
+                proxy.close_all();
                 fleet.launch_only(place)?;
                 "the receiver was killed"
             }
             1 => {
-                proxy.slam();
+                proxy.close_all();
                 "its connections were ended"
             }
             _ => {
                 let leader = fleet.require_leader().await?;
                 fleet.kill(leader);
-                report.planted += 1;
-                proxy.slam();
+                report.leader_kills += 1;
+                proxy.close_all();
                 fleet.start(&[leader]).await?;
                 "the leader was killed"
             }
@@ -139,12 +140,12 @@ async fn course(
     Ok(())
 }
 
-async fn until(what: &str, patience: Duration, holds: impl AsyncFn() -> bool) -> Result<(), Trouble> {
+async fn until(what: &str, patience: Duration, holds: impl AsyncFn() -> bool) -> Result<(), RunError> {
     let held = poll_every(PACE, patience, async || holds().await.then_some(())).await;
     held.ok_or_else(|| violation(format!("{what} in {} s", patience.as_secs())))
 }
 
-async fn term(fleet: &Fleet) -> Result<u64, Trouble> {
+async fn term(fleet: &Fleet) -> Result<u64, RunError> {
     let leader = fleet.require_leader().await?;
     fleet.operator(leader)?.cluster().await.map(|cluster| cluster.value.term).map_err(harness)
 }
@@ -152,8 +153,8 @@ async fn term(fleet: &Fleet) -> Result<u64, Trouble> {
 /// Runs a future while polling each voter's reported age. Returns the highest age in milliseconds.
 async fn oldest<T>(
     voters: &[Client<HttpTransport>],
-    work: impl Future<Output = Result<T, Trouble>>,
-) -> Result<(u64, T), Trouble> {
+    work: impl Future<Output = Result<T, RunError>>,
+) -> Result<(u64, T), RunError> {
     let stop = Cell::new(false);
     let poll = async {
         let (mut oldest, mut pace) = (0, interval(AGE_PACE));

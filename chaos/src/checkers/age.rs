@@ -1,0 +1,74 @@
+//! P4: no node understates the age of its data. An answer includes every write acknowledged before that age.
+
+use super::Violation;
+
+/// Checks a reported age of `age_ms` (-1 for never) against `silent_ms`, the time for which nothing reached the node.
+pub fn check(node: u64, age_ms: i64, silent_ms: u64) -> Option<Violation> {
+    let silent_ms = i64::try_from(silent_ms).unwrap_or(i64::MAX);
+    let too_young = age_ms >= 0 && age_ms < silent_ms;
+    too_young.then(|| {
+        format!("node {node} says that it is {age_ms} ms old; nothing reached it for {silent_ms} ms")
+    })
+}
+
+/// The highest acknowledged log index over time.
+#[derive(Clone, Debug, Default)]
+pub struct AckTimeline {
+    /// Ascending times in microseconds, each with the highest index acknowledged by then.
+    highest: Vec<(u64, u64)>,
+}
+
+impl AckTimeline {
+    /// Records an acknowledged write. Call in time order.
+    pub fn wrote(&mut self, at_us: u64, index: u64) {
+        let before = self.highest.last().map_or(0, |(_, index)| *index);
+        if index > before {
+            self.highest.push((at_us, index));
+        }
+    }
+
+    fn until(&self, at_us: u64) -> u64 {
+        let count = self.highest.partition_point(|(time, _)| *time < at_us);
+        count.checked_sub(1).and_then(|last| self.highest.get(last)).map_or(0, |(_, index)| *index)
+    }
+
+    /// Checks an answer requested at `asked_us` that reports `index` and an age of `age_ms` (-1 for never).
+    pub fn check(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) -> Option<Violation> {
+        let before = u64::try_from(age_ms).ok()?.saturating_mul(1_000);
+        let must = self.until(asked_us.checked_sub(before)?);
+        (must > index).then(|| {
+            format!(
+                "node {node} shows index {index} and says that it is {age_ms} ms old; {must} had been acknowledged \
+                 before that"
+            )
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn age_below_silence_is_violation() {
+        assert_eq!(check(1, -1, 500), None);
+        assert_eq!(check(1, 500, 500), None);
+        assert!(check(1, 499, 500).is_some());
+    }
+
+    #[test]
+    fn response_must_include_writes_older_than_its_age() {
+        let mut acknowledged = AckTimeline::default();
+        acknowledged.wrote(100_000, 7);
+        acknowledged.wrote(150_000, 6);
+        acknowledged.wrote(200_000, 9);
+        let check = |index, age_ms, asked_ms: u64| acknowledged.check(1, index, age_ms, asked_ms * 1_000);
+        assert_eq!(check(6, 50, 150), None, "as old as the write itself");
+        assert!(check(6, 49, 150).is_some());
+        assert_eq!(check(7, 49, 150), None);
+        assert_eq!(check(0, -1, 9_000), None, "it never heard from a leader");
+        assert_eq!(check(0, 9_001, 9_000), None, "older than the run");
+        assert!(check(8, 10, 300).is_some());
+        assert_eq!(check(9, 0, 300), None);
+    }
+}

@@ -1,0 +1,105 @@
+//! Node logs: nothing panics, and every `ERROR` line has a known cause.
+//!
+//! Invariant: an error line is a violation unless the table of causes links it to a fault of the run.
+
+use super::Violation;
+
+/// An error line that a fault explains.
+struct Cause {
+    /// Substring of the line.
+    text: &'static str,
+    /// Substring of the fault's name.
+    fault: &'static str,
+}
+
+/// All allowed errors. Kills, pauses, leadership transfers and network faults are routine and must not log errors.
+const CAUSES: [Cause; 15] = [
+    // The disk fails before the process dies: the first failed flush must end the process, which logs it.
+    Cause { text: "the disk failed; this process ends now", fault: "power loss" },
+    Cause { text: "the state could not be flushed", fault: "power loss" },
+    // Reads can fail before the next flush does. The client is sent to another node.
+    Cause { text: "the store could not be read", fault: "power loss" },
+    // So can the scan of all data that runs after each start.
+    Cause { text: "the data could not be read to its end", fault: "power loss" },
+    // Any other user of that disk logs its own error.
+    Cause { text: "Input/output error", fault: "power loss" },
+    // A full disk fails the same way.
+    Cause { text: "the disk failed; this process ends now", fault: "full disk" },
+    Cause { text: "the state could not be flushed", fault: "full disk" },
+    // Operations in progress log their own errors: the write before the flush, and Raft above it.
+    Cause { text: "No space left on device", fault: "full disk" },
+    // Photos are on the same disk. The uploader is sent to another node.
+    Cause { text: "the attachment store failed", fault: "power loss" },
+    Cause { text: "the attachment store failed", fault: "full disk" },
+    Cause { text: "an attachment could not be read to its end", fault: "power loss" },
+    // A disk that blocks writes without returning an error.
+    Cause { text: "the disk failed; this process ends now", fault: "hangs" },
+    Cause { text: "a write waited too long for the disk; this node ends", fault: "hangs" },
+    // Certificate files read in the middle of a copy do not match yet. The next poll finds them complete.
+    Cause { text: "new certificates are not used", fault: "new authority" },
+    // The operator is meant to read this.
+    Cause { text: "this node's clock is wrong", fault: "clock" },
+];
+
+/// Reports a node's log lines that no fault of the run explains.
+pub fn check(node: u64, lines: &str, faults: &[&str]) -> Option<Violation> {
+    let mut wrong = lines.lines().filter(|line| is_wrong(line, faults));
+    let first = wrong.next()?;
+    let more = wrong.count();
+    Some(format!("node {node} wrote: {first} (and {more} more such lines)"))
+}
+
+fn is_wrong(line: &str, faults: &[&str]) -> bool {
+    if line.contains("panicked") {
+        return true;
+    }
+    // A line begins with its time and its level.
+    let is_error = line.split_whitespace().nth(1) == Some("ERROR");
+    let happened = |fault: &str| faults.iter().any(|name| name.contains(fault));
+    is_error && !CAUSES.iter().any(|cause| line.contains(cause.text) && happened(cause.fault))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CALM: &str = "2026-01-01T00:00:00.000000Z  INFO node: ready
+2026-01-01T00:00:01.000000Z  WARN cluster::rpc: an ERROR of the peer
+Error: not one of ours
+";
+
+    #[test]
+    fn log_without_errors_passes() {
+        assert_eq!(check(1, CALM, &[]), None);
+    }
+
+    #[test]
+    fn panic_is_violation_under_any_fault() {
+        let panic = "thread 'tokio-runtime-worker' panicked at store/src/log/mod.rs:10:5:";
+        assert!(check(1, &format!("{CALM}{panic}"), &["power loss of one"]).is_some());
+        let caught = "2026-01-01T00:00:02.000000Z ERROR api::routes::envelope: a handler panicked request=7";
+        assert!(check(1, caught, &["power loss of one"]).is_some());
+    }
+
+    #[test]
+    fn error_line_needs_matching_fault() {
+        let error = "2026-01-01T00:00:02.000000Z ERROR cluster::equality: the state of a node differs\n";
+        let violation = check(2, &format!("{error}{CALM}{error}"), &["disk of the leader hangs"]).unwrap();
+        assert!(violation.contains("node 2") && violation.contains("1 more"), "{violation}");
+        let error = "2026-01-01T00:00:02.000000Z ERROR cluster::watchdog: a write waited too long for the disk; this node ends\n";
+        assert!(check(2, error, &["kill of one", "power loss of all"]).is_some());
+        assert_eq!(check(2, error, &["kill of one", "disk of the leader hangs"]), None);
+        let error = "2026-01-01T00:00:02.000000Z ERROR store::machine::verify: the data could not be read to its end\n";
+        assert!(check(2, error, &["disk of the leader hangs"]).is_some());
+        assert_eq!(check(2, error, &["power loss of all"]), None);
+        let damaged = |why: &str| {
+            format!("2026-01-01T00:00:02.000000Z ERROR cluster::housekeeping: this node stops why={why}\n")
+        };
+        assert!(check(2, &damaged("Input/output error"), &["disk of the leader hangs"]).is_some());
+        assert_eq!(check(2, &damaged("Input/output error"), &["power loss of all"]), None);
+        assert!(check(2, &damaged("Corruption: block checksum mismatch"), &["power loss of all"]).is_some());
+        let error = "2026-01-01T00:00:02.000000Z ERROR cluster::apply: this node stops error=No space left on device\n";
+        assert!(check(2, error, &["power loss of all"]).is_some());
+        assert_eq!(check(2, error, &["full disk of one"]), None);
+    }
+}

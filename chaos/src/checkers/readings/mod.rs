@@ -1,0 +1,247 @@
+//! Second readings and certification: each acknowledged step is in every node's history, was permitted for its account,
+//! and had the modelled effect. No author reviews their own form. The certified form is the agreed one.
+//!
+//! Invariant: an unanswered step may be missing or appear at any position. A refusal must be correct for some state
+//! that the form had between the request and the answer.
+
+pub mod life;
+
+use std::collections::BTreeSet;
+
+use self::life::{Form, FormAction, FormStepRequest, LargeChangeRule, Refusal, next};
+use super::Violation;
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum StepOutcome {
+    Done {
+        /// The state of the form afterwards.
+        state: String,
+        revision: u32,
+        index: u64,
+    },
+    /// It was refused with this error code.
+    Refused(String),
+    Unknown,
+}
+
+/// A step on the form of a station.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Step {
+    pub asked: FormStepRequest,
+    pub called_us: u64,
+    pub ended_us: u64,
+    pub outcome: StepOutcome,
+}
+
+/// An event of a form's history, as a node shows it.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Entry {
+    pub kind: String,
+    /// The form's revision after it.
+    pub revision: u32,
+    /// The form's number after it.
+    pub value: u64,
+    /// The number of the form as read, if the event stores it.
+    pub reading: Option<u64>,
+    /// For a certification: its level.
+    pub level: Option<String>,
+    pub index: u64,
+}
+
+/// The form of a station as a node shows it.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct NodeForm {
+    pub state: String,
+    pub revision: u32,
+    pub value: u64,
+    /// Its history, oldest first.
+    pub history: Vec<Entry>,
+}
+
+/// Checks all steps on one form against the form and history that a node shows.
+pub fn check(steps: &[Step], held: &NodeForm, large: LargeChangeRule) -> Option<Violation> {
+    let matched = match MatchedHistory::of(steps, held, large) {
+        Ok(matched) => matched,
+        Err(violation) => return Some(violation),
+    };
+    matched.lost(steps).or_else(|| matched.ends(held)).or_else(|| matched.order(steps)).or_else(|| {
+        let mut refused = steps.iter().filter_map(|step| match &step.outcome {
+            StepOutcome::Refused(code) => Some((step, code.as_str())),
+            StepOutcome::Done { .. } | StepOutcome::Unknown => None,
+        });
+        refused.find_map(|(step, code)| matched.refused(steps, step, code, large))
+    })
+}
+
+/// A history with each event matched to its step.
+struct MatchedHistory {
+    /// The form before the first event and after each event.
+    forms: Vec<Option<Form>>,
+    /// For each event, the position of its step.
+    taken: Vec<usize>,
+}
+
+impl MatchedHistory {
+    fn of(steps: &[Step], held: &NodeForm, large: LargeChangeRule) -> Result<Self, Violation> {
+        let mut matched = Self { forms: vec![None], taken: Vec::new() };
+        let mut left: BTreeSet<usize> = (0..steps.len()).collect();
+        for entry in &held.history {
+            let before = matched.forms.last().copied().flatten();
+            let of = |at: &usize| steps.get(*at).map(|step| (*at, step));
+            let matching: Vec<(usize, &Step)> =
+                left.iter().filter_map(of).filter(|(_, step)| is_acknowledged_as(step, entry)).collect();
+            let made = |step: &Step| made(before.as_ref(), step, entry, large);
+            let known = matching.iter().find_map(|(at, step)| Some((*at, made(step).ok()?)));
+            let (at, form) = match (known, matching.first()) {
+                (Some(found), _) => found,
+                (None, Some((_, step))) => {
+                    return Err(made(step).err().unwrap_or_default());
+                }
+                (None, None) => {
+                    let mut unknown =
+                        left.iter().filter_map(of).filter(|(_, step)| step.outcome == StepOutcome::Unknown);
+                    let found = unknown.find_map(|(at, step)| Some((at, made(step).ok()?)));
+                    found.ok_or_else(|| {
+                        format!("{entry:?} is in the history, but no permitted step matches it")
+                    })?
+                }
+            };
+            left.remove(&at);
+            matched.forms.push(Some(form));
+            matched.taken.push(at);
+        }
+        Ok(matched)
+    }
+
+    /// Finds an acknowledged step that the history lacks.
+    fn lost(&self, steps: &[Step]) -> Option<Violation> {
+        let mut done =
+            steps.iter().enumerate().filter(|(_, step)| matches!(step.outcome, StepOutcome::Done { .. }));
+        let (_, step) = done.find(|(at, _)| !self.taken.contains(at))?;
+        Some(format!("{:?} was acknowledged ({:?}) and is lost", step.asked, step.outcome))
+    }
+
+    /// Checks the final form that the node shows.
+    fn ends(&self, held: &NodeForm) -> Option<Violation> {
+        let form = self.forms.last().copied().flatten();
+        let should = form.as_ref().map_or(("absent", 0, 0), |form| (form.state(), form.revision, form.value));
+        let shown = (held.state.as_str(), held.revision, held.value);
+        (shown != should).then(|| format!("the form is shown as {shown:?}, its steps make {should:?}"))
+    }
+
+    /// A step that ended before another was called comes before it.
+    fn order(&self, steps: &[Step]) -> Option<Violation> {
+        let mut latest: Option<&Step> = None;
+        for step in self.taken.iter().filter_map(|at| steps.get(*at)) {
+            if let Some(before) = latest.filter(|before| step.ended_us < before.called_us)
+                && step.outcome != StepOutcome::Unknown
+            {
+                return Some(format!("{:?} stands before {:?}, which had ended", before.asked, step.asked));
+            }
+            if latest.is_none_or(|before| before.called_us < step.called_us) {
+                latest = Some(step);
+            }
+        }
+        None
+    }
+
+    /// Finds a refusal that no state of the form during the request explains.
+    fn refused(
+        &self,
+        steps: &[Step],
+        refused: &Step,
+        code: &str,
+        large: LargeChangeRule,
+    ) -> Option<Violation> {
+        let taken = || self.taken.iter().map(|at| steps.get(*at));
+        let ended = |step: &Step| step.outcome != StepOutcome::Unknown && step.ended_us < refused.called_us;
+        let first = taken().rposition(|step| step.is_some_and(ended)).map_or(0, |at| at + 1);
+        let begun = |step: &Step| step.called_us > refused.ended_us;
+        let last = taken().position(|step| step.is_some_and(begun)).unwrap_or(self.taken.len());
+        let stood = self.forms.get(first..=last.max(first)).unwrap_or_default();
+        let explains = |form: &Option<Form>| {
+            next(form.as_ref(), &refused.asked, large).err().is_some_and(|why| why.code() == code)
+        };
+        // From feature level 2 on, a reviewer can read each revision only once, whatever the result.
+        let has_read = |step: Option<&Step>| {
+            let asked = step.map(|step| (step.asked.by, step.asked.seen, step.asked.action));
+            asked.is_some_and(|(by, seen, action)| {
+                by == refused.asked.by
+                    && matches!(action, FormAction::Read { .. })
+                    && (seen..=seen.saturating_add(1)).contains(&refused.asked.seen)
+            })
+        };
+        let again = code == Refusal::SamePerson.code()
+            && matches!(refused.asked.action, FormAction::Read { .. })
+            && taken().take(last).any(has_read);
+        (!again && !stood.iter().any(explains))
+            .then(|| format!("{:?} was refused ({code}), and the form was {stood:?}", refused.asked))
+    }
+}
+
+/// Whether a step was acknowledged as that event.
+fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
+    let kinds: &[&str] = match step.asked.action {
+        FormAction::Write { .. } => &["report", "correction"],
+        FormAction::Read { .. } => &["review", "correction"],
+        FormAction::Hold => &["hold"],
+        FormAction::Release => &["release"],
+        FormAction::Approve => &["approval"],
+        FormAction::Certify(_) => &["certification"],
+    };
+    matches!(step.outcome, StepOutcome::Done { index, .. } if index == entry.index)
+        && kinds.contains(&entry.kind.as_str())
+}
+
+/// The form that a step produces, if it matches both the event and the step's answer.
+fn made(
+    before: Option<&Form>,
+    step: &Step,
+    entry: &Entry,
+    large: LargeChangeRule,
+) -> Result<Form, Violation> {
+    let asked = &step.asked;
+    let (form, kind) = next(before, asked, large).map_err(|refusal| match (refusal, asked.action) {
+        (Refusal::SamePerson, FormAction::Read { .. }) => {
+            format!("person {} read a form a second time that they wrote or read: {asked:?}", asked.by)
+        }
+        _ => format!("{asked:?} was taken at {}, and is not allowed ({refusal:?}): {before:?}", entry.index),
+    })?;
+    let read = match asked.action {
+        FormAction::Read { value } if kind == "review" => Some(value),
+        FormAction::Read { .. }
+        | FormAction::Write { .. }
+        | FormAction::Hold
+        | FormAction::Release
+        | FormAction::Approve
+        | FormAction::Certify(_) => None,
+    };
+    let level = match asked.action {
+        FormAction::Certify(level) => Some(level.name()),
+        FormAction::Read { .. }
+        | FormAction::Write { .. }
+        | FormAction::Hold
+        | FormAction::Release
+        | FormAction::Approve => None,
+    };
+    let should = (kind, form.revision, form.value, read, level);
+    let shown = (entry.kind.as_str(), entry.revision, entry.value, entry.reading, entry.level.as_deref());
+    if shown != should {
+        return Err(format!("{asked:?} is {shown:?} in the history and should be {should:?}"));
+    }
+    match &step.outcome {
+        StepOutcome::Done { state, revision, .. }
+            if (state.as_str(), *revision) != (form.state(), form.revision) =>
+        {
+            Err(format!(
+                "{asked:?} was answered {state} at {revision}, it makes {} at {}",
+                form.state(),
+                form.revision
+            ))
+        }
+        StepOutcome::Done { .. } | StepOutcome::Refused(_) | StepOutcome::Unknown => Ok(form),
+    }
+}
+
+#[cfg(test)]
+mod tests;

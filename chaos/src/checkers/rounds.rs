@@ -1,0 +1,71 @@
+//! P9: an interrupted rollout resumes where it stopped, or rolls back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Violation;
+
+/// The progress of a rollout, as `rakit rollout` reported it.
+#[derive(Clone, Debug, Default)]
+pub struct Round {
+    /// Nodes whose turn has come.
+    turns: BTreeSet<u64>,
+    /// Nodes that are done.
+    done: BTreeSet<u64>,
+}
+
+impl Round {
+    /// Checks one more run of the command: the nodes whose turn it announced, those it reported done, and those it
+    /// restarted.
+    pub fn check_resumed(&mut self, turns: &[u64], done: &[u64], started: &[u64]) -> Option<Violation> {
+        let twice = started.iter().find(|node| self.done.contains(node));
+        let violation = twice.map(|node| format!("node {node} was done, and is restarted again"));
+        self.turns.extend(turns);
+        self.done.extend(done);
+        violation
+    }
+
+    /// Checks the nodes that a rollback restarted.
+    pub fn check_rollback(&self, started: &[u64]) -> Option<Violation> {
+        let untouched = started.iter().find(|node| !self.turns.contains(node));
+        untouched.map(|node| format!("the rollback restarts node {node}, whose turn had not come"))
+    }
+}
+
+/// Compares each node's release after a rollout with the expected one.
+pub fn arrived(wanted: &BTreeMap<u64, String>, found: &BTreeMap<u64, String>) -> Option<Violation> {
+    let other = wanted.iter().find(|(node, release)| found.get(node) != Some(release));
+    other.map(|(node, release)| {
+        let runs = found.get(node).map_or("nothing", String::as_str);
+        format!("a round has ended and node {node} runs {runs}, not {release}")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn second_restart_of_finished_node_is_detected() {
+        let mut round = Round::default();
+        assert_eq!(round.check_resumed(&[1, 2], &[1], &[1, 2]), None);
+        // The node in progress may be restarted again.
+        assert_eq!(round.clone().check_resumed(&[2, 3], &[2, 3], &[2, 3]), None);
+        assert!(round.check_resumed(&[1, 2, 3], &[1, 2, 3], &[1, 2, 3]).is_some());
+    }
+
+    #[test]
+    fn rollback_of_untouched_node_is_detected() {
+        let mut round = Round::default();
+        assert_eq!(round.check_resumed(&[1, 2], &[1], &[1]), None);
+        assert_eq!(round.check_rollback(&[2, 1]), None);
+        assert!(round.check_rollback(&[1, 3]).is_some());
+    }
+
+    #[test]
+    fn wrong_release_after_rollout_is_detected() {
+        let all = |release: &str| BTreeMap::from([(1, "0.1.0".to_owned()), (2, release.to_owned())]);
+        assert_eq!(arrived(&all("0.1.0"), &all("0.1.0")), None);
+        assert!(arrived(&all("0.1.0"), &all("0.2.0")).is_some());
+        assert!(arrived(&all("0.1.0"), &BTreeMap::new()).is_some());
+    }
+}

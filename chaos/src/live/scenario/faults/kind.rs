@@ -1,0 +1,191 @@
+//! The kinds of faults, their properties, and one planned injection.
+
+use std::time::Duration;
+
+use crate::rng::Rng;
+
+/// A fault of a live scenario.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(in crate::live::scenario) enum Kind {
+    /// The leader is killed and starts again.
+    KillLeader,
+    /// Any node is killed and starts again.
+    KillOne,
+    /// All are killed at once and start again.
+    KillAll,
+    /// All nodes but one are killed, and stay down until the survivor has been checked.
+    KillMost,
+    /// The leader is paused and resumed.
+    PauseLeader,
+    /// Any node is paused and resumed.
+    PauseOne,
+    /// The leader is partitioned from the others.
+    CutLeader,
+    /// Any node is partitioned from the others.
+    CutOne,
+    /// The largest minority, including the leader, is partitioned from the rest.
+    CutMinority,
+    /// The leader's outgoing traffic is dropped.
+    MuteLeader,
+    /// The leader's incoming traffic is dropped.
+    DeafenLeader,
+    /// Two halves that only one node joins.
+    Bridge,
+    /// Each node sees two neighbours only; with three nodes a chain.
+    Ring,
+    /// A node's links flap.
+    Flap,
+    /// A node's links have high latency.
+    Slow,
+    /// A node's links have low bandwidth.
+    Thin,
+    /// A node's links lose one packet in five.
+    Lossy,
+    /// A node's connections are reset, as when a router loses its state.
+    Reset,
+    HandOver,
+    /// One node loses power and its unflushed writes.
+    PowerOne,
+    /// All nodes lose power at once.
+    PowerAll,
+    /// The disk of one node is full for a while.
+    FillOne,
+    /// The leader's flushes hang. It exits by itself and is restarted.
+    HangLeader,
+    /// The clock of any node is ten minutes fast or slow for a while.
+    SkewOne,
+    /// The leader's clock is ten minutes fast or slow for a while.
+    SkewLeader,
+    /// `rakit rollout` goes through all nodes.
+    RollOut,
+    /// A rollout to the other release, or back from it.
+    Upgrade,
+    /// The rollout command is killed at a random step and run again.
+    CutRollOut,
+    /// The same during an upgrade, which is then resumed or rolled back.
+    CutUpgrade,
+    /// A node does not come up during a rollout.
+    BadRollOut,
+    /// A node is killed in the middle of a roll-out.
+    KillInRollOut,
+    /// The disk of a node is full for a while in the middle of a roll-out.
+    FillInRollOut,
+    /// The rollout command has no disk space to save its progress.
+    FillStateFile,
+    /// The certificate authority and all certificates are replaced without a restart.
+    NewAuthority,
+}
+
+/// The capability that a fault needs from the machine or the fleet.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(in crate::live::scenario) enum Needs {
+    Nothing,
+    /// Links that can be cut.
+    Links,
+    /// A network namespace for each node.
+    Hosts,
+    /// A separate disk for each node.
+    Disks,
+    /// Ports that are held while a node restarts.
+    Ports,
+    /// The same, and a second release.
+    Releases,
+    /// The preloaded library that hangs disks and skews clocks.
+    Library,
+}
+
+pub(super) struct Traits {
+    pub(super) name: &'static str,
+    pub(super) needs: Needs,
+    /// Limit for the write gap, for faults that leave a connected majority (P10 in `docs/start/promises.md`).
+    pub(super) gap_max_ms: Option<u64>,
+    pub(super) targets: Targets,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Targets {
+    Leader,
+    One,
+    All,
+    /// All but one random node.
+    Most,
+    /// All in turn, starting at a random node.
+    Around,
+    /// The largest minority that includes the leader.
+    Minority,
+}
+
+impl Kind {
+    pub(super) const fn traits(self) -> Traits {
+        use Needs::{Disks, Hosts, Library, Links, Nothing, Ports, Releases};
+        use Targets::{All, Around, Leader, Minority, Most, One};
+        let (name, needs, gap_max_ms, targets) = match self {
+            Self::KillLeader => ("kill of the leader", Nothing, Some(1_500), Leader),
+            Self::KillOne => ("kill of one", Nothing, Some(1_500), One),
+            Self::KillAll => ("kill of all", Nothing, None, All),
+            Self::KillMost => ("kill of all but one", Nothing, None, Most),
+            Self::PauseLeader => ("pause of the leader", Nothing, Some(1_500), Leader),
+            Self::PauseOne => ("pause of one", Nothing, Some(1_500), One),
+            Self::CutLeader => ("leader cut off", Links, Some(1_500), Leader),
+            Self::CutOne => ("one cut off", Links, Some(1_500), One),
+            Self::CutMinority => ("minority with the leader cut off", Links, Some(1_500), Minority),
+            Self::MuteLeader => ("leader mute", Links, Some(2_000), Leader),
+            Self::DeafenLeader => ("leader deaf", Links, Some(2_000), Leader),
+            Self::Bridge => ("bridge", Links, None, One),
+            Self::Ring => ("ring", Links, None, All),
+            Self::Flap => ("flapping lines of one", Links, None, One),
+            Self::Slow => ("slow lines of one", Links, Some(2_000), One),
+            Self::Thin => ("thin lines of one", Links, Some(2_000), One),
+            Self::Lossy => ("lossy lines of one", Hosts, Some(2_000), One),
+            Self::Reset => ("connections of one reset", Links, Some(2_000), One),
+            Self::HandOver => ("hand-over", Nothing, Some(250), One),
+            Self::PowerOne => ("power loss of one", Disks, Some(1_500), One),
+            Self::PowerAll => ("power loss of all", Disks, None, All),
+            Self::FillOne => ("full disk of one", Disks, Some(3_000), One),
+            Self::HangLeader => ("disk of the leader hangs", Library, Some(3_000), Leader),
+            Self::SkewOne => ("clock of one wrong", Library, Some(1_500), One),
+            Self::SkewLeader => ("clock of the leader wrong", Library, Some(1_500), Leader),
+            Self::RollOut => ("roll-out", Ports, Some(1_500), Around),
+            Self::Upgrade => ("upgrade", Releases, Some(1_500), Around),
+            Self::CutRollOut => ("roll-out interrupted", Ports, Some(1_500), Around),
+            Self::CutUpgrade => ("upgrade interrupted", Releases, Some(1_500), Around),
+            Self::BadRollOut => ("roll-out of what does not start", Ports, Some(1_500), Around),
+            // With three nodes, a second node down leaves no majority.
+            Self::KillInRollOut => ("kill of one during a roll-out", Ports, None, One),
+            Self::FillInRollOut => ("full disk of one during a roll-out", Disks, None, One),
+            Self::FillStateFile => ("roll-out without room for its state", Disks, Some(1_500), Around),
+            Self::NewAuthority => ("new authority", Nothing, Some(1_500), All),
+        };
+        Traits { name, needs, gap_max_ms, targets }
+    }
+
+    pub(in crate::live::scenario) const fn name(self) -> &'static str {
+        self.traits().name
+    }
+
+    /// Whether it is planned maintenance, which clients must not notice.
+    pub(in crate::live::scenario) const fn is_planned(self) -> bool {
+        matches!(self, Self::HandOver | Self::RollOut | Self::Upgrade)
+    }
+
+    pub(in crate::live::scenario) const fn needs(self) -> Needs {
+        self.traits().needs
+    }
+
+    /// Limit for the write gap around it, if one is promised.
+    pub(in crate::live::scenario) const fn gap_max_ms(self) -> Option<u64> {
+        self.traits().gap_max_ms
+    }
+}
+
+/// One planned injection of a fault.
+pub(in crate::live::scenario) struct PlannedFault {
+    pub(in crate::live::scenario) kind: Kind,
+    /// Positions of its targets.
+    pub(in crate::live::scenario) nodes: Vec<usize>,
+    pub(super) hold: Duration,
+    /// Selects the first of two variants.
+    pub(super) first_variant: bool,
+    /// Generator for its remaining choices.
+    pub(super) details: Rng,
+}

@@ -1,0 +1,89 @@
+//! Faults of processes, power, disks and clocks, and operator actions on nodes.
+//!
+//! Invariant: after a fault, every process is ready, every disk has power and space, and every clock is
+//! correct.
+
+use std::time::Duration;
+
+use rustix::process::Signal;
+use tokio::time::{Instant, sleep};
+
+use super::super::watch::Silence;
+use super::kind::{Kind, PlannedFault};
+use crate::live::fleet::Fleet;
+use crate::live::{Fault, RunError, harness, violation};
+
+/// Deadline for a graceful stop, including leadership transfer and final flush.
+const STOP_MAX: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Longest wait for the checks of a survivor. They report missing answers themselves.
+const VISIT_MAX: Duration = Duration::from_secs(40);
+/// The clock offset, larger than any node tolerates.
+const SKEW_SECONDS: i64 = 600;
+
+/// Divides the downtime so that a killed node returns before the others notice.
+const QUICK: u32 = 8;
+
+/// `kill -9`. Unless all nodes die, the target stays down for a while, or so briefly that no election may start.
+pub(super) async fn kill(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), RunError> {
+    fault.nodes.iter().for_each(|node| fleet.kill(*node));
+    if fault.kind != Kind::KillAll {
+        sleep(if fault.first_variant { fault.hold / QUICK } else { fault.hold }).await;
+    }
+    fleet.start(&fault.nodes).await.map(drop)
+}
+
+/// Kills all nodes but one, and keeps them down at least until the survivor has been checked.
+pub(super) async fn leave_one(
+    fault: &PlannedFault,
+    fleet: &mut Fleet,
+    silence: &Silence,
+) -> Result<(), RunError> {
+    let survivor_place = fleet.members().into_iter().find(|node| !fault.nodes.contains(node));
+    let survivor_place = survivor_place.ok_or_else(|| harness("no node survives"))?;
+    fault.nodes.iter().for_each(|node| fleet.kill(*node));
+    let (began, before) = (Instant::now(), silence.visits());
+    silence.set_survivor(survivor_place);
+    sleep(fault.hold).await;
+    while silence.visits() == before && began.elapsed() < VISIT_MAX {
+        sleep(POLL_INTERVAL).await;
+    }
+    // Before any node can send it new data.
+    silence.ends();
+    fleet.start(&fault.nodes).await.map(drop)
+}
+
+/// Injects a fault of the `crash` scenario, without that scenario's checks.
+pub(super) async fn crash(fault: &PlannedFault, fleet: &mut Fleet, crash: Fault) -> Result<(), RunError> {
+    crash.inject(fleet, &fault.nodes, fault.first_variant).await?;
+    fleet.revive(&fault.nodes).await.map(drop)
+}
+
+/// Skews clocks long enough for the nodes to notice. They compare clocks every two seconds.
+pub(super) async fn skew(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunError> {
+    let seconds = if fault.first_variant { SKEW_SECONDS } else { -SKEW_SECONDS };
+    fault.nodes.iter().try_for_each(|node| fleet.set_clock(*node, seconds))?;
+    sleep(fault.hold * 4).await;
+    fault.nodes.iter().try_for_each(|node| fleet.set_clock(*node, 0))
+}
+
+/// Stops a node gracefully and waits for it to exit.
+pub(super) async fn stop(node: usize, fleet: &mut Fleet) -> Result<(), RunError> {
+    let id = fleet.id(node);
+    fleet.signal(node, Signal::TERM).map_err(harness)?;
+    let began = Instant::now();
+    let how = loop {
+        if let Some(how) = fleet.how_ended(node) {
+            break how;
+        }
+        if began.elapsed() > STOP_MAX {
+            let seconds = STOP_MAX.as_secs();
+            return Err(violation(format!("node {id} does not end within {seconds} s of SIGTERM")));
+        }
+        sleep(POLL_INTERVAL).await;
+    };
+    if how.contains("exit status: 0") {
+        return Ok(());
+    }
+    Err(violation(format!("node {id} received SIGTERM and ended with {how}")))
+}

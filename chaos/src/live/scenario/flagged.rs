@@ -1,0 +1,50 @@
+//! Forms that a rule flags and that no client changes later. Every listing of flagged forms must contain them.
+//!
+//! Invariant: they are reported first, at stations with no other writer. All stay flagged from their highest log index
+//! on.
+
+use std::collections::BTreeSet;
+
+use api_contract::client::Client;
+use futures_util::future::try_join_all;
+use uuid::Uuid;
+
+use crate::live::record::Record;
+use crate::live::transport::HttpTransport;
+use crate::live::{RunError, country, harness};
+
+/// Number of flagged forms. Their stations come after all others, a few in each village.
+pub(super) const FLAGGED: u64 = 24;
+
+/// The flagged forms of a run.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FlaggedStations {
+    /// Codes of their stations.
+    pub(super) stations: BTreeSet<String>,
+    /// The log index from which all are flagged.
+    pub(super) index: u64,
+}
+
+pub(super) async fn report(
+    client: &Client<HttpTransport>,
+    record: &Record,
+) -> Result<FlaggedStations, RunError> {
+    let stations = (0..FLAGGED).map(|number| country::station(country::STATIONS + number));
+    let stations: Vec<String> = stations.collect();
+    let reported = stations.iter().map(|station| async {
+        let mut body = country::body(record.next_form())?;
+        // One ballot is missing, as written on the paper (R13).
+        if let Some(ballots) = &mut body.form.ballots {
+            ballots.unused = ballots.unused.saturating_sub(1);
+        }
+        body.confirm = vec!["R13".to_owned()];
+        body.reason = Some("tertulis demikian di C.Hasil".to_owned());
+        let answer = client.put_tally((country::CONTEST, station), 0, Uuid::new_v4(), &body).await;
+        let answer = answer.map_err(harness)?.value;
+        let flagged = answer.state == "reported" && !answer.flags.is_empty();
+        if flagged { Ok(answer.receipt.index) } else { Err(harness("a form is not flagged")) }
+    });
+    let indexes = try_join_all(reported).await?;
+    let index = indexes.into_iter().max().unwrap_or_default();
+    Ok(FlaggedStations { stations: stations.into_iter().collect(), index })
+}

@@ -1,0 +1,62 @@
+//! Staff who sign in with one-time codes and stay signed in: they write, review, certify and audit.
+//!
+//! Invariant: each has a separate account and keeps one session for the whole run.
+
+use api_contract::client::Client;
+use uuid::Uuid;
+
+use super::accounts::{self, AdminClient};
+use crate::checkers::readings::life::{Person as Number, Role};
+use crate::live::transport::{HttpTransport, PATIENCE};
+
+/// The auditor's name and role.
+pub(super) const AUDITOR: (&str, &str) = ("pengawas", "auditor");
+
+/// Staff for second readings: name, role on the wire, role in the model.
+const STAFF: [(&str, &str, Role); 5] = [
+    ("petugas", "officer", Role::Officer),
+    ("pembaca-1", "reviewer", Role::Reviewer),
+    ("pembaca-2", "reviewer", Role::Reviewer),
+    ("pengesah", "certifier", Role::Certifier),
+    ("ketua", "super_admin", Role::Chief),
+];
+/// Length of `STAFF`.
+pub(super) const STAFF_COUNT: u64 = 5;
+
+/// A signed-in user.
+#[derive(Clone, Copy)]
+pub(super) struct Person<'r> {
+    pub(super) client: &'r Client<HttpTransport>,
+    pub(super) number: Number,
+    pub(super) role: Role,
+}
+
+/// Creates an account and signs in at any of the client's nodes. Returns the token.
+pub(super) async fn create_and_sign_in(
+    admin: AdminClient<'_>,
+    client: &Client<HttpTransport>,
+    (username, role): (&str, &str),
+) -> Option<String> {
+    let (code, attempt) = (admin.create(username, role).await?, Uuid::new_v4());
+    for _ in 0..PATIENCE {
+        if let Ok(token) = accounts::sign_in(client, admin.record, username, &code, attempt).await {
+            return Some(token);
+        }
+    }
+    None
+}
+
+/// Signs the staff in, each with a separate client.
+pub(super) async fn staff<'r>(
+    admin: AdminClient<'_>,
+    clients: &'r [Client<HttpTransport>],
+) -> Vec<Person<'r>> {
+    let mut people = Vec::new();
+    for (number, ((username, wire, role), client)) in (1..).zip(STAFF.into_iter().zip(clients)) {
+        if let Some(token) = create_and_sign_in(admin, client, (username, wire)).await {
+            client.set_token(Some(token));
+            people.push(Person { client, number, role });
+        }
+    }
+    people
+}

@@ -1,0 +1,110 @@
+//! Readers: linearizable ones, ones that use `min_index`, and ones that check sums.
+//!
+//! Invariant: a missing answer is no violation. Every answer is checked at once.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use api_contract::client::Client;
+use api_contract::dto::results::{ResultChild, ResultsPage};
+use api_contract::dto::stations::TallyPage;
+
+use crate::checkers::session::Session;
+use crate::checkers::sum_reported;
+use crate::live::officers::{RACED, STATIONS};
+use crate::live::record::{Call, Record};
+use crate::live::transport::HttpTransport;
+use crate::live::{checks, country};
+use crate::report::OperationOutcome;
+use crate::rng::Rng;
+
+/// Between two reads of one reader.
+const PAUSE: Duration = Duration::from_millis(4);
+/// The same for sums, which are larger.
+const PAUSE_SUMS: Duration = Duration::from_millis(20);
+/// A reader with this timeout keeps reading while a node is paused or partitioned.
+pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);
+/// A reader with this timeout gets the answer of a node that has just resumed.
+pub(super) const LONG_WAIT: Duration = Duration::from_mins(1);
+
+#[derive(Clone, Copy)]
+pub(super) struct ReaderContext<'r> {
+    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) record: &'r Record,
+    pub(super) stop: &'r Cell<bool>,
+}
+
+impl<'r> ReaderContext<'r> {
+    fn pick(&self, rng: &mut Rng) -> Option<(usize, &'r Client<HttpTransport>)> {
+        let place = rng.index(self.nodes.len());
+        self.nodes.get(place).map(|node| (place, node))
+    }
+}
+
+fn some_station(rng: &mut Rng) -> u64 {
+    if rng.percent(70) { rng.below(RACED) } else { rng.between(RACED, STATIONS - 1) }
+}
+
+/// Sends linearizable reads of stations to any node.
+pub(super) async fn linearizable(context: ReaderContext<'_>, mut rng: Rng) {
+    while !context.stop.get() {
+        tokio::time::sleep(PAUSE).await;
+        let station = some_station(&mut rng);
+        let Some((place, node)) = context.pick(&mut rng) else { return };
+        checks::read_linearizably(place, node, context.record, station).await;
+    }
+}
+
+/// Reads from any node, with the last seen index as `min_index`.
+pub(super) async fn session(context: ReaderContext<'_>, mut rng: Rng, wait: Duration) {
+    let mut session = Session::default();
+    while !context.stop.get() {
+        tokio::time::sleep(PAUSE).await;
+        let station = some_station(&mut rng);
+        let Some((place, node)) = context.pick(&mut rng) else { return };
+        let (code, min_index) = (country::station(station), session.min_index());
+        let client = format!("session at node {place}");
+        let call = Call { client, station, called_us: context.record.now_us() };
+        let path = format!("/api/v1/stations/{code}/{}?min_index={min_index}", country::CONTEST);
+        match tokio::time::timeout(wait, node.read::<TallyPage>(path)).await {
+            Ok(Ok(page)) => {
+                let (index, revision) = (page.index.unwrap_or_default(), page.value.revision);
+                context.record.checked("session", session.saw(min_index, index, station, revision));
+                context.record.other_read(&call, "read-session", (OperationOutcome::Done, revision, index));
+            }
+            Ok(Err(_)) | Err(_) => {
+                context.record.other_read(&call, "read-session", (OperationOutcome::Refused, 0, 0));
+            }
+        }
+    }
+}
+
+/// Reads regions and checks, within each answer, that the children add up.
+pub(super) async fn sums(context: ReaderContext<'_>, mut rng: Rng) {
+    let regions = country::region_codes();
+    while !context.stop.get() {
+        tokio::time::sleep(PAUSE_SUMS).await;
+        let Some(region) = regions.get(rng.index(regions.len())) else { return };
+        let Some((place, node)) = context.pick(&mut rng) else { return };
+        if let Ok(page) = node.results(country::CONTEST, region).await {
+            context.record.checked("sums", check_sums(place, &page.value));
+        }
+    }
+}
+
+fn check_sums(place: usize, page: &ResultsPage) -> Option<String> {
+    let below = |option: &str| {
+        let votes = page.children.iter().map(|child| match child {
+            ResultChild::Region(line) => line.totals.votes.of(option),
+            ResultChild::Station(line) => line.totals.as_ref().and_then(|totals| totals.votes.of(option)),
+        });
+        sum_reported(votes.flatten())
+    };
+    country::OPTIONS.into_iter().find_map(|option| {
+        let (has, should) = (page.totals.votes.of(option).unwrap_or_default(), below(option));
+        let region = &page.region.code;
+        (has != should).then(|| {
+            format!("node {place}, region {region}: {has} votes for {option}, its parts sum up to {should}")
+        })
+    })
+}

@@ -1,0 +1,272 @@
+//! Defines each scenario's faults, and the minimum activity for a run to count.
+//!
+//! Invariant: a run with too little activity proves nothing and is reported as such.
+
+use std::path::{Path, PathBuf};
+
+use super::faults::Kind;
+use super::verdicts;
+
+/// Forms of the busiest hour of an election night: 23 stations a second (docs/operating/capacity.md).
+pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
+/// Time that a side-by-side run gets to write `HOUR_FORMS`.
+const HOUR_SECONDS: u64 = 600;
+
+/// A scenario of `rakit-chaos live`.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, clap::ValueEnum)]
+pub enum Scenario {
+    /// Repeatedly kills the leader, and sometimes another node, all nodes, or all but one.
+    Kills,
+    /// Kills all nodes but one, which must keep serving readers.
+    Survivors,
+    /// Pauses and resumes nodes.
+    Pauses,
+    /// Partitions the network: both ways, one way, around the leader, into halves, rings and bridges.
+    Partitions,
+    /// Partitions and packet loss between network namespaces. The kernel drops packets silently.
+    Hosts,
+    /// Delays, throttles, flaps and resets links.
+    BadLines,
+    /// Repeatedly transfers leadership.
+    HandOvers,
+    /// Disks lose power, fill up or hang, where the machine allows it.
+    Disks,
+    /// Operational events: leadership transfers, rollouts, clock skew, a new CA, backups, a flood of readers.
+    Operators,
+    /// Runs `rakit rollout` as planned: for settings, and to upgrade, downgrade and upgrade again.
+    Upgrades,
+    /// Injects a failure into `rakit rollout`, at any step of any node's turn.
+    Interruptions,
+    /// Runs two releases in one cluster at the maximum write rate.
+    SideBySide,
+    /// Runs the faults of the other scenarios in turn.
+    Mixed,
+}
+
+impl Scenario {
+    pub const ALL: [Self; 13] = [
+        Self::Kills,
+        Self::Survivors,
+        Self::Pauses,
+        Self::Partitions,
+        Self::Hosts,
+        Self::BadLines,
+        Self::HandOvers,
+        Self::Disks,
+        Self::Operators,
+        Self::Upgrades,
+        Self::Interruptions,
+        Self::SideBySide,
+        Self::Mixed,
+    ];
+
+    /// Its name on the command line.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Kills => "kills",
+            Self::Survivors => "survivors",
+            Self::Pauses => "pauses",
+            Self::Partitions => "partitions",
+            Self::Hosts => "hosts",
+            Self::BadLines => "bad-lines",
+            Self::HandOvers => "hand-overs",
+            Self::Disks => "disks",
+            Self::Operators => "operators",
+            Self::Upgrades => "upgrades",
+            Self::Interruptions => "interruptions",
+            Self::SideBySide => "side-by-side",
+            Self::Mixed => "mixed",
+        }
+    }
+
+    /// A one-sentence description.
+    pub const fn description(self) -> &'static str {
+        match self {
+            Self::Kills => "kill -9 of the leader, of others, of all, of all but one",
+            Self::Survivors => "kill -9 of all but one, which keeps serving readers",
+            Self::Pauses => "nodes are paused for up to 2.5 s",
+            Self::Partitions => "partitions: both ways, one way, minority, bridge, ring",
+            Self::Hosts => "the same between network namespaces, with dropped packets; and lossy links",
+            Self::BadLines => "links that are slow, throttled, flapping or reset",
+            Self::HandOvers => "repeated leadership transfers",
+            Self::Disks => "power losses of one and of all, full disks, a hung disk of the leader",
+            Self::Operators => {
+                "leadership transfers, rollouts, clock skew, a new CA; with backups and a flood of readers"
+            }
+            Self::Upgrades => "rakit rollout of settings, and from another release to this one, back and on",
+            Self::Interruptions => {
+                "rakit rollout with a killed command or node, a full disk, or a node that does not start"
+            }
+            Self::SideBySide => {
+                "nodes of two releases in one cluster, an hour of election night in ten minutes"
+            }
+            Self::Mixed => "all of these in turn",
+        }
+    }
+
+    /// Its faults. A fault listed twice occurs twice as often.
+    pub(super) fn kinds(self) -> Vec<Kind> {
+        match self {
+            Self::Kills => {
+                let mut kinds = vec![Kind::KillLeader; 7];
+                kinds.extend([Kind::KillOne, Kind::KillOne, Kind::KillAll, Kind::KillMost]);
+                kinds
+            }
+            Self::Survivors => vec![Kind::KillMost],
+            Self::Pauses => vec![Kind::PauseLeader, Kind::PauseLeader, Kind::PauseOne],
+            Self::Partitions => vec![
+                Kind::CutLeader,
+                Kind::CutMinority,
+                Kind::CutOne,
+                Kind::MuteLeader,
+                Kind::DeafenLeader,
+                Kind::Bridge,
+                Kind::Ring,
+            ],
+            Self::Hosts => {
+                let mut kinds = Self::Partitions.kinds();
+                kinds.extend([Kind::Flap, Kind::Lossy]);
+                kinds
+            }
+            Self::BadLines => vec![Kind::Slow, Kind::Thin, Kind::Flap, Kind::Reset],
+            Self::HandOvers => vec![Kind::HandOver],
+            Self::Disks => {
+                let mut kinds = vec![Kind::PowerOne; 4];
+                kinds.extend([Kind::PowerAll, Kind::PowerAll, Kind::FillOne, Kind::HangLeader]);
+                kinds
+            }
+            Self::Operators => {
+                vec![
+                    Kind::HandOver,
+                    Kind::HandOver,
+                    Kind::RollOut,
+                    Kind::SkewOne,
+                    Kind::SkewLeader,
+                    Kind::NewAuthority,
+                ]
+            }
+            Self::Upgrades => vec![Kind::RollOut, Kind::Upgrade, Kind::Upgrade, Kind::Upgrade],
+            Self::Interruptions => vec![
+                Kind::CutRollOut,
+                Kind::CutUpgrade,
+                Kind::CutUpgrade,
+                Kind::BadRollOut,
+                Kind::KillInRollOut,
+                Kind::FillInRollOut,
+                Kind::FillStateFile,
+            ],
+            // Each release must lead, and must apply entries that the other proposed.
+            Self::SideBySide => vec![Kind::HandOver, Kind::HandOver, Kind::KillOne],
+            Self::Mixed => {
+                // A fleet uses either namespaces or proxies, not both.
+                let others = [Self::Mixed, Self::Hosts];
+                let parts = Self::ALL.into_iter().filter(|scenario| !others.contains(scenario));
+                let mut kinds: Vec<Kind> = parts.into_iter().flat_map(Self::kinds).collect();
+                kinds.sort_unstable();
+                kinds.dedup();
+                kinds
+            }
+        }
+    }
+
+    /// Percentage of faults that get an overlapping disturbance.
+    pub(super) const fn disturbance_percent(self) -> u64 {
+        match self {
+            Self::Operators => 60,
+            Self::Mixed => 30,
+            Self::Kills
+            | Self::Survivors
+            | Self::Pauses
+            | Self::Partitions
+            | Self::Hosts
+            | Self::BadLines
+            | Self::HandOvers
+            | Self::Upgrades
+            | Self::Interruptions
+            | Self::SideBySide
+            | Self::Disks => 0,
+        }
+    }
+
+    /// Names of the faults of all scenarios.
+    pub fn faults() -> Vec<&'static str> {
+        let mut names: Vec<&str> = Self::ALL.into_iter().flat_map(Self::kinds).map(Kind::name).collect();
+        names.sort_unstable();
+        names.dedup();
+        names
+    }
+
+    /// Whether its faults go through all nodes, one after the other.
+    const fn rolls_through_nodes(self) -> bool {
+        matches!(self, Self::Upgrades | Self::Interruptions)
+    }
+
+    /// How many of `nodes` one fault goes through in turn.
+    pub(super) fn in_turn(self, nodes: usize) -> u64 {
+        if self.rolls_through_nodes() { nodes as u64 } else { 1 }
+    }
+
+    /// The faults that a run of `seconds` still wants after `elapsed_seconds`, counted from its start.
+    ///
+    /// Timers set the length of a rollout, and one with a hung node takes three times as long. A seed that draws such
+    /// faults gets extra time to reach a verdict. That time is limited, so slow rollouts still leave the verdict open.
+    pub(super) fn faults_wanted(
+        self,
+        kinds: usize,
+        nodes: usize,
+        seconds: u64,
+        elapsed_seconds: u64,
+    ) -> usize {
+        let extended = self.rolls_through_nodes() && elapsed_seconds < seconds.saturating_add(seconds / 2);
+        let for_verdict = if extended { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
+        let each_kind = if self == Self::Upgrades { kinds } else { 0 };
+        usize::try_from(for_verdict).unwrap_or(usize::MAX).max(each_kind)
+    }
+
+    /// The nodes' initial programs, assigned round-robin, if there is another release.
+    pub(super) fn founders(self, rakit: &Path, other: Option<&PathBuf>) -> Vec<PathBuf> {
+        match (self, other) {
+            (Self::Upgrades | Self::Interruptions, Some(other)) => vec![other.clone()],
+            (Self::SideBySide, Some(other)) => vec![other.clone(), rakit.to_owned()],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Minimum faults and acknowledged writes for a run of `seconds` to count.
+    pub fn least(self, seconds: u64) -> (usize, u64) {
+        // Hung disks, rollouts, CA changes and the checks of a survivor are slow.
+        let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
+        // A roll-out waits for each node twice.
+        let seconds_each = if self.rolls_through_nodes() {
+            40
+        } else if slow {
+            16
+        } else {
+            8
+        };
+        let faults = usize::try_from(seconds / seconds_each).unwrap_or(usize::MAX);
+        let writes_per_second = if self == Self::SideBySide { HOUR_FORMS / HOUR_SECONDS } else { 20 };
+        (faults.max(1), seconds.saturating_mul(writes_per_second))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_rollout_scenarios_run_until_enough_faults() {
+        assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 120), 8);
+        assert_eq!(Scenario::Interruptions.faults_wanted(7, 3, 10, 10), 1);
+        assert_eq!(Scenario::Upgrades.faults_wanted(4, 3, 10, 10), 4);
+        assert_eq!(Scenario::Kills.faults_wanted(4, 5, 120, 120), 0);
+    }
+
+    #[test]
+    fn slow_rollouts_extend_run_by_at_most_half() {
+        assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 179), 8);
+        assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 180), 0);
+        // Each kind of upgrade still runs once.
+        assert_eq!(Scenario::Upgrades.faults_wanted(4, 5, 120, 180), 4);
+    }
+}

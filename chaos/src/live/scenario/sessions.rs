@@ -1,0 +1,234 @@
+//! An officer who signs in on one node, writes on another and signs out on a third. The token is tried on all nodes.
+//!
+//! Invariant: calls with one token never overlap. A write sent after its session closed must have no effect, answered
+//! or not.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use api_contract::client::{Client, ClientError};
+use futures_util::future::join_all;
+use kit::node::{ADMIN, PASSWORD};
+use tokio::time::sleep;
+use uuid::Uuid;
+
+use super::accounts;
+use crate::checkers::revocation::{Answer, Tokens};
+use crate::live::country;
+use crate::live::officers::{OFFICERS, OWN, first_own};
+use crate::live::record::{Call, Record, WriteOutcome};
+use crate::live::transport::HttpTransport;
+use crate::report::{OperationOutcome, WRITE_ONCE};
+use crate::rng::Rng;
+
+/// Pause between sessions. A node verifies passwords slowly, one at a time.
+const PACE: Duration = Duration::from_millis(1_500);
+const WRITES: u64 = 2;
+/// Tries per sign-out.
+const PATIENCE: usize = 5;
+/// Closed tokens kept for the final check.
+const KEPT_MAX: usize = 40;
+
+/// The state kept across sessions.
+#[derive(Default)]
+pub(super) struct SessionsState {
+    tokens: Tokens,
+    closed: Vec<(u64, String)>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct SessionsContext<'r> {
+    /// An officer client for each node.
+    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) record: &'r Record,
+}
+
+/// Runs sessions until stopped.
+pub(super) async fn run_sessions(
+    context: SessionsContext<'_>,
+    mut rng: Rng,
+    stop: &Cell<bool>,
+) -> SessionsState {
+    let mut state = SessionsState::default();
+    while !stop.get() {
+        sleep(PACE).await;
+        if let Some(token) = context.sign_in(&mut rng).await {
+            context.session(&mut state, token, &mut rng).await;
+        }
+    }
+    state
+}
+
+/// Checks that every node refuses closed tokens, for reads too. Call after writes have stopped.
+pub(super) async fn finish(context: SessionsContext<'_>, state: &SessionsState) {
+    for (number, token) in &state.closed {
+        for (place, node) in context.nodes.iter().enumerate() {
+            node.set_token(Some(token.clone()));
+            let answer = match node.me().await {
+                Ok(_) => Answer::Accepted,
+                Err(error) => accounts::answer_of(&error),
+            };
+            context.record.checked("revocation", state.tokens.used(*number, place as u64, &answer));
+        }
+    }
+}
+
+impl SessionsContext<'_> {
+    fn pick(&self, rng: &mut Rng) -> Option<(usize, &Client<HttpTransport>)> {
+        let place = rng.index(self.nodes.len());
+        self.nodes.get(place).map(|node| (place, node))
+    }
+
+    async fn sign_in(&self, rng: &mut Rng) -> Option<String> {
+        let (place, node) = self.pick(rng)?;
+        let called_us = self.record.now_us();
+        let called = (format!("officer at node {place}"), ADMIN.to_owned(), called_us);
+        let answer = node.sign_in(ADMIN, PASSWORD).await;
+        if !matches!(answer, Err(ClientError::Refused(_) | ClientError::Malformed(_))) {
+            self.record.acted(accounts::signed_in(ADMIN, "password"), called_us, answer.is_ok());
+        }
+        let ended = match &answer {
+            Ok(_) => OperationOutcome::Done,
+            Err(ClientError::Unavailable { .. }) => OperationOutcome::Unknown,
+            Err(error) => {
+                let message = format!("node {place}: a right password was refused: {error}");
+                self.record.checked("revocation", Some(message));
+                OperationOutcome::Refused
+            }
+        };
+        self.record.did(called, "sign-in", ended, 0, 0);
+        answer.ok().map(|answer| answer.value.token)
+    }
+
+    /// Uses a token, signs out, then tries the closed token.
+    async fn session(&self, state: &mut SessionsState, token: String, rng: &mut Rng) {
+        let number = state.tokens.opened();
+        for _ in 0..WRITES {
+            let Some((place, node)) = self.pick(rng) else { return };
+            let (answer, sent) = self.write(place, node, &token, rng).await;
+            sent.end(self.record, &answer);
+            self.record.checked("revocation", state.tokens.used(number, place as u64, &answer.0));
+        }
+        if !self.sign_out(state, number, &token, rng).await {
+            return;
+        }
+        state.tokens.closed(number);
+        let mut uses = Vec::new();
+        for (place, node) in self.nodes.iter().enumerate() {
+            let mut rng = Rng::new(rng.next());
+            let token = &token;
+            uses.push(async move { self.write(place, node, token, &mut rng).await });
+        }
+        for (place, (answer, sent)) in join_all(uses).await.into_iter().enumerate() {
+            sent.end_closed(self.record, &answer);
+            if answer.0 != Answer::None {
+                self.record.checked("revocation", state.tokens.used(number, place as u64, &answer.0));
+            }
+        }
+        state.closed.push((number, token));
+        let more = state.closed.len().saturating_sub(KEPT_MAX);
+        state.closed.drain(..more);
+    }
+
+    /// Signs out. Returns whether the session has ended: the sign-out was acknowledged, or a retry found the token
+    /// invalid.
+    async fn sign_out(&self, state: &mut SessionsState, number: u64, token: &str, rng: &mut Rng) -> bool {
+        let (key, first_us) = (Uuid::new_v4(), self.record.now_us());
+        let acted = |known| self.record.acted(accounts::signed_out(ADMIN), first_us, known);
+        for _ in 0..PATIENCE {
+            let Some((place, node)) = self.pick(rng) else { return false };
+            node.set_token(Some(token.to_owned()));
+            let called =
+                (format!("officer at node {place}"), format!("token {number}"), self.record.now_us());
+            let answer = match node.sign_out(key).await {
+                Ok(_) => Answer::Accepted,
+                Err(error) => accounts::answer_of(&error),
+            };
+            let ended = match &answer {
+                Answer::Accepted => OperationOutcome::Done,
+                Answer::None => OperationOutcome::Unknown,
+                Answer::Unauthenticated | Answer::Refused(_) => OperationOutcome::Refused,
+            };
+            self.record.did(called, "sign-out", ended, 0, 0);
+            // Until a sign-out goes unanswered, the session is known to be open.
+            self.record.checked("revocation", state.tokens.used(number, place as u64, &answer));
+            match answer {
+                Answer::Accepted => {
+                    acted(true);
+                    return true;
+                }
+                Answer::Unauthenticated => {
+                    let ended = state.tokens.is_closing(number);
+                    if ended {
+                        acted(true);
+                    }
+                    return ended;
+                }
+                Answer::None => state.tokens.closing(number),
+                Answer::Refused(_) => return false,
+            }
+        }
+        acted(false);
+        false
+    }
+
+    /// Sends one write with the token to one node.
+    async fn write(
+        &self,
+        place: usize,
+        node: &Client<HttpTransport>,
+        token: &str,
+        rng: &mut Rng,
+    ) -> ((Answer, Option<WriteOutcome>), TokenWrite) {
+        let station = first_own(OFFICERS) + rng.below(OWN);
+        let (seen, value) = (self.record.revision(station), self.record.next_form());
+        let client = format!("officer who comes and goes, at node {place}");
+        let call = Call { client, station, called_us: self.record.now_us() };
+        let sent = TokenWrite { call, seen, value };
+        let Ok(body) = country::body(value) else { return ((Answer::None, None), sent) };
+        node.set_token(Some(token.to_owned()));
+        let code = country::station(station);
+        let answer = node.put_tally((country::CONTEST, &code), seen, Uuid::new_v4(), &body).await;
+        let ended = match answer {
+            Ok(answer) => {
+                let receipt = answer.value.receipt;
+                (Answer::Accepted, Some(WriteOutcome::Accepted(receipt.revision, receipt.index)))
+            }
+            Err(ClientError::Refused(problem)) if problem.code == "stale-revision" => {
+                let current = problem.extra.current_revision.unwrap_or_default();
+                (Answer::Accepted, Some(WriteOutcome::Stale(current)))
+            }
+            Err(error) => (accounts::answer_of(&error), None),
+        };
+        (ended, sent)
+    }
+}
+
+/// A write sent with a token.
+struct TokenWrite {
+    call: Call,
+    seen: u32,
+    value: u64,
+}
+
+impl TokenWrite {
+    /// Records a write that ended while its session was open.
+    fn end(&self, record: &Record, (answer, outcome): &(Answer, Option<WriteOutcome>)) {
+        let wrote = |outcome| record.wrote_as(WRITE_ONCE, &self.call, self.seen, self.value, outcome);
+        match (answer, outcome) {
+            (_, Some(outcome)) => wrote(*outcome),
+            (Answer::None, None) => wrote(WriteOutcome::Unknown),
+            (Answer::Unauthenticated | Answer::Refused(_) | Answer::Accepted, None) => {
+                record.barred(self.value);
+            }
+        }
+    }
+
+    /// Records a write sent after its session closed. Whatever the answer, it must have no effect.
+    fn end_closed(&self, record: &Record, (answer, _): &(Answer, Option<WriteOutcome>)) {
+        let ended =
+            if *answer == Answer::None { OperationOutcome::Unknown } else { OperationOutcome::Refused };
+        record.barred(self.value);
+        record.other_read(&self.call, "write-signed-out", (ended, 0, 0));
+    }
+}

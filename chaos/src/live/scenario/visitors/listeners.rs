@@ -1,0 +1,204 @@
+//! Clients that follow a region's event stream across changing nodes, and reconnect with their last event ID.
+//!
+//! Invariant: a listener has one connection at a time. At the end each must receive the final state from every node.
+
+use std::time::Duration;
+
+use api_contract::dto::results::{AsOf, Progress, Totals};
+use serde::Deserialize;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::context::{PATIENCE, VisitorContext};
+use crate::checkers::events::{EventNumbers, Stream};
+use crate::checkers::pages::Pages;
+use crate::count_history::{CountHistory, Sums};
+use crate::live::country;
+use crate::live::record::Record;
+use crate::live::scenario::bugs::ScenarioBug;
+use crate::live::visitor::{EventReader, Message, Visitor};
+use crate::report::OperationOutcome;
+use crate::rng::Rng;
+
+/// Range of a connection's duration, in milliseconds.
+const STAY_MS: (u64, u64) = (200, 3_000);
+/// Between two connections.
+const PAUSE: Duration = Duration::from_millis(50);
+/// How often a listener on a quiet stream checks whether to leave.
+const TICK: Duration = Duration::from_millis(100);
+/// Deadline for a settled node to send its final state.
+const REST_MAX: Duration = Duration::from_secs(20);
+
+/// The fields of an event that are checked.
+#[derive(Deserialize)]
+struct Body {
+    contest: String,
+    as_of: AsOf,
+    progress: Progress,
+    totals: Totals,
+}
+
+/// The events that one listener received.
+pub(super) struct EventListener {
+    region: String,
+    stream: Stream,
+}
+
+impl EventListener {
+    /// Checks the events against the final count.
+    pub(super) fn check(&self, record: &Record, history: &CountHistory, pages: &Pages) {
+        let region = &self.region;
+        let (violation, met) = self.stream.end(region, history, pages);
+        record.checked("events", violation.map(|violation| format!("region {region}: {violation}")));
+        (0..met).for_each(|_| record.checked("events", None));
+    }
+}
+
+/// The path of a region's event stream.
+pub(super) fn path(region: &str) -> String {
+    format!("/api/v1/events?contest={}&region={region}", country::CONTEST)
+}
+
+/// Parses an event; `None` if it is malformed.
+pub(super) fn read(message: &Message) -> Option<(u64, EventNumbers)> {
+    let id = message.id.filter(|_| message.kind == "result")?;
+    let body: Body = serde_json::from_str(&message.data).ok()?;
+    let Body { progress, totals, .. } = body;
+    let numbers = EventNumbers {
+        index: body.as_of.index,
+        version: body.as_of.version,
+        reported: progress.reported,
+        stations: progress.stations,
+        votes: country::OPTIONS.map(|option| totals.votes.of(option).unwrap_or_default()).into(),
+        sums: [totals.valid, totals.invalid, totals.total],
+    };
+    (body.contest == country::CONTEST).then_some((id, numbers))
+}
+
+/// Follows the stream until stopped.
+pub(super) async fn follow(context: VisitorContext<'_>, region: &str, mut rng: Rng) -> EventListener {
+    let (region, stream) = (region.to_owned(), Stream::default());
+    let mut followed = EventListener { region, stream };
+    while !context.stop.get() {
+        let stay = Duration::from_millis(rng.between(STAY_MS.0, STAY_MS.1));
+        let Some(visitor) = context.pick(&mut rng) else { break };
+        followed.stay(context, visitor, stay).await;
+        sleep(PAUSE).await;
+    }
+    followed
+}
+
+impl EventListener {
+    /// One connection to a node.
+    async fn stay(&mut self, context: VisitorContext<'_>, visitor: &Visitor, stay: Duration) {
+        let (last, called_us) = (self.stream.last(), context.record.now_us());
+        let call = (format!("listener at node {}", visitor.id), self.region.clone(), called_us);
+        let Some((visit, heard)) = visitor.listen(&path(&self.region), last, PATIENCE).await else {
+            return context.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
+        };
+        if visit.status != 200 {
+            return context.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
+        }
+        let before = self.stream.seen().len();
+        self.connects(context);
+        self.listen(context, visitor.id, heard, stay).await;
+        let count = (self.stream.seen().len() - before) as u64;
+        context.record.did(
+            call,
+            "read-events",
+            OperationOutcome::Done,
+            count,
+            self.stream.last().unwrap_or_default(),
+        );
+    }
+
+    fn connects(&mut self, context: VisitorContext<'_>) {
+        self.stream.connects();
+        if context.injected.has(ScenarioBug::OldEvent)
+            && let [.., before, _] = self.stream.seen()
+        {
+            let (id, numbers) = before.clone();
+            context.record.checked("events", self.stream.saw(id, numbers));
+        }
+    }
+
+    async fn listen(
+        &mut self,
+        context: VisitorContext<'_>,
+        node: u64,
+        mut heard: EventReader,
+        stay: Duration,
+    ) {
+        let began = Instant::now();
+        while !context.stop.get() && began.elapsed() < stay {
+            match timeout(TICK, heard.next()).await {
+                Err(_) => {}
+                Ok(None) => return,
+                Ok(Some(message)) => self.hear(context, node, &message),
+            }
+        }
+    }
+
+    fn hear(&mut self, context: VisitorContext<'_>, node: u64, message: &Message) {
+        let region = &self.region;
+        let Some((id, mut numbers)) = read(message) else {
+            let violation = format!("node {node}, region {region}: no event at all: {message:?}");
+            return context.record.checked("events", Some(violation));
+        };
+        if context.injected.has(ScenarioBug::OtherEvent)
+            && let Some((_, before)) = self.stream.seen().last().filter(|(before, _)| *before <= id)
+        {
+            (numbers.votes, numbers.sums) = (before.votes.clone(), before.sums);
+        }
+        let violation = self.stream.saw(id, numbers);
+        context.record.checked(
+            "events",
+            violation.map(|violation| format!("node {node}, region {region}: {violation}")),
+        );
+    }
+}
+
+/// Reconnects each listener to every node and waits for the final state.
+pub(super) async fn finish(
+    context: VisitorContext<'_>,
+    history: &CountHistory,
+    streams: &mut [EventListener],
+) {
+    for followed in streams {
+        for visitor in context.visitors {
+            let violation = followed.rest(context, visitor, history).await;
+            context.record.checked("events", violation);
+        }
+    }
+}
+
+impl EventListener {
+    /// Checks what a settled node sends after a reconnect.
+    async fn rest(
+        &mut self,
+        context: VisitorContext<'_>,
+        visitor: &Visitor,
+        history: &CountHistory,
+    ) -> Option<String> {
+        let (region, node, began) = (self.region.clone(), visitor.id, Instant::now());
+        let should = history.last(&region);
+        let mut shown = None;
+        while began.elapsed() < REST_MAX {
+            let heard = visitor.listen(&path(&region), self.stream.last(), PATIENCE).await;
+            let Some((_, mut heard)) = heard else {
+                sleep(PAUSE).await;
+                continue;
+            };
+            self.stream.connects();
+            while let Ok(Some(message)) = timeout(PATIENCE, heard.next()).await {
+                self.hear(context, node, &message);
+                let numbers = read(&message).map(|(_, numbers)| numbers);
+                shown = numbers
+                    .map(|numbers| Sums { reported: numbers.reported, votes: numbers.votes }.trimmed());
+                if shown.as_ref() == Some(&should) {
+                    return None;
+                }
+            }
+        }
+        Some(format!("node {node}, region {region}: the final event has {shown:?}, not {should:?}"))
+    }
+}

@@ -1,0 +1,106 @@
+//! Public clients for everything except pages: events, search, export files, flagged forms and Sirekap-compatible
+//! paths. One more client requests all of these from a surviving node.
+//!
+//! Invariant: answers are checked at once where possible. The rest are checked after writes stop, against the count
+//! recomputed from the change feed.
+
+mod collectors;
+mod context;
+mod listeners;
+mod scrapers;
+mod searchers;
+mod survivor_check;
+mod table;
+mod walkers;
+
+use api_contract::client::Client;
+use api_contract::dto::changes::Changes;
+use futures_util::future::join_all;
+
+pub(super) use self::context::VisitorContext;
+use crate::checkers::pages::Pages;
+use crate::checkers::{files, sirekap};
+use crate::count_history::{CountHistory, FeedChange};
+use crate::live::country;
+use crate::live::transport::HttpTransport;
+use crate::rng::Rng;
+
+/// Changes per request, and the number of failovers to another node.
+const CHANGES: usize = 1_000;
+const ATTEMPTS: usize = 12;
+
+/// The observations that are checked against the final count.
+#[derive(Default)]
+pub(super) struct VisitorObservations {
+    streams: Vec<listeners::EventListener>,
+    files: Vec<files::File>,
+    sirekap_files: Vec<sirekap::File>,
+}
+
+/// Runs all visitors until stopped.
+pub(super) async fn attend(context: VisitorContext<'_>, mut rng: Rng) -> VisitorObservations {
+    let mut own = || Rng::new(rng.next());
+    // The nation changes most, a village changes seldom.
+    let followed = ["0", "31", "3201011001"].map(|region| listeners::follow(context, region, own()));
+    let (streams, files, sirekap_files, (), (), ()) = tokio::join!(
+        join_all(followed),
+        collectors::collect(context, own()),
+        scrapers::scrape(context, own()),
+        searchers::search(context, own()),
+        walkers::walk(context, own()),
+        survivor_check::run(context, own()),
+    );
+    VisitorObservations { streams, files, sirekap_files }
+}
+
+/// Runs the final checks. Call after writes have stopped.
+pub(super) async fn finish(
+    context: VisitorContext<'_>,
+    nodes: &[Client<HttpTransport>],
+    mut visits: VisitorObservations,
+    pages: &Pages,
+) {
+    let record = context.record;
+    let Some(history) = read_history(nodes).await else {
+        record.checked("events", Some("no node serves the whole change feed at the end".to_owned()));
+        return;
+    };
+    listeners::finish(context, &history, &mut visits.streams).await;
+    for followed in &visits.streams {
+        followed.check(record, &history, pages);
+    }
+    visits.files.iter().for_each(|file| record.checked("files", file.check(&history)));
+    visits.sirekap_files.iter().for_each(|file| record.checked("sirekap", file.end(&history, false)));
+    scrapers::finish(context, &history).await;
+    searchers::finish(context).await;
+}
+
+/// Reads the whole change feed, switching between nodes.
+async fn read_history(nodes: &[Client<HttpTransport>]) -> Option<CountHistory> {
+    let (mut history, mut after) = (CountHistory::default(), 0);
+    let mut failures: usize = 0;
+    loop {
+        let node = nodes.get(failures.checked_rem(nodes.len())?)?;
+        let path = format!("/api/v1/changes?after={after}&limit={CHANGES}");
+        let Ok(page) = node.read::<Changes>(path).await else {
+            failures += 1;
+            if failures > ATTEMPTS {
+                return None;
+            }
+            continue;
+        };
+        if page.value.changes.is_empty() {
+            return Some(history);
+        }
+        for change in page.value.changes {
+            history.apply(&FeedChange {
+                index: change.index,
+                votes: country::votes_of(&change.form).into(),
+                station: change.station,
+                revision: change.revision,
+                kind: change.kind,
+            });
+        }
+        after = page.value.next_after;
+    }
+}

@@ -1,0 +1,180 @@
+//! A client that requests every public resource from the last surviving node.
+//!
+//! Invariant: an answer counts only if the node was alone from before the request until after the answer. A missing
+//! answer in that time is checked too.
+
+use std::time::Duration;
+
+use tally::units::millis;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::collectors::CollectorRequest;
+use super::context::{VisitorContext, stations};
+use super::{listeners, scrapers, searchers, walkers};
+use crate::checkers::files::File;
+use crate::checkers::search::{Answer as Found, Search};
+use crate::checkers::survivor::{Answer, Survivor};
+use crate::live::country;
+use crate::live::scenario::bugs::ScenarioBug;
+use crate::live::scenario::watch::LoneNode;
+use crate::live::visitor::{Visit, Visitor};
+use crate::report::OperationOutcome;
+use crate::rng::Rng;
+
+/// Interval for polling whether a node is alone.
+const PACE: Duration = Duration::from_millis(10);
+/// Pause between requests to the survivor.
+const PAUSE: Duration = Duration::from_millis(5);
+/// Longest wait for an answer.
+const PATIENCE: Duration = Duration::from_secs(8);
+const REGION: &str = "31";
+
+/// Waits for a survivor and checks it, until stopped.
+pub(super) async fn run(context: VisitorContext<'_>, mut rng: Rng) {
+    while !context.stop.get() {
+        sleep(PACE).await;
+        let Some(alone) = context.silence.alone() else { continue };
+        let Some(visitor) = context.visitors.get(alone.place) else { return };
+        let check = SurvivorCheck { context, alone, visitor };
+        let mut survivor = Survivor::default();
+        while !context.stop.get() && check.round(&mut survivor, &mut rng).await {
+            context.silence.visited();
+        }
+    }
+}
+
+/// The checks of one node while it is alone.
+struct SurvivorCheck<'r> {
+    context: VisitorContext<'r>,
+    alone: LoneNode,
+    visitor: &'r Visitor,
+}
+
+impl SurvivorCheck<'_> {
+    fn lasts(&self) -> bool {
+        self.context.silence.alone() == Some(self.alone)
+    }
+
+    fn silent_ms(&self) -> u64 {
+        millis(self.alone.since.elapsed())
+    }
+
+    /// Requests everything once. Returns whether the node was alone throughout.
+    async fn round(&self, survivor: &mut Survivor, rng: &mut Rng) -> bool {
+        let contest = country::CONTEST;
+        let pages = ["/".to_owned(), format!("/{contest}/{REGION}"), "/cari?q=bogor".to_owned()];
+        let data = [
+            format!("/api/v1/results/{contest}/{REGION}"),
+            format!("/janggal/{contest}/{REGION}"),
+            walkers::path("0", 100, None),
+        ];
+        for address in pages.into_iter().chain(data) {
+            self.ask(survivor, &address, &[]).await;
+        }
+        self.search(survivor, rng).await;
+        for (json, packed) in [(false, false), (true, true)] {
+            self.file(survivor, &CollectorRequest { region: REGION.to_owned(), json, packed }).await;
+        }
+        if let Some(visit) = self.ask(survivor, &scrapers::path(REGION), &[]).await {
+            let detail = scrapers::read(REGION, &visit.body).err();
+            self.checked(detail.map(|error| format!("no file as Sirekap had it: {error}")));
+        }
+        self.events(survivor).await;
+        self.lasts()
+    }
+
+    async fn search(&self, survivor: &mut Survivor, rng: &mut Rng) {
+        let searches = country::searches();
+        let Some((text, meant)) = searches.get(rng.index(searches.len())) else { return };
+        let Some(visit) = self.ask(survivor, &searchers::path(text), &[]).await else { return };
+        let answer = searchers::read(&visit);
+        let (node, process) = (self.visitor.id, self.visitor.process());
+        let wrong = !matches!(answer, Found::Found(_));
+        self.checked(wrong.then(|| format!("{text:?} is not found: {answer:?}")));
+        self.checked(Search::default().saw(node, process, text, meant, &answer));
+    }
+
+    async fn file(&self, survivor: &mut Survivor, wanted: &CollectorRequest) {
+        let address = wanted.path();
+        let Some(visit) = self.ask(survivor, &address, &wanted.headers()).await else { return };
+        self.checked(match wanted.read(&visit, self.context.injected) {
+            Ok((index, rows)) => {
+                File { source: address, region: REGION.to_owned(), index, rows }.whole(&stations())
+            }
+            Err(error) => Some(format!("{address}: {error}")),
+        });
+    }
+
+    /// Checks that a new event stream starts with the newest state.
+    async fn events(&self, survivor: &mut Survivor) {
+        let (address, began) = (listeners::path(REGION), Instant::now());
+        let (called_ms, listened) = loop {
+            let called_ms = self.silent_ms();
+            let listened = self.visitor.listen(&address, None, PATIENCE).await;
+            if listened.is_some() || !self.lasts() || began.elapsed() >= PATIENCE {
+                break (called_ms, listened);
+            }
+            sleep(PACE).await;
+        };
+        let Some((visit, mut heard)) = listened else {
+            return self.check_answer(survivor, &address, called_ms, None);
+        };
+        self.check_answer(survivor, &address, called_ms, Some(&visit));
+        let message = timeout(PATIENCE, heard.next()).await.ok().flatten();
+        let read = message.as_ref().and_then(listeners::read);
+        self.checked(read.is_none().then(|| format!("{address} sends {message:?} and no event")));
+    }
+
+    /// Sends one request. Retries after a lost connection, but not after a refusal.
+    async fn ask(
+        &self,
+        survivor: &mut Survivor,
+        address: &str,
+        headers: &[(&'static str, String)],
+    ) -> Option<Visit> {
+        sleep(PAUSE).await;
+        let (began, first_ms) = (Instant::now(), self.silent_ms());
+        while self.lasts() {
+            let called_ms = self.silent_ms();
+            let visit = self.visitor.get(address, headers, PATIENCE).await;
+            if visit.is_none() && began.elapsed() < PATIENCE {
+                // A stale keep-alive connection proves nothing.
+                sleep(PACE).await;
+                continue;
+            }
+            let since_ms = if visit.is_some() { called_ms } else { first_ms };
+            self.check_answer(survivor, address, since_ms, visit.as_ref());
+            return visit.filter(|visit| visit.status == 200);
+        }
+        None
+    }
+
+    /// Passes an answer to the checker if the node is still alone.
+    fn check_answer(&self, survivor: &mut Survivor, address: &str, called_ms: u64, visit: Option<&Visit>) {
+        let mut answer = Answer {
+            status: visit.map(|visit| visit.status),
+            index: visit.and_then(Visit::index),
+            age_ms: visit.and_then(Visit::age_ms),
+            called_ms,
+            ended_ms: self.silent_ms(),
+        };
+        if self.context.injected.has(ScenarioBug::YoungSurvivor) {
+            answer.age_ms = answer.age_ms.map(|_| 0);
+        }
+        let record = self.context.record;
+        let took_us = (self.silent_ms() - called_ms) * 1_000;
+        let began_us = record.now_us().saturating_sub(took_us);
+        let call = (format!("vigil at node {}", self.visitor.id), address.to_owned(), began_us);
+        let ended =
+            if answer.status == Some(200) { OperationOutcome::Done } else { OperationOutcome::Refused };
+        record.did(call, "read-survivor", ended, 0, answer.index.unwrap_or_default());
+        self.checked(survivor.saw(address, answer));
+    }
+
+    fn checked(&self, violation: Option<String>) {
+        if self.lasts() {
+            let detail = violation.map(|detail| format!("node {}, left alone: {detail}", self.visitor.id));
+            self.context.record.checked("survivor", detail);
+        }
+    }
+}

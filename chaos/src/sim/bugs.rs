@@ -1,0 +1,102 @@
+//! Bugs injected into the product, to test that the checkers detect them.
+//!
+//! Invariant: only the simulator can enable them. The product has no switch for any.
+
+use cluster::Timers;
+use store::engine::memory_faults::InjectedFault as StoreBug;
+
+/// A bug that a checker must detect.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, clap::ValueEnum)]
+pub enum InjectedBug {
+    /// A restarted leader keeps leading without an election.
+    LeaderRestore,
+    /// Flushes report success and do nothing.
+    UnsyncedAcknowledgement,
+    /// A local read is returned as linearizable.
+    StaleRead,
+    /// Some retries are not recognised.
+    SkippedDeduplication,
+    /// Rows survive a crash but the applied position does not, so entries are applied twice.
+    DoubleApply,
+    /// Raft votes and their sync marks are not written.
+    ForgottenVote,
+    /// Snapshots lack the deduplication records.
+    SnapshotLacksRequests,
+    /// Snapshots lack some sums.
+    SnapshotLacksSums,
+    /// Some sums are not written.
+    WrongAggregate,
+    /// One node sometimes misses a row, as if applying were not deterministic.
+    UnevenApply,
+    /// An officer retries with a new idempotency key.
+    RetryWithNewKey,
+    /// A node that has ever heard from a leader reports its data as fresh.
+    ForgottenAge,
+    /// Elections start only after ten seconds without a leader.
+    SlowElection,
+    /// The feature level and log time are sometimes not written.
+    ForgottenLevel,
+}
+
+impl InjectedBug {
+    /// The bugs in a node's databases, each with the prefix of the database names.
+    pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
+        const VOTE: [u8; 2] = [0, 3];
+        const LEDGER: u8 = 0x10;
+        const TALLY: u8 = 0x17;
+        const AGGREGATE: u8 = 0x19;
+        const REQUEST: u8 = 0x1b;
+        match self {
+            Self::UnsyncedAcknowledgement => vec![("log", StoreBug::LyingFlush(20))],
+            Self::SkippedDeduplication => vec![("state", StoreBug::Hides(vec![REQUEST], 1))],
+            Self::DoubleApply => vec![("state", StoreBug::Tears(vec![0]))],
+            Self::ForgottenVote => vec![("log", StoreBug::Drops(VOTE.to_vec(), 1))],
+            Self::SnapshotLacksRequests => vec![("state", StoreBug::Omits(vec![REQUEST]))],
+            Self::SnapshotLacksSums => vec![("state", StoreBug::Omits(vec![AGGREGATE]))],
+            Self::WrongAggregate => vec![("state", StoreBug::Drops(vec![AGGREGATE], 211))],
+            Self::ForgottenLevel => vec![("state", StoreBug::Drops(vec![LEDGER], 5))],
+            Self::UnevenApply if node == 2 => vec![("state", StoreBug::Hides(vec![TALLY], 97))],
+            Self::UnevenApply
+            | Self::LeaderRestore
+            | Self::StaleRead
+            | Self::RetryWithNewKey
+            | Self::ForgottenAge
+            | Self::SlowElection => Vec::new(),
+        }
+    }
+
+    /// The checker that must detect it. Others may detect it too.
+    pub(super) const fn checker(self) -> &'static str {
+        match self {
+            Self::UnsyncedAcknowledgement => "acknowledged",
+            Self::LeaderRestore | Self::StaleRead => "linearizability",
+            Self::RetryWithNewKey => "exactly-once",
+            // Some nodes still remember the request, others do not.
+            Self::SkippedDeduplication | Self::DoubleApply | Self::UnevenApply => "equality",
+            Self::WrongAggregate => "sums",
+            Self::ForgottenVote => "agreement",
+            Self::ForgottenAge => "age",
+            // A node refuses a snapshot that lacks rows, so it never catches up.
+            Self::SlowElection | Self::SnapshotLacksRequests | Self::SnapshotLacksSums => "liveness",
+            Self::ForgottenLevel => "level",
+        }
+    }
+
+    pub(super) fn timers(self) -> Timers {
+        if self == Self::SlowElection {
+            return Timers { election_min_ms: 10_000, election_max_ms: 10_500, ..Timers::LAN };
+        }
+        Timers::LAN
+    }
+
+    /// Whether the sync marks must be faulty too, because they would reveal the bug in the log.
+    pub(super) const fn lies_about_marks(self) -> bool {
+        matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
+    }
+
+    /// Its name on the command line.
+    pub fn name(self) -> String {
+        clap::ValueEnum::to_possible_value(&self)
+            .map_or_else(String::new, |value| value.get_name().to_owned())
+    }
+}

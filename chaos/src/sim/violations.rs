@@ -1,0 +1,40 @@
+//! Collects the checkers' violations.
+//!
+//! Invariant: violations survive a run that panics or never ends.
+
+use std::panic;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use super::moment::reached_ms;
+
+/// Checker and message of each violation, in order. Clones share the list.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Violations(Arc<Mutex<Vec<(&'static str, String)>>>);
+
+impl Violations {
+    /// Adds a violation. Only each checker's first one is kept.
+    pub(super) fn add(&self, checker: &'static str, what: &str) {
+        let mut violations = self.0.lock();
+        if !violations.iter().any(|(before, _)| *before == checker) {
+            violations.push((checker, format!("at {} ms: {what}", reached_ms())));
+        }
+    }
+
+    pub(super) fn list(&self) -> Vec<(&'static str, String)> {
+        self.0.lock().clone()
+    }
+
+    /// Turns every later panic of this process into a violation. A panic ends only its task, and the rest of the node
+    /// may livelock.
+    pub(super) fn record_panics(&self) {
+        let (violations, before) = (self.clone(), panic::take_hook());
+        panic::set_hook(Box::new(move |panic| {
+            let what = panic.payload_as_str().unwrap_or("it does not say why");
+            let at = panic.location().map(|at| format!(" ({}:{})", at.file(), at.line())).unwrap_or_default();
+            violations.add("words", &format!("a panic: {what}{at}"));
+            before(panic);
+        }));
+    }
+}
