@@ -180,6 +180,25 @@ async function shared(stage) {
   news.close();
 }
 
+/** The API reference loads on request, finds a call by a word of its path, and sends it to the node. */
+async function reference(stage) {
+  const reader = await stage.reader();
+  const { page } = reader;
+  await reader.open("/docs");
+  await page.getByRole("link", { name: "Buka referensi lengkap" }).click();
+  await page.locator(".operation-filter-input").fill("get /api/v1/results/");
+  const call = page.locator(".opblock", { has: page.locator('[data-path="/api/v1/results/{contest}/{region}"]') }).first();
+  await page.locator('[data-path="/api/v1/session"]').first().waitFor({ state: "detached" });
+  await call.locator(".opblock-summary-control").click();
+  await call.getByRole("button", { name: "Try it out" }).click();
+  await call.locator('[data-param-name="contest"] input').fill("ppwp");
+  await call.locator('[data-param-name="region"] input').fill("0");
+  await call.getByRole("button", { name: "Execute" }).click();
+  await call.locator(".live-responses-table").getByText('"INDONESIA"').first().waitFor();
+  await kept(page, "referensi");
+  await reader.close();
+}
+
 export const cases = {
   light: (stage) => walk(stage, { widths: [320, 1440] }),
   dark: (stage) => walk(stage, { dark: true, widths: [320, 1440] }),
@@ -189,5 +208,6 @@ export const cases = {
   shared,
   complaint,
   paper,
+  reference,
   withoutScript,
 };

@@ -11,16 +11,13 @@ use tally::ids::hex;
 
 use crate::page::{Kind, Page};
 
-/// One embedded file.
 #[derive(Clone, Debug)]
 pub(super) struct Asset {
     /// Its path without the version.
     pub(super) path: &'static str,
     /// Its versioned URL, as used in pages.
     pub(super) address: String,
-    /// Its media type.
     pub(super) media_type: &'static str,
-    /// Its bytes.
     pub(super) bytes: Bytes,
 }
 
@@ -38,28 +35,27 @@ pub(crate) struct PublicFile {
     pub(crate) path: &'static str,
     /// The query string that identifies this version.
     query: &'static str,
-    named: Page,
-    of_now: Page,
+    versioned: Page,
+    unversioned: Page,
 }
 
 impl PublicFile {
     fn new(asset: &'static Asset) -> Self {
         let query = asset.address.split_once('?').map_or("", |(_, query)| query);
-        let named = Page::compressed(Kind::Asset(asset.media_type), asset.bytes.clone());
-        let of_now = named.as_kind(Kind::AssetOfNow(asset.media_type));
-        Self { path: asset.path, query, named, of_now }
+        let versioned = Page::compressed(Kind::Asset(asset.media_type), asset.bytes.clone());
+        let unversioned = versioned.as_kind(Kind::AssetOfNow(asset.media_type));
+        Self { path: asset.path, query, versioned, unversioned }
     }
 
     /// The response for this query: immutable if the version matches, short-lived otherwise.
     pub(crate) fn page(&self, query: Option<&str>) -> &Page {
-        if query == Some(self.query) { &self.named } else { &self.of_now }
+        if query == Some(self.query) { &self.versioned } else { &self.unversioned }
     }
 }
 
 /// The prepared responses of all assets.
-pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 11]> = LazyLock::new(|| all().map(PublicFile::new));
+pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 12]> = LazyLock::new(|| all().map(PublicFile::new));
 
-/// The style sheet.
 pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.css", "text/css; charset=utf-8", include_bytes!("../../assets/rakit.css"))
 });
@@ -113,13 +109,20 @@ pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/konsol.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/konsol.js"))
 });
 
-/// The icon.
+/// The script that opens the API reference.
+pub(super) static REFERENCE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    Asset::new(
+        "/aset/referensi.js",
+        "text/javascript; charset=utf-8",
+        include_bytes!("../../assets/referensi.js"),
+    )
+});
+
 pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.svg", "image/svg+xml", include_bytes!("../../assets/rakit.svg"))
 });
 
-/// All files.
-pub(super) fn all() -> [&'static Asset; 11] {
+pub(super) fn all() -> [&'static Asset; 12] {
     [
         &STYLE,
         &DESK_STYLE,
@@ -131,6 +134,7 @@ pub(super) fn all() -> [&'static Asset; 11] {
         &VERIFIER,
         &CONSOLE_STYLE,
         &CONSOLE_SCRIPT,
+        &REFERENCE_SCRIPT,
         &ICON,
     ]
 }
@@ -142,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_kept_for_ever_under_the_address_of_its_content_alone() {
+    fn asset_is_immutable_only_under_its_content_hash() {
         for file in PUBLIC_FILES.iter() {
             let kept = |query: Option<&str>| {
                 let answer = file.page(query).respond(&Method::GET, &HeaderMap::new());

@@ -1,4 +1,4 @@
-//! The API overview page: one line per endpoint and a link to the OpenAPI document.
+//! The API overview page: one line for each endpoint. On request, its script shows the whole OpenAPI document.
 //!
 //! It is generated from the same table as that document, and loads nothing from other hosts.
 
@@ -8,12 +8,14 @@ use api_contract::openapi::{self, Line};
 use askama::Template;
 use bytes::Bytes;
 
+use super::assets;
 use super::frame::{Conditions, Frame};
 
 #[derive(Template)]
 #[template(path = "docs.html")]
 struct DocsPage {
     frame: Frame,
+    script: &'static str,
     groups: [Group; 3],
 }
 
@@ -31,6 +33,7 @@ pub(super) static PAGE: LazyLock<Bytes> = LazyLock::new(|| {
     frame.data_address = Some("/openapi.json".to_owned());
     let page = DocsPage {
         frame,
+        script: &assets::REFERENCE_SCRIPT.address,
         groups: [
             group(
                 "Untuk semua orang",

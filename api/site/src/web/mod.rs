@@ -43,6 +43,7 @@ mod sharing;
 mod specimen;
 mod stand_in;
 mod status;
+mod swagger;
 mod target;
 mod tiles;
 mod trend;

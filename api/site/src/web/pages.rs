@@ -29,7 +29,7 @@ use super::frame::Conditions;
 use super::receipt::ReceiptPage;
 use super::render::{self, PageOutput, Subject};
 use super::target::{AFTER, Target};
-use super::{assets, docs, kiosk, notice, proof, search, status, trend, verify};
+use super::{assets, docs, kiosk, notice, proof, search, status, swagger, trend, verify};
 use crate::page::{Kind, Page};
 use crate::search::{Outcome, Search};
 use crate::trend::Trends;
@@ -77,6 +77,7 @@ pub fn public_pages(
         .route("/status", get(status_page))
         .merge(kiosk::routes())
         .merge(asset_routes())
+        .merge(swagger::routes())
         .with_state(Pages { trends, queries, cluster_status, conditions, search, walks })
 }
 
