@@ -50,7 +50,7 @@ pub(crate) async fn initialize<E: Engine>(
         next_node: NodeId(next_node),
     };
     let items = std::iter::once(Item { request: None, command: found }).chain(items).collect();
-    let results = proposals.propose(Principal::System, items, &crate::blobs::BucketChecks::new()).await;
+    let results = proposals.propose(Principal::System, items, &crate::attachments::BucketChecks::new()).await;
     results.into_iter().try_for_each(|result| system_outcome(result).map(drop))
 }
 

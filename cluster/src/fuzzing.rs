@@ -10,7 +10,7 @@ use store::{LogEntry, LogId, Payload};
 
 use crate::rpc::identity::{EPOCH_HEADER, Envelope, NewestEpoch};
 use crate::rpc::wire::{
-    self, Kind, WireError, append, blobs, change, forward, membership, points, query, snapshot, vote,
+    self, Kind, WireError, append, change, files, forward, membership, points, query, snapshot, vote,
 };
 
 /// Decodes and re-encodes a frame. Returns `None` if decoding fails.
@@ -39,8 +39,8 @@ const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
         snapshot::OFFER, snapshot::STATE, snapshot::CHUNK, snapshot::FINISH,
         snapshot::RESPONSE,
         points::POINTS_REQUEST, points::POINTS_RESPONSE, points::SUMS_REQUEST, points::SUMS_RESPONSE,
-        blobs::HOLD_REQUEST, blobs::HOLD_RESPONSE, blobs::READ_REQUEST, blobs::READ_RESPONSE,
-        blobs::CHECK_REQUEST, blobs::CHECK_RESPONSE
+        attachments::HOLD_REQUEST, attachments::HOLD_RESPONSE, attachments::READ_REQUEST, attachments::READ_RESPONSE,
+        attachments::CHECK_REQUEST, attachments::CHECK_RESPONSE
     ]
     AppendRequest: append::decode_request => |value| append::encode_request(&value);
     AppendResponse: append::decode_response => |(result, stamp)| append::encode_response(&result, stamp);

@@ -9,7 +9,7 @@
 mod adapter;
 mod admission;
 mod apply;
-pub mod blobs;
+pub mod attachments;
 mod bootstrap;
 pub mod clock;
 mod config;
@@ -56,7 +56,10 @@ mod timers;
 mod types;
 mod watchdog;
 
-pub use blobs::{BlobError, BlobStatus, BlobUpload, LostBlobs, MissingBlobs, StoredBlob};
+pub use attachments::{
+    AttachmentFailure, AttachmentStatus, AttachmentUpload, LostAttachmentPage, MissingAttachments,
+    StoredAttachment,
+};
 pub use clock::{Clock, SharedClock, SystemClock};
 pub use dial::{BoxedIo, Dial, PeerIdentity, PeerIo, Purpose};
 pub use equality::EqualityStatus;

@@ -175,7 +175,7 @@ pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;
 /// A hold request renews an attachment's timestamp once that is older than this, in milliseconds.
 pub const ATTACHMENT_RENEW_MS: u64 = 12 * 60 * 60 * 1000;
 
-const _: () = assert!(ATTACHMENT_PART_BYTES <= store::blobs::PART_BYTES_MAX);
+const _: () = assert!(ATTACHMENT_PART_BYTES <= store::attachments::PART_BYTES_MAX);
 const _: () = assert!(SPLIT_BYTES < tally::command::PROPOSAL_BYTES_MAX);
 const _: () = assert!(APPEND_BYTES_MAX + 2 * tally::command::PROPOSAL_BYTES_MAX < FRAME_BYTES_MAX);
 const _: () = assert!(SNAPSHOT_CHUNK_BYTES < FRAME_BYTES_MAX);

@@ -145,9 +145,9 @@ pub enum StoreError {
         cause: String,
     },
     #[error("attachment {0} is damaged on this node; it will be fetched again from another node")]
-    BlobDamaged(String),
+    AttachmentDamaged(String),
     #[error("the attachment is refused: {0}")]
-    BlobRefused(String),
+    AttachmentRefused(String),
     #[error("snapshot {0} has been removed; ask for the current one")]
     SnapshotGone(String),
     /// A backup cannot be taken, or fails verification.
@@ -186,8 +186,8 @@ impl StoreError {
             Self::SnapshotGone(_)
             | Self::SnapshotRefused(_)
             | Self::BackupRefused(_)
-            | Self::BlobDamaged(_)
-            | Self::BlobRefused(_) => NextStep::Refuse,
+            | Self::AttachmentDamaged(_)
+            | Self::AttachmentRefused(_) => NextStep::Refuse,
         }
     }
 

@@ -20,7 +20,7 @@ const PROPOSAL: u8 = 0x11;
 const ANSWERS: u8 = 0x21;
 const META: u8 = 0x41;
 const MANIFEST: u8 = 0x51;
-const BLOB: u8 = 0x61;
+const ATTACHMENT: u8 = 0x61;
 const BACKUP: u8 = 0x62;
 
 /// If the frame decodes, its value must survive a round trip.
@@ -63,8 +63,16 @@ pub fn records(data: &[u8]) {
         b'm' => drop(round_trip(&meta(), codec::decode_mark, codec::encode_mark)),
         b'g' => codec::group::fuzz(body),
         b's' => drop(round_trip(&meta(), codec::decode_sums, codec::encode_sums)),
-        b'b' => drop(round_trip(&framed(BLOB, body), codec::decode_blob_record, codec::encode_blob_record)),
-        b't' => drop(round_trip(&framed(BLOB, body), codec::decode_blob_totals, codec::encode_blob_totals)),
+        b'b' => drop(round_trip(
+            &framed(ATTACHMENT, body),
+            codec::decode_attachment_record,
+            codec::encode_attachment_record,
+        )),
+        b't' => drop(round_trip(
+            &framed(ATTACHMENT, body),
+            codec::decode_attachment_totals,
+            codec::encode_attachment_totals,
+        )),
         b'S' => manifest(body),
         b'B' => backup(body),
         b'e' => entry(body),
@@ -115,7 +123,7 @@ fn other_keys(body: &[u8]) {
     if let Some(index) = keys::hash_point_index(body) {
         assert_eq!(keys::hash_point(index), body);
     }
-    if let Some(name) = std::str::from_utf8(body).ok().and_then(crate::blobs::parse_name) {
+    if let Some(name) = std::str::from_utf8(body).ok().and_then(crate::attachments::parse_name) {
         assert_eq!(tally::ids::hex(&name.0).as_bytes(), body, "an attachment's file has one name");
     }
 }

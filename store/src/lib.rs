@@ -5,8 +5,8 @@
 //! `docs/developing/data-format.md` define the keys on disk, and [`codec`] the values.
 #![forbid(unsafe_code)]
 
+pub mod attachments;
 pub mod backup;
-pub mod blobs;
 mod clock;
 pub mod codec;
 mod directory;
@@ -30,7 +30,9 @@ pub mod restore;
 pub mod scrub;
 pub mod snapshot;
 
-pub use blobs::{AttachmentMetadata, BlobReader, Blobs, MediaType, Scan, ScanResult};
+pub use attachments::{
+    AttachmentFileReader, AttachmentFiles, AttachmentMetadata, MediaType, Scan, ScanResult,
+};
 pub use clock::LogClock;
 pub use directory::DATA_FORMAT;
 pub use engine::Engine;

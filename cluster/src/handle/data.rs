@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use store::blobs::BlobRecord;
-use store::{AttachmentMetadata, BlobReader, Engine, View};
+use store::attachments::AttachmentRecord;
+use store::{AttachmentFileReader, AttachmentMetadata, Engine, View};
 use tally::command::{Item, Principal};
 use tally::ids::AttachmentId;
 use tally::outcome::Answer;
 
 use super::Cluster;
-use crate::blobs::{BlobError, BlobStatus, BlobUpload, BucketChecks, LostBlobs, MissingBlobs};
+use crate::attachments::{
+    AttachmentFailure, AttachmentStatus, AttachmentUpload, BucketChecks, LostAttachmentPage,
+    MissingAttachments,
+};
 use crate::error::{OperateError, ProposeError, ReadError};
 use crate::read::ReadMode;
 
@@ -21,59 +24,62 @@ impl<E: Engine> Cluster<E> {
         self.features().reads.read(mode, min_index).await
     }
 
-    pub fn blob_status(&self) -> BlobStatus {
+    pub fn attachment_status(&self) -> AttachmentStatus {
         self.features().attachments.status()
     }
 
     /// Opens an attachment after verifying its hash. If it is missing or damaged, first fetches it from a peer, within
     /// the deadline.
-    pub async fn open_blob(
+    pub async fn open_attachment(
         &self,
         id: AttachmentId,
         deadline: Duration,
-    ) -> Result<BlobReader<E::Disk>, BlobError> {
+    ) -> Result<AttachmentFileReader<E::Disk>, AttachmentFailure> {
         self.features().attachments.open(id, deadline).await
     }
 
     /// Returns the records of `ids`, in order. Fetches locally missing attachments until the deadline.
-    pub async fn describe_blobs(
+    pub async fn describe_attachments(
         &self,
         ids: Vec<AttachmentId>,
         deadline: Duration,
-    ) -> Result<Vec<Option<BlobRecord>>, BlobError> {
+    ) -> Result<Vec<Option<AttachmentRecord>>, AttachmentFailure> {
         self.features().attachments.describe(ids, deadline).await
     }
 
     /// Lists about `limit` local attachments after `after`, in order.
-    pub async fn list_blobs(
+    pub async fn list_attachments(
         &self,
         after: Option<AttachmentId>,
         limit: usize,
-    ) -> Result<Vec<AttachmentId>, BlobError> {
+    ) -> Result<Vec<AttachmentId>, AttachmentFailure> {
         self.features().attachments.list(after, limit).await
     }
 
-    pub async fn begin_blob(&self) -> Result<BlobUpload<E>, BlobError> {
+    pub async fn begin_attachment(&self) -> Result<AttachmentUpload<E>, AttachmentFailure> {
         self.features().attachments.begin_upload().await
     }
 
     /// Replaces an attachment's metadata on this node, for example after a later virus scan.
-    pub async fn set_blob_about(
+    pub async fn set_attachment_metadata(
         &self,
         id: AttachmentId,
         about: AttachmentMetadata,
-    ) -> Result<bool, BlobError> {
+    ) -> Result<bool, AttachmentFailure> {
         self.features().attachments.set_about(id, about).await
     }
 
     /// Checks one page of the referenced attachments for lost ones.
-    pub async fn lost_blobs(&self, after: Option<AttachmentId>) -> Result<LostBlobs, BlobError> {
+    pub async fn lost_attachments(
+        &self,
+        after: Option<AttachmentId>,
+    ) -> Result<LostAttachmentPage, AttachmentFailure> {
         self.features().attachments.lost(after).await
     }
 
     /// Counts the attachments that `voters` lack and could fetch. Uses this node's applied state, so call it on the
     /// leader.
-    pub async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
+    pub async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingAttachments, OperateError> {
         self.features().attachments.missing_for(voters).await
     }
 

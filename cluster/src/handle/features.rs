@@ -10,7 +10,7 @@ use store::Engine;
 
 use crate::adapter::RaftHandle;
 use crate::admission::Admission;
-use crate::blobs::Attachments;
+use crate::attachments::Attachments;
 use crate::disk::DiskMonitor;
 use crate::equality::{Equality, scrubber};
 use crate::fitness::Fitness;

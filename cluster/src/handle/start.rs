@@ -108,7 +108,7 @@ impl<E: Engine> Cluster<E> {
         }
         let machine = self.features().node.machine().clone();
         let flushed = TypeConfig::spawn_blocking(move || {
-            if let Err(error) = machine.blobs().save_totals() {
+            if let Err(error) = machine.attachment_files().save_totals() {
                 // The next start recounts them.
                 tracing::warn!(%error, "the attachment totals could not be saved");
             }

@@ -9,7 +9,7 @@ use tally::query::StateQueries as _;
 use tally::storage::Storage;
 
 use super::Membership;
-use crate::blobs::MissingBlobs;
+use crate::attachments::MissingAttachments;
 use crate::error::OperateError;
 use crate::types::{RaftMetrics, matched};
 use crate::{quorum, runtime};
@@ -118,7 +118,7 @@ impl<E: Engine> Membership<E> {
 
     /// Asks until every live member has reported: it may hold last copies. A node that has just died counts as live
     /// for a moment.
-    async fn missing_for(&self, target: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
+    async fn missing_for(&self, target: &BTreeSet<u64>) -> Result<MissingAttachments, OperateError> {
         let deadline = runtime::now() + CATCH_UP_MAX / 2;
         loop {
             let missing = self.attachments.missing_for(target).await?;

@@ -16,7 +16,7 @@ use tally::ids::NodeId;
 
 use self::basis::Basis;
 use crate::adapter::RaftHandle;
-use crate::blobs::Attachments;
+use crate::attachments::Attachments;
 use crate::dial::Purpose;
 use crate::error::OperateError;
 use crate::greeting::Greetings;

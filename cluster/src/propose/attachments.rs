@@ -6,8 +6,8 @@ use store::Engine;
 use tally::command::{Item, Principal};
 
 use super::{Proposals, Results};
-use crate::blobs::Holders;
-use crate::blobs::rule::{self, BucketChecks};
+use crate::attachments::Holders;
+use crate::attachments::rule::{self, BucketChecks};
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 use crate::runtime::Instant;

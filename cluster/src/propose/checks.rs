@@ -10,7 +10,7 @@ use tally::outcome::Answer;
 use tally::query::StateQueries as _;
 
 use super::attempt::Attempt;
-use crate::blobs::rule;
+use crate::attachments::rule;
 use crate::disk::DiskMonitor;
 use crate::error::ProposeError;
 use crate::fitness::{Fitness, Obstacle};

@@ -29,7 +29,7 @@ use self::size::{split, weight};
 use crate::adapter::RaftHandle;
 use crate::admission::queue::QueueOverload;
 use crate::admission::{Admission, Reservation};
-use crate::blobs::{Attachments, BucketChecks, rule};
+use crate::attachments::{Attachments, BucketChecks, rule};
 use crate::error::{OperateError, ProposeError};
 use crate::local::LocalNode;
 use crate::rpc::forwarding::Forwarding;

@@ -24,9 +24,9 @@ pub(crate) enum Route {
     SnapshotOffer,
     SnapshotChunk,
     SnapshotFinish,
-    BlobHold,
-    BlobRead,
-    BlobCheck,
+    AttachmentHold,
+    AttachmentRead,
+    AttachmentCheck,
 }
 
 impl Route {
@@ -47,9 +47,9 @@ impl Route {
         Self::SnapshotOffer,
         Self::SnapshotChunk,
         Self::SnapshotFinish,
-        Self::BlobHold,
-        Self::BlobRead,
-        Self::BlobCheck,
+        Self::AttachmentHold,
+        Self::AttachmentRead,
+        Self::AttachmentCheck,
     ];
 
     /// The route of a request path, or `None` if this release does not know it.
@@ -75,16 +75,16 @@ impl Route {
             Self::SnapshotOffer => "https://rakit/peer/1/snapshot/offer",
             Self::SnapshotChunk => "https://rakit/peer/1/snapshot/chunk",
             Self::SnapshotFinish => "https://rakit/peer/1/snapshot/finish",
-            Self::BlobHold => "https://rakit/peer/1/blob/hold",
-            Self::BlobRead => "https://rakit/peer/1/blob/read",
-            Self::BlobCheck => "https://rakit/peer/1/blob/check",
+            Self::AttachmentHold => "https://rakit/peer/1/blob/hold",
+            Self::AttachmentRead => "https://rakit/peer/1/blob/read",
+            Self::AttachmentCheck => "https://rakit/peer/1/blob/check",
         }
     }
 
     /// An edge may read, fetch attachments, greet and compare its state. It may not vote, forward, change members or
     /// lead.
     pub(crate) const fn is_open_to_edges(self) -> bool {
-        matches!(self, Self::ReadIndex | Self::Hello | Self::Points | Self::Sums | Self::BlobRead)
+        matches!(self, Self::ReadIndex | Self::Hello | Self::Points | Self::Sums | Self::AttachmentRead)
     }
 
     /// Whether the leader refuses this request from a node that is not a member.

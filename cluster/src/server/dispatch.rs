@@ -13,7 +13,7 @@ use super::forward;
 use super::raft::RaftHandlers;
 use super::refusal::Refusal;
 use super::snapshot::SnapshotReceiver;
-use crate::blobs::Attachments;
+use crate::attachments::Attachments;
 use crate::disk::DiskMonitor;
 use crate::equality::Equality;
 use crate::fitness::Fitness;
@@ -103,17 +103,18 @@ impl<E: Engine> Handlers<E> {
                 let response = self.snapshots.finish(peer, id, vote).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::RESPONSE.encode(&response)
             }
-            Route::BlobHold => {
-                let (at, names) = wire::blobs::HOLD_REQUEST.decode(read_frame(body).await?)?;
-                wire::blobs::HOLD_RESPONSE.encode(&self.attachments.hold_for_peer(at, names, peer).await?)
+            Route::AttachmentHold => {
+                let (at, names) = wire::attachments::HOLD_REQUEST.decode(read_frame(body).await?)?;
+                wire::attachments::HOLD_RESPONSE
+                    .encode(&self.attachments.hold_for_peer(at, names, peer).await?)
             }
-            Route::BlobRead => {
-                let part = wire::blobs::READ_REQUEST.decode(read_frame(body).await?)?;
-                wire::blobs::READ_RESPONSE.encode(&self.attachments.read_for_peer(part).await?)
+            Route::AttachmentRead => {
+                let part = wire::attachments::READ_REQUEST.decode(read_frame(body).await?)?;
+                wire::attachments::READ_RESPONSE.encode(&self.attachments.read_for_peer(part).await?)
             }
-            Route::BlobCheck => {
-                let names = wire::blobs::CHECK_REQUEST.decode(read_frame(body).await?)?;
-                wire::blobs::CHECK_RESPONSE.encode(&self.attachments.present(names).await?)
+            Route::AttachmentCheck => {
+                let names = wire::attachments::CHECK_REQUEST.decode(read_frame(body).await?)?;
+                wire::attachments::CHECK_RESPONSE.encode(&self.attachments.present(names).await?)
             }
         };
         Ok(PeerBody::whole(response))

@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 
-use crate::blobs::BlobError;
+use crate::attachments::AttachmentFailure;
 use crate::rpc::identity::IdentityError;
 use crate::rpc::wire::WireError;
 
@@ -35,8 +35,8 @@ impl From<WireError> for Refusal {
     }
 }
 
-impl From<BlobError> for Refusal {
-    fn from(error: BlobError) -> Self {
+impl From<AttachmentFailure> for Refusal {
+    fn from(error: AttachmentFailure) -> Self {
         Self::bad(error)
     }
 }

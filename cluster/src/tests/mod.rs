@@ -3,7 +3,7 @@
 //! Invariant: a test waits for conditions with a deadline, never for time to pass.
 #![allow(clippy::indexing_slicing, reason = "tests may panic")]
 
-mod blobs;
+mod attachments;
 mod changes;
 mod confirmation;
 mod deposed;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use api_contract::dto::storage::{BucketScrub, StorageStatus, storage_name};
 use api_reads::ports::OperationError;
 use bucket::{Bucket, BucketError, Folder, ScrubProgress};
-use cluster::{BlobStatus, ReadMode};
+use cluster::{AttachmentStatus, ReadMode};
 use tally::command::{Command, Item, Principal};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
@@ -31,7 +31,7 @@ fn bucket_error(cause: impl ToString) -> OperationError {
 fn summary(progress: &ScrubProgress) -> BucketScrub {
     let (running, last) = (progress.running, progress.last);
     // Ids are evenly spread, so the first byte is the position.
-    let shard = progress.after.as_deref().and_then(store::blobs::parse_name).map_or(0, |id| id.0[0]);
+    let shard = progress.after.as_deref().and_then(store::attachments::parse_name).map_or(0, |id| id.0[0]);
     let percent = u8::try_from(u16::from(shard) * 100 / 256).unwrap_or_default();
     BucketScrub {
         passes: progress.passes,
@@ -150,13 +150,13 @@ impl AttachmentStore {
     }
 
     /// This node's statistics. While there is a bucket, only its scrub can tell that an attachment is lost.
-    pub fn statistics(&self) -> BlobStatus {
-        let local = self.cluster.blob_status();
+    pub fn statistics(&self) -> AttachmentStatus {
+        let local = self.cluster.attachment_status();
         if self.choice().storage == Storage::Nodes {
             return local;
         }
         let lost = self.scrub_summary().map_or(0, |scrub| scrub.missing.saturating_add(scrub.damaged));
-        BlobStatus { lost, missing: local.missing.max(lost), ..local }
+        AttachmentStatus { lost, missing: local.missing.max(lost), ..local }
     }
 
     /// Attachments that this node has moved since its start.
@@ -169,7 +169,7 @@ impl AttachmentStore {
         let done = match choice.storage {
             Storage::Nodes => true,
             Storage::MovingToBucket | Storage::Bucket => {
-                self.on_disk(|blobs| blobs.list(None, 1)).await?.is_empty()
+                self.on_disk(|files| files.list(None, 1)).await?.is_empty()
             }
             Storage::MovingToNodes => {
                 self.cluster.settings().edge || self.state.lock().copied_index == Some(choice.index)
@@ -181,7 +181,7 @@ impl AttachmentStore {
             index: choice.index,
             url: Some(choice.url).filter(|_| choice.storage != Storage::Nodes),
             configured_url: self.bucket.as_ref().ok().map(|bucket| bucket.url().to_string()),
-            local: self.cluster.blob_status().count,
+            local: self.cluster.attachment_status().count,
             moved: self.moved(),
             done,
             failure: self.failure(),

@@ -3,7 +3,7 @@
 use api_contract::media::MediaType;
 use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentScan};
 use bucket::BucketError;
-use cluster::BlobError;
+use cluster::AttachmentFailure;
 use store::{AttachmentMetadata, Scan, ScanResult};
 use tally::ids::AttachmentId;
 
@@ -36,13 +36,15 @@ pub(super) fn info(id: AttachmentId, size: u64, about: &AttachmentMetadata) -> A
     AttachmentInfo { id, size, media_type, scan }
 }
 
-pub(super) fn from_nodes(error: BlobError) -> AttachmentError {
+pub(super) fn from_nodes(error: AttachmentFailure) -> AttachmentError {
     let text = error.to_string();
     match error {
-        BlobError::Unknown => AttachmentError::Unknown,
-        BlobError::Refused(reason) => AttachmentError::Refused(reason),
-        BlobError::NotHeld(_) | BlobError::Unavailable(_) => AttachmentError::Unavailable(text),
-        BlobError::Storage(_) => AttachmentError::Store(text),
+        AttachmentFailure::Unknown => AttachmentError::Unknown,
+        AttachmentFailure::Refused(reason) => AttachmentError::Refused(reason),
+        AttachmentFailure::NotHeld(_) | AttachmentFailure::Unavailable(_) => {
+            AttachmentError::Unavailable(text)
+        }
+        AttachmentFailure::Storage(_) => AttachmentError::Store(text),
     }
 }
 

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use bucket::{Attachment, Bucket, BucketError, Folder};
 use bytes::BytesMut;
-use cluster::BlobError;
+use cluster::AttachmentFailure;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use store::blobs::PART_BYTES_MAX;
-use store::{BlobReader, RocksDisk, StoreError};
+use store::attachments::PART_BYTES_MAX;
+use store::{AttachmentFileReader, RocksDisk, StoreError};
 use tally::ids::{AttachmentId, hex};
 use tally::storage::{Storage, StorageChoice};
 
@@ -25,7 +25,7 @@ const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 type Lookup = Result<Option<Attachment>, BucketError>;
 
 /// Reads all of a checked file. It blocks on the disk.
-pub(super) fn read_whole(reader: &BlobReader<RocksDisk>) -> Result<Attachment, StoreError> {
+pub(super) fn read_whole(reader: &AttachmentFileReader<RocksDisk>) -> Result<Attachment, StoreError> {
     let (record, mut bytes) = (reader.record(), BytesMut::new());
     for offset in (0..record.size).step_by(PART_BYTES_MAX) {
         bytes.extend_from_slice(&reader.read(offset, PART_BYTES_MAX)?);
@@ -79,9 +79,9 @@ impl AttachmentStore {
     }
 
     async fn find_on_nodes(&self, id: AttachmentId, deadline: Duration) -> Lookup {
-        match self.cluster.open_blob(id, deadline).await {
+        match self.cluster.open_attachment(id, deadline).await {
             Ok(reader) => self.on_disk(move |_| read_whole(&reader)).await.map(Some),
-            Err(BlobError::Unknown) => Ok(None),
+            Err(AttachmentFailure::Unknown) => Ok(None),
             Err(error) => Err(unavailable(error)),
         }
     }

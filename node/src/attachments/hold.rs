@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bucket::{BucketError, Folder};
 use cluster::ProposeError;
-use cluster::blobs::{BucketChecks, named_by};
+use cluster::attachments::{BucketChecks, named_by};
 use futures_util::{StreamExt as _, stream};
 use tally::command::Item;
 use tally::ids::AttachmentId;
@@ -108,7 +108,8 @@ impl AttachmentStore {
 
     /// Copies an upload from before the move back, so that the voters can fetch it from this node.
     async fn copy_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
-        let on_nodes = self.cluster.describe_blobs(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;
+        let on_nodes =
+            self.cluster.describe_attachments(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;
         if on_nodes.iter().all(Option::is_some) {
             return Ok(());
         }

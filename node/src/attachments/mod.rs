@@ -19,7 +19,7 @@ use bucket::{Bucket, BucketError, Owner, ScrubProgress};
 use cluster::Cluster;
 use node_setup::settings::Settings;
 use parking_lot::Mutex;
-use store::{Blobs, RocksDisk, RocksEngine, StoreError};
+use store::{AttachmentFiles, RocksDisk, RocksEngine, StoreError};
 use tally::ids::hex;
 use tally::query::StateQueries as _;
 use tally::storage::StorageChoice;
@@ -148,10 +148,10 @@ impl AttachmentStore {
     /// Runs `work` on this node's files, on the blocking pool.
     async fn on_disk<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Blobs<RocksDisk>) -> Result<T, StoreError> + Send + 'static,
+        work: impl FnOnce(&AttachmentFiles<RocksDisk>) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, BucketError> {
-        let blobs = self.cluster.machine().blobs().clone();
-        tokio::task::spawn_blocking(move || work(&blobs)).await.map_err(unavailable)?.map_err(unavailable)
+        let files = self.cluster.machine().attachment_files().clone();
+        tokio::task::spawn_blocking(move || work(&files)).await.map_err(unavailable)?.map_err(unavailable)
     }
 }
 

@@ -25,7 +25,7 @@ impl AttachmentStore {
     pub(super) async fn run_moves(self: Arc<Self>) {
         let mut drained_index = None;
         loop {
-            let (choice, files) = (self.choice(), self.cluster.blob_status());
+            let (choice, files) = (self.choice(), self.cluster.attachment_status());
             // The count saves a scan of all directories. It misses files that an operator has copied in.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
             let must_copy =
@@ -67,7 +67,7 @@ impl AttachmentStore {
     async fn drain(&self, choice: &StorageChoice) -> Result<(), BucketError> {
         let mut after = None;
         loop {
-            let page = self.on_disk(move |blobs| blobs.list(after, PAGE)).await?;
+            let page = self.on_disk(move |attachment_files| attachment_files.list(after, PAGE)).await?;
             after = page.last().copied();
             if after.is_none() {
                 return Ok(());
@@ -86,16 +86,19 @@ impl AttachmentStore {
         // An edge's files are a cache.
         let size =
             if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
-        self.on_disk(move |blobs| if size.is_some() { blobs.remove(id) } else { blobs.set_aside(id) })
-            .await?;
+        self.on_disk(move |attachment_files| {
+            if size.is_some() { attachment_files.remove(id) } else { attachment_files.set_aside(id) }
+        })
+        .await?;
         Ok(size)
     }
 
     /// Returns the size of the bucket's checked copy. `None` if neither the bucket nor this node has an intact one.
     async fn copy_to_bucket(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
-        let local = self.on_disk(move |blobs| {
-            match blobs.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose()) {
-                Err(StoreError::BlobDamaged(_)) => Ok(None),
+        let local = self.on_disk(move |attachment_files| {
+            match attachment_files.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose())
+            {
+                Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 read => read,
             }
         });
@@ -162,7 +165,7 @@ impl AttachmentStore {
         bucket: &Bucket,
         id: AttachmentId,
     ) -> Result<Result<Option<u64>, BucketError>, BucketError> {
-        if self.on_disk(move |blobs| blobs.contains(id)).await? {
+        if self.on_disk(move |attachment_files| attachment_files.contains(id)).await? {
             return Ok(Ok(None));
         }
         let attachment = match find_in_bucket(bucket, id).await {
@@ -185,8 +188,8 @@ impl AttachmentStore {
             return Err(unavailable("this node has too little disk space for attachments"));
         }
         let at = self.cluster.now();
-        self.on_disk(move |blobs| {
-            let mut writer = blobs.begin(ATTACHMENT_BYTES_MAX)?;
+        self.on_disk(move |attachment_files| {
+            let mut writer = attachment_files.begin(ATTACHMENT_BYTES_MAX)?;
             writer.write(&attachment.bytes)?;
             writer.finish_as(Some(attachment.id), &attachment.about, at).map(drop)
         })

@@ -10,9 +10,9 @@ use api_reads::ports::{
 };
 use bucket::{Attachment, BucketError, Folder};
 use bytes::Bytes;
-use cluster::{BlobError, DiskLevel};
+use cluster::{AttachmentFailure, DiskLevel};
 use futures_util::future::{BoxFuture, join_all};
-use store::{AttachmentMetadata, BlobReader, RocksDisk};
+use store::{AttachmentFileReader, AttachmentMetadata, RocksDisk};
 use tally::ids::{AttachmentId, hex};
 use tally::query::StateQueries as _;
 use tally::storage::{Storage, StorageChoice};
@@ -43,7 +43,7 @@ struct Reader(AttachmentInfo, Box<dyn Content>);
 
 struct InMemory(Bytes);
 
-struct InFile(BlobReader<RocksDisk>);
+struct InFile(AttachmentFileReader<RocksDisk>);
 
 impl AttachmentReader for Reader {
     fn info(&self) -> AttachmentInfo {
@@ -93,8 +93,8 @@ impl AttachmentStore {
         &self,
         bytes: &[u8],
         about: AttachmentMetadata,
-    ) -> Result<AttachmentInfo, BlobError> {
-        let mut upload = self.cluster.begin_blob().await?;
+    ) -> Result<AttachmentInfo, AttachmentFailure> {
+        let mut upload = self.cluster.begin_attachment().await?;
         for part in bytes.chunks(cluster::settings::ATTACHMENT_PART_BYTES) {
             upload.write(part).await?;
         }
@@ -103,7 +103,7 @@ impl AttachmentStore {
     }
 
     async fn open_on_nodes(&self, id: AttachmentId, storage: Storage) -> Result<Reader, AttachmentError> {
-        let file = self.cluster.open_blob(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
+        let file = self.cluster.open_attachment(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
         if storage.writes_to_bucket() {
             // The move may remove the file before its reader has all of it.
             let _permit = self.download_permit().await?;
@@ -230,7 +230,7 @@ impl Attachments for AttachmentStore {
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>> {
         Box::pin(async move {
             let mut opened = Err(AttachmentError::Unknown);
-            let is_here = async || self.on_disk(move |blobs| blobs.contains(id)).await == Ok(true);
+            let is_here = async || self.on_disk(move |files| files.contains(id)).await == Ok(true);
             let storage = self.choice().storage;
             if !storage.writes_to_bucket() || (storage == Storage::MovingToBucket && is_here().await) {
                 opened = self.open_on_nodes(id, storage).await;
@@ -260,8 +260,11 @@ impl Attachments for AttachmentStore {
             let unknown = ids.iter().zip(&found).filter(|(_, info)| info.is_none()).map(|(id, _)| *id);
             let unknown: Vec<AttachmentId> = unknown.collect();
             if choice.storage != Storage::Bucket && !unknown.is_empty() {
-                let records =
-                    self.cluster.describe_blobs(unknown, DESCRIBE_DEADLINE).await.map_err(from_nodes)?;
+                let records = self
+                    .cluster
+                    .describe_attachments(unknown, DESCRIBE_DEADLINE)
+                    .await
+                    .map_err(from_nodes)?;
                 for (place, record) in found.iter_mut().filter(|info| info.is_none()).zip(records) {
                     *place = record.map(|record| info(record.id, record.size, &record.about));
                 }
@@ -277,7 +280,7 @@ impl Attachments for AttachmentStore {
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>> {
         Box::pin(async move {
             let (mut ids, choice) =
-                (self.cluster.list_blobs(after, limit).await.map_err(from_nodes)?, self.choice());
+                (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
                 // Beyond the end of either list, the other one may be incomplete.
@@ -294,7 +297,7 @@ impl Attachments for AttachmentStore {
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>> {
         Box::pin(async move {
             let (mut page, choice) =
-                (self.cluster.lost_blobs(after).await.map_err(from_nodes)?, self.choice());
+                (self.cluster.lost_attachments(after).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 page.lost = self.missing_from_bucket(&choice, page.lost).await.map_err(from_bucket)?;
                 page.silent.retain(|_| choice.storage != Storage::Bucket);
@@ -316,7 +319,7 @@ impl Attachments for AttachmentStore {
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>> {
         Box::pin(async move {
             let (choice, about) = (self.choice(), about(info.media_type, info.scan));
-            self.cluster.set_blob_about(info.id, about.clone()).await.map_err(from_nodes)?;
+            self.cluster.set_attachment_metadata(info.id, about.clone()).await.map_err(from_nodes)?;
             if choice.storage == Storage::Nodes {
                 return Ok(());
             }

@@ -111,7 +111,7 @@ impl Pass<'_> {
     /// Checks the next page of a folder, and the named attachments in its range.
     async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
         self.checkpoint().await?;
-        let after = self.progress.after.as_deref().and_then(store::blobs::parse_name);
+        let after = self.progress.after.as_deref().and_then(store::attachments::parse_name);
         let mut page = self.bucket.page(folder, after).await?;
         let named = if folder == Folder::Photos { self.named(after, &mut page)? } else { Vec::new() };
         let listed = page.objects.iter().filter(|object| object.id <= page.through);

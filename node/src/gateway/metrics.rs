@@ -239,23 +239,23 @@ impl Gateway {
     }
 
     fn export_attachments(&self, figures: &mut Exposition) {
-        let (blobs, bucket) =
+        let (on_nodes, bucket) =
             (self.attachments.statistics(), self.attachments.scrub_summary().unwrap_or_default());
         for (name, help, value) in [
-            ("rakit_attachments", "Attachments on this node", blobs.count),
-            ("rakit_attachments_bytes", "Their bytes", blobs.bytes),
+            ("rakit_attachments", "Attachments on this node", on_nodes.count),
+            ("rakit_attachments_bytes", "Their bytes", on_nodes.bytes),
             (
                 "rakit_attachments_exact",
                 "Whether the count and bytes of attachments are exact",
-                u64::from(blobs.exact),
+                u64::from(on_nodes.exact),
             ),
             (
                 "rakit_attachments_missing",
                 "Attachments of accepted forms that this node still lacks",
-                blobs.missing,
+                on_nodes.missing,
             ),
-            ("rakit_attachments_lost", "Attachments of accepted forms that no node has", blobs.lost),
-            ("rakit_attachments_damaged", "Damaged attachments that are not replaced yet", blobs.damaged),
+            ("rakit_attachments_lost", "Attachments of accepted forms that no node has", on_nodes.lost),
+            ("rakit_attachments_damaged", "Damaged attachments that are not replaced yet", on_nodes.damaged),
             (
                 "rakit_scanner_failing",
                 "Whether the last virus scan failed",
@@ -279,10 +279,14 @@ impl Gateway {
             (
                 "rakit_attachments_scrubbed_total",
                 "Attachments checked against their hash",
-                blobs.scrubbed_total,
+                on_nodes.scrubbed_total,
             ),
-            ("rakit_attachments_scrub_errors_total", "Found damaged", blobs.scrub_errors_total),
-            ("rakit_attachments_fetched_total", "Attachments fetched from other nodes", blobs.fetched_total),
+            ("rakit_attachments_scrub_errors_total", "Found damaged", on_nodes.scrub_errors_total),
+            (
+                "rakit_attachments_fetched_total",
+                "Attachments fetched from other nodes",
+                on_nodes.fetched_total,
+            ),
             (
                 "rakit_attachments_moved_total",
                 "Attachments moved to or from the bucket",

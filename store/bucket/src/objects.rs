@@ -7,7 +7,7 @@ use object_store::{Attribute, Attributes};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use store::blobs::{ENGINE_BYTES_MAX, parse_name};
+use store::attachments::{ENGINE_BYTES_MAX, parse_name};
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
 use tally::ids::{AttachmentId, LogTime, hex};
 

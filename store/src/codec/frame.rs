@@ -48,7 +48,7 @@ pub(super) enum Format {
     GroupV1,
     MetaV1,
     ManifestV1,
-    BlobV1,
+    AttachmentV1,
     BackupV1,
 }
 
@@ -64,7 +64,7 @@ impl Format {
             Self::GroupV1 => 0x32,
             Self::MetaV1 => 0x41,
             Self::ManifestV1 => 0x51,
-            Self::BlobV1 => 0x61,
+            Self::AttachmentV1 => 0x61,
             Self::BackupV1 => 0x62,
         }
     }

@@ -6,15 +6,15 @@ use tally::ids::{AttachmentId, LogTime, hex};
 
 use super::group::{OpenGroup, Salt, decode_group, has_later_group};
 use super::{
-    AppliedRecord, CodecError, LogPositions, Mark, decode_applied, decode_blob_record, decode_blob_totals,
-    decode_entry, decode_identity, decode_log_id, decode_mark, decode_sums, decode_vote, encode_applied,
-    encode_blob_record, encode_blob_totals, encode_entry, encode_identity, encode_log_id, encode_mark,
-    encode_sums, encode_vote,
+    AppliedRecord, CodecError, LogPositions, Mark, decode_applied, decode_attachment_record,
+    decode_attachment_totals, decode_entry, decode_identity, decode_log_id, decode_mark, decode_sums,
+    decode_vote, encode_applied, encode_attachment_record, encode_attachment_totals, encode_entry,
+    encode_identity, encode_log_id, encode_mark, encode_sums, encode_vote,
 };
 use crate::entry::{LogEntry, LogId, Payload, Vote};
 use crate::identity::Identity;
 use crate::records::{
-    AttachmentMetadata, BUCKETS, BlobRecord, MediaType, Scan, ScanResult, StateSums, Totals,
+    AttachmentMetadata, AttachmentRecord, BUCKETS, MediaType, Scan, ScanResult, StateSums, Totals,
 };
 
 const ID: LogId = LogId { term: 7, index: 1000 };
@@ -23,10 +23,10 @@ const HASH: u128 = 0x0123_4567_89ab_cdef_0123_4567_89ab_cdef;
 
 const TOTALS: Totals = Totals { count: 2, bytes: 70_000, exact: true };
 
-fn blob_record() -> BlobRecord {
+fn attachment_record() -> AttachmentRecord {
     let scan = Scan { at: LogTime(9), engine: "clamav 1.4".to_owned(), verdict: ScanResult::Clean };
     let about = AttachmentMetadata { media_type: MediaType::Jpeg, scan: Some(scan) };
-    BlobRecord { generation: 2, id: AttachmentId([7; 32]), size: 300, stored_at: LogTime(8), about }
+    AttachmentRecord { generation: 2, id: AttachmentId([7; 32]), size: 300, stored_at: LogTime(8), about }
 }
 
 fn identity() -> Identity {
@@ -66,8 +66,8 @@ fn meta_frames_match_golden_bytes() {
         encode_applied(&applied()),
         encode_mark(&mark()),
         encode_sums(&sums()),
-        encode_blob_record(&blob_record()),
-        encode_blob_totals(&TOTALS),
+        encode_attachment_record(&attachment_record()),
+        encode_attachment_totals(&TOTALS),
     ];
     let golden = [
         "41780cef881111111111111111111111111111111101032222222222222222222222222222222200",
@@ -94,8 +94,11 @@ fn meta_frames_round_trip() {
     assert_eq!(decode_applied(&encode_applied(&applied())), Ok(applied()));
     assert_eq!(decode_mark(&encode_mark(&mark())), Ok(mark()));
     assert_eq!(decode_sums(&encode_sums(&sums())), Ok(sums()));
-    assert_eq!(decode_blob_record(&encode_blob_record(&blob_record())), Ok(blob_record()));
-    assert_eq!(decode_blob_totals(&encode_blob_totals(&TOTALS)), Ok(TOTALS));
+    assert_eq!(
+        decode_attachment_record(&encode_attachment_record(&attachment_record())),
+        Ok(attachment_record())
+    );
+    assert_eq!(decode_attachment_totals(&encode_attachment_totals(&TOTALS)), Ok(TOTALS));
 }
 
 #[test]

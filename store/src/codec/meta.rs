@@ -9,8 +9,8 @@ use super::v1::{choice, record};
 use crate::entry::{LogId, Vote};
 use crate::identity::Identity;
 use crate::records::{
-    AttachmentMetadata, BUCKETS, BackupManifest, BackupObject, BlobRecord, Manifest, ManifestFile, MediaType,
-    ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
+    AttachmentMetadata, AttachmentRecord, BUCKETS, BackupManifest, BackupObject, Manifest, ManifestFile,
+    MediaType, ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
 };
 
 /// Position of the state: one row, written in the batch of each round.
@@ -116,7 +116,7 @@ record! {
 }
 
 record! {
-    BlobRecordV1 for BlobRecord { generation: u64, id: [u8; 32], size: u64, stored_at: u64, about: AboutV1 }
+    AttachmentRecordV1 for AttachmentRecord { generation: u64, id: [u8; 32], size: u64, stored_at: u64, about: AboutV1 }
 }
 
 record! {
@@ -196,8 +196,8 @@ frames! {
     encode_mark, decode_mark: Mark as MarkV1, MetaV1;
     encode_positions, decode_positions: LogPositions as LogPositionsV1, MetaV1;
     encode_sums, decode_sums: StateSums as SumsV1, MetaV1;
-    encode_blob_record, decode_blob_record: BlobRecord as BlobRecordV1, BlobV1;
-    encode_blob_totals, decode_blob_totals: Totals as TotalsV1, BlobV1;
+    encode_attachment_record, decode_attachment_record: AttachmentRecord as AttachmentRecordV1, AttachmentV1;
+    encode_attachment_totals, decode_attachment_totals: Totals as TotalsV1, AttachmentV1;
     encode_manifest, decode_manifest: Manifest as ManifestV1, ManifestV1;
     encode_backup, decode_backup: BackupManifest as BackupV1, BackupV1;
 }

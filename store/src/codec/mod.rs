@@ -27,10 +27,10 @@ pub(crate) use entry::{decode_entry, encode_entry};
 pub(crate) use frame::framed;
 pub use frame::{CodecError, DECODED_BYTES_MAX};
 pub(crate) use meta::{
-    AppliedRecord, LogPositions, Mark, decode_applied, decode_backup, decode_blob_record, decode_blob_totals,
-    decode_identity, decode_log_id, decode_manifest, decode_mark, decode_sums, decode_vote, encode_applied,
-    encode_backup, encode_blob_record, encode_blob_totals, encode_identity, encode_log_id, encode_manifest,
-    encode_mark, encode_sums, encode_vote,
+    AppliedRecord, LogPositions, Mark, decode_applied, decode_attachment_record, decode_attachment_totals,
+    decode_backup, decode_identity, decode_log_id, decode_manifest, decode_mark, decode_sums, decode_vote,
+    encode_applied, encode_attachment_record, encode_attachment_totals, encode_backup, encode_identity,
+    encode_log_id, encode_manifest, encode_mark, encode_sums, encode_vote,
 };
 
 use extended::{

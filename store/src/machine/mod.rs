@@ -46,7 +46,7 @@ pub(crate) use snapshots::describe;
 pub use snapshots::{IncomingSnapshot, VerifiedSnapshot};
 pub use view::View;
 
-use crate::blobs::Blobs;
+use crate::attachments::AttachmentFiles;
 use crate::codec::AppliedRecord;
 use crate::engine::{Disk, Engine, EngineError};
 use crate::entry::LogId;
@@ -105,7 +105,7 @@ struct Shared<E: Engine> {
     bytes_since_flush: AtomicU64,
     quarantine: ArcSwapOption<String>,
     snapshots: SnapshotDirectory<E>,
-    blobs: Blobs<E::Disk>,
+    attachment_files: AttachmentFiles<E::Disk>,
     /// Held until the last clone is gone.
     _lock: Arc<<E::Disk as Disk>::Lock>,
 }
@@ -174,8 +174,8 @@ impl<E: Engine> Machine<E> {
     }
 
     /// The attachment store. It is in the same directory but not part of the state.
-    pub fn blobs(&self) -> &Blobs<E::Disk> {
-        &self.shared.blobs
+    pub fn attachment_files(&self) -> &AttachmentFiles<E::Disk> {
+        &self.shared.attachment_files
     }
 
     /// The database. It has the state of the last flush.

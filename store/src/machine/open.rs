@@ -21,7 +21,7 @@ use super::recent::RecentSums;
 use super::rows::{Lookup, between};
 use super::view::{FlushedState, StateSnapshot};
 use super::{AppliedPosition, Core, DirtyRegions, Machine, NewAttachments, Shared};
-use crate::blobs::Blobs;
+use crate::attachments::AttachmentFiles;
 use crate::codec::{self, AppliedRecord};
 use crate::engine::{Batch, Direction, Disk, Engine, Reader};
 use crate::error::StoreError;
@@ -183,7 +183,7 @@ pub(crate) fn open<E: Engine>(
     let Options { levels, memory, .. } = *options;
     let (core, state) = core(engine, disk.root(), directory, levels, memory, &identity)?;
     let snapshots = SnapshotDirectory::open(disk)?;
-    let blobs = Blobs::open(disk.clone())?;
+    let attachment_files = AttachmentFiles::open(disk.clone())?;
     let shared = Shared {
         disk: disk.clone(),
         identity,
@@ -199,7 +199,7 @@ pub(crate) fn open<E: Engine>(
         bytes_since_flush: AtomicU64::new(0),
         quarantine: ArcSwapOption::new(super::quarantine::read(disk)?.map(Arc::new)),
         snapshots,
-        blobs,
+        attachment_files,
         _lock: lock,
     };
     Ok(Machine { shared: Arc::new(shared) })

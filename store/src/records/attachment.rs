@@ -86,7 +86,7 @@ pub struct AttachmentMetadata {
 
 /// The record in one slot of the trailer.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct BlobRecord {
+pub struct AttachmentRecord {
     /// Grows with each update, and so identifies the newer slot.
     pub generation: u64,
     /// SHA-256 of the bytes.

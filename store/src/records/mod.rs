@@ -6,7 +6,9 @@ mod attachment;
 mod manifest;
 mod sums;
 
-pub use attachment::{AttachmentMetadata, BlobRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals};
+pub use attachment::{
+    AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
+};
 pub use manifest::{BackupManifest, BackupObject, Manifest, ManifestFile, ObjectKind, SnapshotMeta};
 pub use sums::{BUCKETS, StateSums};
 

@@ -8,7 +8,7 @@ use tally::storage::Storage;
 
 use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
 use crate::error::StoreError;
-use crate::{blobs, codec, directory, keys};
+use crate::{attachments, codec, directory, keys};
 
 /// Counts the attachments that the state on `disk` names and that none of `holders` has. No node may run on `disk`.
 /// `None` if attachments are in a bucket, which only a running node checks.
@@ -33,6 +33,6 @@ pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>,
 
 /// A file that cannot be reached counts as lost.
 pub(super) fn is_lost<D: Disk>(id: AttachmentId, holders: &[D]) -> bool {
-    let path = blobs::path_of(id);
+    let path = attachments::path_of(id);
     !holders.iter().any(|holder| holder.exists(&path).unwrap_or(false))
 }

@@ -2,8 +2,8 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test stops at the first surprise")]
 
 mod amendments;
+mod attachments;
 mod backup;
-mod blobs;
 mod codec;
 mod complaints;
 mod crashes;

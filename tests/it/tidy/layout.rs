@@ -26,7 +26,7 @@ const ROOT_FILES: &[&str] = &[
 /// Names that say nothing about what is inside.
 const EMPTY_NAMES: &[&str] = &["util", "utils", "common", "helper", "helpers", "misc", "manager"];
 
-const BLOB_BYTES_MAX: usize = 256 * 1024;
+const FILE_BYTES_MAX: usize = 256 * 1024;
 const ASSETS: &str = "node/assets/";
 const ASSETS_BYTES_MAX: usize = 1024 * 1024;
 
@@ -61,13 +61,13 @@ fn files_stay_within_their_byte_limits() {
     let files = project_files();
     let mut complaints: Vec<String> = files
         .iter()
-        .filter(|file| file.bytes.len() > BLOB_BYTES_MAX && !file.path.starts_with(ASSETS))
-        .map(|file| format!("{}: {} bytes, at most {BLOB_BYTES_MAX}", file.path, file.bytes.len()))
+        .filter(|file| file.bytes.len() > FILE_BYTES_MAX && !file.path.starts_with(ASSETS))
+        .map(|file| format!("{}: {} bytes, at most {FILE_BYTES_MAX}", file.path, file.bytes.len()))
         .collect();
     let assets_bytes: usize =
         files.iter().filter(|file| file.path.starts_with(ASSETS)).map(|file| file.bytes.len()).sum();
     if assets_bytes > ASSETS_BYTES_MAX {
         complaints.push(format!("{ASSETS}: {assets_bytes} bytes together, at most {ASSETS_BYTES_MAX}"));
     }
-    no_complaints("every clone carries every blob for ever:", &complaints);
+    no_complaints("every clone carries every file permanently:", &complaints);
 }

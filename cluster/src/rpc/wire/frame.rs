@@ -58,16 +58,16 @@ pub(crate) enum Kind {
     /// Their responses, in order.
     ForwardResponses = 25,
     /// Attachments that the receiver must store.
-    BlobHoldRequest = 30,
+    AttachmentHoldRequest = 30,
     /// Which of them it stores durably.
-    BlobHoldResponse = 31,
+    AttachmentHoldResponse = 31,
     /// A part of an attachment is asked for.
-    BlobReadRequest = 32,
-    BlobReadResponse = 33,
+    AttachmentReadRequest = 32,
+    AttachmentReadResponse = 33,
     /// Attachments to check for.
-    BlobCheckRequest = 34,
+    AttachmentCheckRequest = 34,
     /// Which of them it stores.
-    BlobCheckResponse = 35,
+    AttachmentCheckResponse = 35,
     /// A leader reports which entry the peer lost. The response holds the peer's last index.
     Fenced = 40,
 }

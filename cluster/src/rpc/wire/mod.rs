@@ -3,7 +3,7 @@
 //! Invariant: decoding never panics, allocates only in proportion to its input, and refuses trailing bytes.
 
 pub(crate) mod append;
-pub(crate) mod blobs;
+pub(crate) mod attachments;
 pub(crate) mod change;
 mod fields;
 pub(crate) mod forward;

@@ -47,34 +47,37 @@ fn a_membership() -> RaftMembership {
     RaftMembership::new(voters, std::collections::BTreeMap::from(nodes)).unwrap()
 }
 
-fn a_part() -> blobs::Part {
-    blobs::Part { id: AttachmentId([3; 32]), offset: 5, length: 6 }
+fn a_part() -> attachments::Part {
+    attachments::Part { id: AttachmentId([3; 32]), offset: 5, length: 6 }
 }
 
-fn a_part_response() -> blobs::PartResponse {
+fn a_part_response() -> attachments::PartResponse {
     let scan = Scan { at: LogTime(7), engine: "clamav".into(), verdict: ScanResult::Clean };
     let about = AttachmentMetadata { media_type: MediaType::Pdf, scan: Some(scan) };
-    blobs::PartResponse { size: 8, about, bytes: Bytes::from_static(b"xyz") }
+    attachments::PartResponse { size: 8, about, bytes: Bytes::from_static(b"xyz") }
 }
 
 #[test]
 fn attachment_frames_round_trip() {
     let names = vec![AttachmentId([1; 32]), AttachmentId([2; 32])];
-    let hold = blobs::HOLD_REQUEST.encode(&(LogTime(9), names.clone()));
-    assert_eq!(blobs::HOLD_REQUEST.decode(hold), Ok((LogTime(9), names.clone())));
-    assert_eq!(blobs::HOLD_RESPONSE.decode(blobs::HOLD_RESPONSE.encode(&vec![true])), Ok(vec![true]));
-    assert_eq!(blobs::READ_REQUEST.decode(blobs::READ_REQUEST.encode(&a_part())), Ok(a_part()));
+    let hold = attachments::HOLD_REQUEST.encode(&(LogTime(9), names.clone()));
+    assert_eq!(attachments::HOLD_REQUEST.decode(hold), Ok((LogTime(9), names.clone())));
+    assert_eq!(
+        attachments::HOLD_RESPONSE.decode(attachments::HOLD_RESPONSE.encode(&vec![true])),
+        Ok(vec![true])
+    );
+    assert_eq!(attachments::READ_REQUEST.decode(attachments::READ_REQUEST.encode(&a_part())), Ok(a_part()));
     for found in [None, Some(a_part_response())] {
-        let frame = blobs::READ_RESPONSE.encode(&found);
-        assert_eq!(blobs::READ_RESPONSE.decode(frame), Ok(found));
+        let frame = attachments::READ_RESPONSE.encode(&found);
+        assert_eq!(attachments::READ_RESPONSE.decode(frame), Ok(found));
     }
-    assert_eq!(blobs::CHECK_REQUEST.decode(blobs::CHECK_REQUEST.encode(&names)), Ok(names));
-    assert_eq!(blobs::CHECK_RESPONSE.decode(blobs::CHECK_RESPONSE.encode(&vec![])), Ok(vec![]));
+    assert_eq!(attachments::CHECK_REQUEST.decode(attachments::CHECK_REQUEST.encode(&names)), Ok(names));
+    assert_eq!(attachments::CHECK_RESPONSE.decode(attachments::CHECK_RESPONSE.encode(&vec![])), Ok(vec![]));
     // An engine name that is too long for its field on disk.
     let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
-    let frame = blobs::READ_RESPONSE.encode(&Some(long));
-    assert_eq!(blobs::READ_RESPONSE.decode(frame), Err(WireError::TooLarge));
+    let frame = attachments::READ_RESPONSE.encode(&Some(long));
+    assert_eq!(attachments::READ_RESPONSE.decode(frame), Err(WireError::TooLarge));
 }
 
 #[test]
@@ -99,12 +102,12 @@ fn frames_match_golden_bytes() {
     assert_eq!(hex(&append::encode_request(&append)), GOLDEN_APPEND);
     assert_eq!(hex(&append::encode_response(&Ok(Some(id(7, 7))), 15)), GOLDEN_APPEND_RESPONSE);
     let names = [AttachmentId([1; 32]), AttachmentId([2; 32])];
-    assert_eq!(hex(&blobs::HOLD_REQUEST.encode(&(LogTime(9), names.to_vec()))), GOLDEN_BLOB_HOLD);
-    assert_eq!(hex(&blobs::HOLD_RESPONSE.encode(&vec![true, false])), GOLDEN_BLOB_HELD);
-    assert_eq!(hex(&blobs::READ_REQUEST.encode(&a_part())), GOLDEN_BLOB_READ);
-    assert_eq!(hex(&blobs::READ_RESPONSE.encode(&Some(a_part_response()))), GOLDEN_BLOB_FOUND);
-    assert_eq!(hex(&blobs::CHECK_REQUEST.encode(&names[..1].to_vec())), GOLDEN_BLOB_CHECK);
-    assert_eq!(hex(&blobs::CHECK_RESPONSE.encode(&vec![false])), GOLDEN_BLOB_CHECKED);
+    assert_eq!(hex(&attachments::HOLD_REQUEST.encode(&(LogTime(9), names.to_vec()))), GOLDEN_ATTACHMENT_HOLD);
+    assert_eq!(hex(&attachments::HOLD_RESPONSE.encode(&vec![true, false])), GOLDEN_ATTACHMENT_HELD);
+    assert_eq!(hex(&attachments::READ_REQUEST.encode(&a_part())), GOLDEN_ATTACHMENT_READ);
+    assert_eq!(hex(&attachments::READ_RESPONSE.encode(&Some(a_part_response()))), GOLDEN_ATTACHMENT_FOUND);
+    assert_eq!(hex(&attachments::CHECK_REQUEST.encode(&names[..1].to_vec())), GOLDEN_ATTACHMENT_CHECK);
+    assert_eq!(hex(&attachments::CHECK_RESPONSE.encode(&vec![false])), GOLDEN_ATTACHMENT_CHECKED);
     assert_eq!(hex(&membership::encode(&a_membership())), GOLDEN_MEMBERSHIP);
     assert_eq!(hex(&change::encode_request(&Change::Promote(NodeId(4)))), GOLDEN_CHANGE);
 }
@@ -315,12 +318,12 @@ fn decode_as_every_kind(body: &[u8]) {
     drop(snapshot::CHUNK.decode(frame(Kind::SnapshotChunk)));
     drop(snapshot::FINISH.decode(frame(Kind::SnapshotFinish)));
     drop(snapshot::RESPONSE.decode(frame(Kind::SnapshotResponse)));
-    drop(blobs::HOLD_REQUEST.decode(frame(Kind::BlobHoldRequest)));
-    drop(blobs::HOLD_RESPONSE.decode(frame(Kind::BlobHoldResponse)));
-    blobs::READ_REQUEST.decode(frame(Kind::BlobReadRequest)).ok();
-    drop(blobs::READ_RESPONSE.decode(frame(Kind::BlobReadResponse)));
-    drop(blobs::CHECK_REQUEST.decode(frame(Kind::BlobCheckRequest)));
-    drop(blobs::CHECK_RESPONSE.decode(frame(Kind::BlobCheckResponse)));
+    drop(attachments::HOLD_REQUEST.decode(frame(Kind::AttachmentHoldRequest)));
+    drop(attachments::HOLD_RESPONSE.decode(frame(Kind::AttachmentHoldResponse)));
+    attachments::READ_REQUEST.decode(frame(Kind::AttachmentReadRequest)).ok();
+    drop(attachments::READ_RESPONSE.decode(frame(Kind::AttachmentReadResponse)));
+    drop(attachments::CHECK_REQUEST.decode(frame(Kind::AttachmentCheckRequest)));
+    drop(attachments::CHECK_RESPONSE.decode(frame(Kind::AttachmentCheckResponse)));
     drop(change::decode_request(frame(Kind::ChangeRequest)));
     drop(change::decode_response(frame(Kind::ChangeResponse)));
     drop(membership::decode(&Bytes::copy_from_slice(body)));
@@ -371,21 +374,21 @@ const GOLDEN_POINTS: &str = concat!(
     "000009ffffffffffffffffffffffffffffffff",
 );
 const GOLDEN_SUMS_REQUEST: &str = "0116000000087eb15a0a0000000000000102";
-const GOLDEN_BLOB_HOLD: &str = concat!(
+const GOLDEN_ATTACHMENT_HOLD: &str = concat!(
     "011e0000004cf2c9fe6b00000000000000090000000201010101010101010101010101010101010101010101",
     "010101010101010101010202020202020202020202020202020202020202020202020202020202020202",
 );
-const GOLDEN_BLOB_HELD: &str = "011f000000060be7b6f0000000020100";
-const GOLDEN_BLOB_READ: &str = concat!(
+const GOLDEN_ATTACHMENT_HELD: &str = "011f000000060be7b6f0000000020100";
+const GOLDEN_ATTACHMENT_READ: &str = concat!(
     "01200000002cfda438b303030303030303030303030303030303030303030303030303030303030303030000",
     "00000000000500000006",
 );
-const GOLDEN_BLOB_FOUND: &str = concat!(
+const GOLDEN_ATTACHMENT_FOUND: &str = concat!(
     "012100000025f6b2bc200100000000000000080401000000000000000700000006636c616d61760100000003",
     "78797a",
 );
-const GOLDEN_BLOB_CHECK: &str = concat!(
+const GOLDEN_ATTACHMENT_CHECK: &str = concat!(
     "012200000024bf55c07800000001010101010101010101010101010101010101010101010101010101010101",
     "0101",
 );
-const GOLDEN_BLOB_CHECKED: &str = "01230000000556d0ee420000000100";
+const GOLDEN_ATTACHMENT_CHECKED: &str = "01230000000556d0ee420000000100";

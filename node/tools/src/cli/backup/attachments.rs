@@ -15,7 +15,7 @@ use node_client::transfer::{download, on_disk, upload};
 use node_setup::failure::Failure;
 use node_setup::{durable, text};
 use sha2::{Digest as _, Sha256};
-use store::blobs::TRAILER_BYTES;
+use store::attachments::TRAILER_BYTES;
 use tally::ids::hex;
 
 use super::place::Place;

@@ -185,7 +185,7 @@ pub(super) async fn remove(
     for shard in bucket.entries("objects/").await?.folders {
         for file in bucket.entries(&format!("objects/{shard}/")).await?.files {
             let key = format!("objects/{shard}/{}", file.name);
-            if store::blobs::parse_name(&file.name).is_some() && !needed.contains(&key) {
+            if store::attachments::parse_name(&file.name).is_some() && !needed.contains(&key) {
                 lock.renew().await?;
                 bucket.remove(&key).await?;
                 freed_bytes = freed_bytes.saturating_add(file.size);

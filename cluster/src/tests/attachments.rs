@@ -23,7 +23,7 @@ use tally::station::{StationKind, Submission};
 
 use super::harness::{TIMEOUT, World, member, settings, until};
 use crate::settings::{ATTACHMENT_UNNAMED_MS, Settings};
-use crate::{BlobError, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredBlob};
+use crate::{AttachmentFailure, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredAttachment};
 
 const OFFICER: Principal = Principal::Session { account: AccountId(1), session: SessionId([1; 16]) };
 
@@ -35,16 +35,16 @@ async fn store<E: Engine>(
     node: &Cluster<E>,
     bytes: &[u8],
     deadline: Duration,
-) -> Result<StoredBlob, BlobError> {
-    let mut upload = node.begin_blob().await?;
+) -> Result<StoredAttachment, AttachmentFailure> {
+    let mut upload = node.begin_attachment().await?;
     for part in bytes.chunks(50_000) {
         upload.write(part).await?;
     }
     upload.finish(AttachmentMetadata { media_type: MediaType::Png, scan: None }, deadline).await
 }
 
-async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>, BlobError> {
-    let reader = node.open_blob(id, TIMEOUT).await?;
+async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>, AttachmentFailure> {
+    let reader = node.open_attachment(id, TIMEOUT).await?;
     let mut bytes = Vec::new();
     loop {
         let part = reader.read(u64::try_from(bytes.len()).unwrap(), 100_000)?;
@@ -56,7 +56,7 @@ async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>,
 }
 
 fn holds<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> bool {
-    node.machine().blobs().contains(id).unwrap()
+    node.machine().attachment_files().contains(id).unwrap()
 }
 
 fn contest() -> ContestId {
@@ -197,7 +197,7 @@ async fn attachment_reaches_majority_before_form_references_it() {
     // Readers do not fill its disk.
     free(7);
     until("it has little room", || edge.room() == DiskLevel::NoUploads).await;
-    assert!(matches!(read(&edge, id).await, Err(BlobError::Unavailable(_))));
+    assert!(matches!(read(&edge, id).await, Err(AttachmentFailure::Unavailable(_))));
     free(50);
     until("it has room again", || edge.room() == DiskLevel::Plenty).await;
     assert_eq!(read(&edge, id).await.unwrap(), bytes);
@@ -210,9 +210,9 @@ async fn upload_without_majority_fails_as_not_held() {
     world.kill(2).await;
     world.kill(3).await;
     let stored = store(&node, &content(1, 10), TIMEOUT).await;
-    assert_eq!(stored, Err(BlobError::NotHeld(vec![NodeId(1)])));
-    assert_eq!(node.blob_status().count, 1);
-    let read = node.open_blob(AttachmentId([3; 32]), Duration::from_millis(300)).await;
+    assert_eq!(stored, Err(AttachmentFailure::NotHeld(vec![NodeId(1)])));
+    assert_eq!(node.attachment_status().count, 1);
+    let read = node.open_attachment(AttachmentId([3; 32]), Duration::from_millis(300)).await;
     assert!(read.is_err());
 }
 
@@ -234,8 +234,8 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     let back = world.start(away_settings).await;
     back.wait_ready(TIMEOUT).await.unwrap();
     until("it has pulled what it missed", || ids.iter().all(|id| holds(&back, *id))).await;
-    until("nothing is missing", || back.blob_status().missing == 0).await;
-    assert_eq!(back.blob_status().fetched_total, 2);
+    until("nothing is missing", || back.attachment_status().missing == 0).await;
+    assert_eq!(back.attachment_status().fetched_total, 2);
     // Flip one bit on disk. The damage is never served, whether a reader or the scrubber finds it first.
     let disk = world.disk(away);
     let path = |id: AttachmentId| format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0));
@@ -245,15 +245,15 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     };
     flip(300_000);
     assert_eq!(read(&back, ids[0]).await.unwrap(), first);
-    until("it was found", || back.blob_status().scrub_errors_total == 1).await;
+    until("it was found", || back.attachment_status().scrub_errors_total == 1).await;
     assert_eq!(read(&back, ids[0]).await.unwrap(), first);
     assert_eq!(read(&back, ids[1]).await.unwrap(), second);
     // Damage an attachment that is never read. The scrubber finds and replaces it.
     flip(7);
-    until("the scrubber has found it", || back.blob_status().scrub_errors_total == 2).await;
+    until("the scrubber has found it", || back.attachment_status().scrub_errors_total == 2).await;
     until("it is replaced", || {
-        let checked = back.machine().blobs().check(ids[0]).unwrap();
-        checked == store::blobs::Condition::Whole && back.blob_status().damaged == 0
+        let checked = back.machine().attachment_files().check(ids[0]).unwrap();
+        checked == store::attachments::Condition::Whole && back.attachment_status().damaged == 0
     })
     .await;
     // The next pass notices a deleted file.
@@ -294,8 +294,8 @@ async fn lost_attachments_are_counted_without_blocking_membership_changes() {
     leader.promote(added[1].0).await.unwrap();
     assert!(added.iter().all(|(_, node)| holds(node, ids[2])));
     leader.remove(added[1].0, false).await.unwrap();
-    until("both are counted", || added[0].1.blob_status().lost == 2).await;
-    let listed = added[0].1.lost_blobs(None).await.unwrap();
+    until("both are counted", || added[0].1.attachment_status().lost == 2).await;
+    let listed = added[0].1.lost_attachments(None).await.unwrap();
     ids[..2].sort();
     assert_eq!((listed.lost.as_slice(), listed.silent.len(), listed.next), (&ids[..2], 0, None));
 }
@@ -316,10 +316,10 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
     let world = World::of(1).await;
     let node = world.node(1);
     define_election(&node).await;
-    let blobs = node.machine().blobs().clone();
+    let files = node.machine().attachment_files().clone();
     let now = node.view().ledger().unwrap().log_time.0;
     let put = |number: u8, hours: u64| {
-        let mut writer = blobs.begin(1_000).unwrap();
+        let mut writer = files.begin(1_000).unwrap();
         writer.write(&[number]).unwrap();
         let at = LogTime(now - hours * 3_600_000);
         writer.finish(&AttachmentMetadata { media_type: MediaType::Jpeg, scan: None }, at).unwrap().id
@@ -328,11 +328,11 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
     let (named, fresh) = (put(1, 1), put(2, 40));
     report_with(&node, 1, named).await;
     // Simulate an attachment that was stored long before it was referenced.
-    blobs.remove(named).unwrap();
+    files.remove(named).unwrap();
     let (old_named, old) = (put(1, 60), put(3, 49));
     assert_eq!(old_named, named);
-    until("it is removed", || !blobs.contains(old).unwrap()).await;
-    let scrubbed = node.blob_status().scrubbed_total;
-    until("the others are scrubbed again", || node.blob_status().scrubbed_total > scrubbed + 4).await;
+    until("it is removed", || !files.contains(old).unwrap()).await;
+    let scrubbed = node.attachment_status().scrubbed_total;
+    until("the others are scrubbed again", || node.attachment_status().scrubbed_total > scrubbed + 4).await;
     assert!(holds(&node, named) && holds(&node, fresh));
 }

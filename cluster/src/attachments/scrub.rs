@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use store::blobs::{BlobFiles, Condition};
-use store::{Blobs, Engine, StoreError};
+use store::attachments::{AttachmentDisk, Condition};
+use store::{AttachmentFiles, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime};
 use tally::query::StateQueries as _;
 
-use super::{Attachments, BlobError, increment, transfer_time};
+use super::{AttachmentFailure, Attachments, increment, transfer_time};
 use crate::settings::ATTACHMENT_UNNAMED_MS;
 
 /// Ids per directory listing.
@@ -37,10 +37,10 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    async fn scrub_all(self: &Arc<Self>) -> Result<(), BlobError> {
+    async fn scrub_all(self: &Arc<Self>) -> Result<(), AttachmentFailure> {
         let mut after = None;
         loop {
-            let page = self.on_disk(move |blobs| blobs.list(after, PAGE)).await?;
+            let page = self.on_disk(move |files| files.list(after, PAGE)).await?;
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(*last);
             for id in page {
@@ -54,12 +54,12 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Checks one attachment and returns the bytes read.
-    async fn scrub(self: &Arc<Self>, id: AttachmentId) -> Result<u64, BlobError> {
+    async fn scrub(self: &Arc<Self>, id: AttachmentId) -> Result<u64, AttachmentFailure> {
         let view = self.node.machine().view();
         let named = view.attachment(id)?.is_some();
         let cutoff = LogTime(view.ledger()?.log_time.0.saturating_sub(ATTACHMENT_UNNAMED_MS));
         drop(view);
-        if !named && self.on_disk(move |blobs| blobs.remove_unwanted(id, cutoff)).await? {
+        if !named && self.on_disk(move |files| files.remove_unwanted(id, cutoff)).await? {
             tracing::debug!(
                 attachment = tally::ids::hex(&id.0),
                 "removed an attachment that no form referenced for 48 hours"
@@ -67,10 +67,10 @@ impl<E: Engine> Attachments<E> {
             return Ok(0);
         }
         let (condition, bytes) = self
-            .on_disk(move |blobs| {
-                let condition = blobs.check(id)?;
+            .on_disk(move |files| {
+                let condition = files.check(id)?;
                 let read = condition == Condition::Whole;
-                let record = if read { blobs.record(id)? } else { None };
+                let record = if read { files.record(id)? } else { None };
                 Ok((condition, record.map_or(0, |record| record.size)))
             })
             .await?;
@@ -104,10 +104,10 @@ impl<E: Engine> Attachments<E> {
 }
 
 /// Counts a few directories and returns whether more remain. Saves the totals after the last one.
-fn count_some<F: BlobFiles>(blobs: &Blobs<F>) -> Result<bool, StoreError> {
+fn count_some<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
     for _ in 0..COUNTED_AT_ONCE {
-        if !blobs.count_some()? {
-            blobs.save_totals()?;
+        if !files.count_some()? {
+            files.save_totals()?;
             return Ok(false);
         }
     }

@@ -5,11 +5,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use store::blobs::BlobRecord;
+use store::attachments::AttachmentRecord;
 use store::{Engine, StoreError};
 use tally::ids::AttachmentId;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::runtime;
 
 impl<E: Engine> Attachments<E> {
@@ -18,7 +18,7 @@ impl<E: Engine> Attachments<E> {
         self: &Arc<Self>,
         ids: Vec<AttachmentId>,
         deadline: Duration,
-    ) -> Result<Vec<Option<BlobRecord>>, BlobError> {
+    ) -> Result<Vec<Option<AttachmentRecord>>, AttachmentFailure> {
         let found = self.records_here(ids.clone()).await?;
         let missing: Vec<AttachmentId> =
             ids.iter().zip(&found).filter(|(_, record)| record.is_none()).map(|(id, _)| *id).collect();
@@ -32,11 +32,14 @@ impl<E: Engine> Attachments<E> {
         self.records_here(ids).await
     }
 
-    async fn records_here(&self, ids: Vec<AttachmentId>) -> Result<Vec<Option<BlobRecord>>, BlobError> {
-        self.on_disk(move |blobs| {
-            let record = |id| match blobs.record(id) {
+    async fn records_here(
+        &self,
+        ids: Vec<AttachmentId>,
+    ) -> Result<Vec<Option<AttachmentRecord>>, AttachmentFailure> {
+        self.on_disk(move |files| {
+            let record = |id| match files.record(id) {
                 // The scrubber repairs it.
-                Err(StoreError::BlobDamaged(_)) => Ok(None),
+                Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 read => read,
             };
             ids.into_iter().map(record).collect()
@@ -49,7 +52,7 @@ impl<E: Engine> Attachments<E> {
         &self,
         after: Option<AttachmentId>,
         limit: usize,
-    ) -> Result<Vec<AttachmentId>, BlobError> {
-        self.on_disk(move |blobs| blobs.list(after, limit)).await
+    ) -> Result<Vec<AttachmentId>, AttachmentFailure> {
+        self.on_disk(move |files| files.list(after, limit)).await
     }
 }

@@ -5,7 +5,7 @@
 
 use parking_lot::Mutex;
 
-use super::files::BlobFiles;
+use super::files::AttachmentDisk;
 use super::{SHARDS, TOTALS_FILE};
 use crate::codec;
 use crate::error::StoreError;
@@ -49,12 +49,12 @@ struct State {
 pub(super) struct TotalsTracker(Mutex<State>);
 
 impl TotalsTracker {
-    pub(super) fn open<F: BlobFiles>(files: &F) -> Result<Self, StoreError> {
+    pub(super) fn open<F: AttachmentDisk>(files: &F) -> Result<Self, StoreError> {
         let failed = || StoreError::file(format!("reading {TOTALS_FILE}"));
         let saved = files.read(TOTALS_FILE).map_err(failed())?;
         // Nothing was ever stored when there is neither file nor directory.
         let none = saved.is_none() && files.list(super::ROOT).map_err(failed())?.is_empty();
-        let saved = saved.and_then(|frame| codec::decode_blob_totals(&frame).ok());
+        let saved = saved.and_then(|frame| codec::decode_attachment_totals(&frame).ok());
         let exact = none || saved.is_some_and(|totals| totals.exact);
         let current = Totals { exact, ..saved.unwrap_or_default() };
         let recount = (!exact).then(|| (0, Totals::default()));
@@ -66,7 +66,7 @@ impl TotalsTracker {
     }
 
     /// Call before a change. Marks the file as inexact, and creates it if needed, so that a crash is noticed.
-    pub(super) fn begin<F: BlobFiles>(&self, files: &F) -> Result<(), StoreError> {
+    pub(super) fn begin<F: AttachmentDisk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             save(files, Totals { exact: false, ..state.current })?;
@@ -94,7 +94,7 @@ impl TotalsTracker {
     }
 
     /// Saves the numbers. Marks them exact if they are and no change is in progress.
-    pub(super) fn save<F: BlobFiles>(&self, files: &F) -> Result<(), StoreError> {
+    pub(super) fn save<F: AttachmentDisk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             return Ok(());
@@ -132,7 +132,7 @@ fn failed() -> impl FnOnce(std::io::Error) -> StoreError {
     StoreError::file(format!("writing {TOTALS_FILE}"))
 }
 
-fn save<F: BlobFiles>(files: &F, totals: Totals) -> Result<(), StoreError> {
+fn save<F: AttachmentDisk>(files: &F, totals: Totals) -> Result<(), StoreError> {
     files.make_directory(super::ROOT).map_err(failed())?;
-    files.write_whole(TOTALS_FILE, &codec::encode_blob_totals(&totals)).map_err(failed())
+    files.write_whole(TOTALS_FILE, &codec::encode_attachment_totals(&totals)).map_err(failed())
 }

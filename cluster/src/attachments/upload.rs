@@ -1,6 +1,6 @@
 //! Attachment uploads from clients.
 //!
-//! Invariant: an upload holds one buffer in memory. When [`BlobUpload::finish`] succeeds, the attachment is durable on
+//! Invariant: an upload holds one buffer in memory. When [`AttachmentUpload::finish`] succeeds, the attachment is durable on
 //! a majority of each configuration.
 
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use openraft::type_config::TypeConfigExt as _;
-use store::blobs::{BlobRecord, BlobWriter};
+use store::attachments::{AttachmentRecord, AttachmentWriter};
 use store::{AttachmentMetadata, Engine, StoreError};
 use tally::ids::NodeId;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::quorum::is_majority;
 use crate::runtime;
 use crate::settings::ATTACHMENT_BYTES_MAX;
@@ -23,23 +23,23 @@ const BUFFER_BYTES: usize = 256 * 1024;
 
 /// An attachment that is durable on a majority.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct StoredBlob {
-    pub record: BlobRecord,
+pub struct StoredAttachment {
+    pub record: AttachmentRecord,
     /// Voters that have it on disk.
     pub holders: Vec<NodeId>,
 }
 
 /// An upload in progress. Dropping it discards the data.
-pub struct BlobUpload<E: Engine> {
+pub struct AttachmentUpload<E: Engine> {
     attachments: Arc<Attachments<E>>,
-    writer: Option<BlobWriter<E::Disk>>,
+    writer: Option<AttachmentWriter<E::Disk>>,
     buffer: BytesMut,
 }
 
 impl<E: Engine> Attachments<E> {
-    pub(crate) async fn begin_upload(self: &Arc<Self>) -> Result<BlobUpload<E>, BlobError> {
-        let writer = self.on_disk(|blobs| blobs.begin(ATTACHMENT_BYTES_MAX)).await?;
-        Ok(BlobUpload { attachments: Arc::clone(self), writer: Some(writer), buffer: BytesMut::new() })
+    pub(crate) async fn begin_upload(self: &Arc<Self>) -> Result<AttachmentUpload<E>, AttachmentFailure> {
+        let writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
+        Ok(AttachmentUpload { attachments: Arc::clone(self), writer: Some(writer), buffer: BytesMut::new() })
     }
 
     /// Replaces an attachment's metadata on this node, for example after a later virus scan.
@@ -47,14 +47,14 @@ impl<E: Engine> Attachments<E> {
         &self,
         id: tally::ids::AttachmentId,
         about: AttachmentMetadata,
-    ) -> Result<bool, BlobError> {
-        self.on_disk(move |blobs| blobs.set_about(id, &about)).await
+    ) -> Result<bool, AttachmentFailure> {
+        self.on_disk(move |files| files.set_about(id, &about)).await
     }
 }
 
-impl<E: Engine> BlobUpload<E> {
+impl<E: Engine> AttachmentUpload<E> {
     /// Appends bytes. After an error the upload is unusable.
-    pub async fn write(&mut self, bytes: &[u8]) -> Result<(), BlobError> {
+    pub async fn write(&mut self, bytes: &[u8]) -> Result<(), AttachmentFailure> {
         self.buffer.extend_from_slice(bytes);
         if self.buffer.len() < BUFFER_BYTES {
             return Ok(());
@@ -70,13 +70,13 @@ impl<E: Engine> BlobUpload<E> {
         Ok(())
     }
 
-    /// Makes the attachment durable locally, then on a majority. Returns [`BlobError::NotHeld`] if the deadline passes
+    /// Makes the attachment durable locally, then on a majority. Returns [`AttachmentFailure::NotHeld`] if the deadline passes
     /// first. Existing copies stay, and uploading the same bytes again continues from them.
     pub async fn finish(
         mut self,
         about: AttachmentMetadata,
         deadline: Duration,
-    ) -> Result<StoredBlob, BlobError> {
+    ) -> Result<StoredAttachment, AttachmentFailure> {
         let deadline = runtime::now() + deadline;
         let (mut writer, buffer) = self.parts()?;
         let at = self.attachments.storing_time();
@@ -89,24 +89,28 @@ impl<E: Engine> BlobUpload<E> {
         let holders = holding.of(record.id);
         let enough = is_majority(&self.attachments.node.configurations(), &holders);
         let holders = holders.into_iter().map(NodeId).collect();
-        if enough { Ok(StoredBlob { record, holders }) } else { Err(BlobError::NotHeld(holders)) }
+        if enough {
+            Ok(StoredAttachment { record, holders })
+        } else {
+            Err(AttachmentFailure::NotHeld(holders))
+        }
     }
 
-    fn parts(&mut self) -> Result<(BlobWriter<E::Disk>, BytesMut), BlobError> {
-        let spent = || BlobError::Refused("the upload failed before".into());
+    fn parts(&mut self) -> Result<(AttachmentWriter<E::Disk>, BytesMut), AttachmentFailure> {
+        let spent = || AttachmentFailure::Refused("the upload failed before".into());
         Ok((self.writer.take().ok_or_else(spent)?, self.buffer.split()))
     }
 }
 
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
-) -> Result<T, BlobError> {
+) -> Result<T, AttachmentFailure> {
     let done = TypeConfig::spawn_blocking(work).await;
-    Ok(done.map_err(|error| BlobError::Storage(error.to_string()))??)
+    Ok(done.map_err(|error| AttachmentFailure::Storage(error.to_string()))??)
 }
 
-impl<E: Engine> std::fmt::Debug for BlobUpload<E> {
+impl<E: Engine> std::fmt::Debug for AttachmentUpload<E> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("BlobUpload").finish_non_exhaustive()
+        formatter.debug_struct("AttachmentUpload").finish_non_exhaustive()
     }
 }

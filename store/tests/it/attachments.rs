@@ -6,9 +6,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
-use store::blobs::{BlobFiles, BlobRecord, Condition, TRAILER_BYTES, Totals};
+use store::attachments::{AttachmentDisk, AttachmentRecord, Condition, TRAILER_BYTES, Totals};
 use store::engine::Disk;
-use store::{AttachmentMetadata, Blobs, MediaType, MemoryDisk, RocksDisk, Scan, ScanResult, StoreError};
+use store::{
+    AttachmentFiles, AttachmentMetadata, MediaType, MemoryDisk, RocksDisk, Scan, ScanResult, StoreError,
+};
 use tally::ids::{AttachmentId, LogTime, hex};
 
 const CAP: u64 = 10 * 1024 * 1024;
@@ -35,18 +37,22 @@ fn path(id: AttachmentId) -> String {
     format!("blobs/{}/{name}", &name[..3])
 }
 
-fn put<F: BlobFiles>(blobs: &Blobs<F>, bytes: &[u8], at: u64) -> Result<BlobRecord, StoreError> {
-    let mut writer = blobs.begin(CAP)?;
+fn put<F: AttachmentDisk>(
+    files: &AttachmentFiles<F>,
+    bytes: &[u8],
+    at: u64,
+) -> Result<AttachmentRecord, StoreError> {
+    let mut writer = files.begin(CAP)?;
     for part in bytes.chunks(100_000) {
         writer.write(part)?;
     }
     writer.finish(&about(), LogTime(at))
 }
 
-fn all<F: BlobFiles>(blobs: &Blobs<F>) -> Vec<AttachmentId> {
+fn all<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
     let mut found = Vec::new();
     loop {
-        let page = blobs.list(found.last().copied(), 3).unwrap();
+        let page = files.list(found.last().copied(), 3).unwrap();
         if page.is_empty() {
             return found;
         }
@@ -56,10 +62,10 @@ fn all<F: BlobFiles>(blobs: &Blobs<F>) -> Vec<AttachmentId> {
 }
 
 /// Counts until the totals are exact, and compares them with what is there.
-fn check_totals<F: BlobFiles>(blobs: &Blobs<F>) -> Totals {
-    while blobs.count_some().unwrap() {}
-    let totals = blobs.totals();
-    let sizes: Vec<u64> = all(blobs).into_iter().map(|id| blobs.record(id).unwrap().unwrap().size).collect();
+fn check_totals<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Totals {
+    while files.count_some().unwrap() {}
+    let totals = files.totals();
+    let sizes: Vec<u64> = all(files).into_iter().map(|id| files.record(id).unwrap().unwrap().size).collect();
     let counted = Totals { count: long(sizes.len()), bytes: sizes.iter().sum(), exact: true };
     assert_eq!(totals, counted);
     totals
@@ -67,14 +73,14 @@ fn check_totals<F: BlobFiles>(blobs: &Blobs<F>) -> Totals {
 
 /// Exercises every attachment operation on a disk.
 fn check_lifecycle<D: Disk>(disk: &D) {
-    let blobs = Blobs::open(disk.clone()).unwrap();
-    assert_eq!(blobs.totals(), Totals { count: 0, bytes: 0, exact: true });
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
+    assert_eq!(files.totals(), Totals { count: 0, bytes: 0, exact: true });
     let lengths = [0, 1, 65_536, 65_537, 400_000, 1_500_000];
     let contents: Vec<Vec<u8>> = (1..).zip(lengths).map(|(number, length)| content(number, length)).collect();
     for bytes in &contents {
-        let record = put(&blobs, bytes, 5).unwrap();
+        let record = put(&files, bytes, 5).unwrap();
         assert_eq!((record.id, record.size), (id_of(bytes), long(bytes.len())));
-        let reader = blobs.open_checked(record.id).unwrap().unwrap();
+        let reader = files.open_checked(record.id).unwrap().unwrap();
         for (offset, length) in
             [(0, 10), (65_530, 20), (131_072, 300_000), (0, 1_048_576), (1_400_000, 200_000)]
         {
@@ -85,30 +91,30 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     }
     let mut ids: Vec<AttachmentId> = contents.iter().map(|bytes| id_of(bytes)).collect();
     ids.sort_unstable();
-    assert_eq!(all(&blobs), ids);
-    assert_eq!(check_totals(&blobs).bytes, long(lengths.iter().sum()));
+    assert_eq!(all(&files), ids);
+    assert_eq!(check_totals(&files).bytes, long(lengths.iter().sum()));
     // Storing the same bytes again keeps one copy and renews it.
-    assert_eq!(put(&blobs, &contents[3], 9).unwrap().stored_at, LogTime(9));
-    assert!(!blobs.remove_unwanted(ids[0], LogTime(5)).unwrap());
-    assert_eq!(check_totals(&blobs).count, 6);
+    assert_eq!(put(&files, &contents[3], 9).unwrap().stored_at, LogTime(9));
+    assert!(!files.remove_unwanted(ids[0], LogTime(5)).unwrap());
+    assert_eq!(check_totals(&files).count, 6);
     let scan = Scan { at: LogTime(7), engine: "clamav".to_owned(), verdict: ScanResult::Clean };
     let scanned = AttachmentMetadata { media_type: MediaType::Pdf, scan: Some(scan) };
-    assert!(blobs.set_about(ids[2], &scanned).unwrap());
-    assert!(!blobs.set_about(AttachmentId([0; 32]), &scanned).unwrap());
-    assert!(blobs.remove(ids[1]).unwrap());
-    assert!(!blobs.remove(ids[1]).unwrap());
+    assert!(files.set_about(ids[2], &scanned).unwrap());
+    assert!(!files.set_about(AttachmentId([0; 32]), &scanned).unwrap());
+    assert!(files.remove(ids[1]).unwrap());
+    assert!(!files.remove(ids[1]).unwrap());
     // After a clean stop, the next start need not recount.
-    blobs.save_totals().unwrap();
-    let kept = blobs.totals();
-    let blobs = Blobs::open(disk.clone()).unwrap();
-    assert_eq!((blobs.totals(), kept.exact), (kept, true));
-    assert!(!blobs.count_some().unwrap());
-    assert_eq!(blobs.record(ids[2]).unwrap().unwrap().about, scanned);
+    files.save_totals().unwrap();
+    let kept = files.totals();
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
+    assert_eq!((files.totals(), kept.exact), (kept, true));
+    assert!(!files.count_some().unwrap());
+    assert_eq!(files.record(ids[2]).unwrap().unwrap().about, scanned);
     // After any other stop it recounts.
-    put(&blobs, &content(9, 10), 5).unwrap();
-    let blobs = Blobs::open(disk.clone()).unwrap();
-    assert!(!blobs.totals().exact);
-    assert_eq!(check_totals(&blobs).count, 6);
+    put(&files, &content(9, 10), 5).unwrap();
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
+    assert!(!files.totals().exact);
+    assert_eq!(check_totals(&files).count, 6);
 }
 
 #[test]
@@ -125,17 +131,17 @@ fn attachment_lifecycle_works_on_disk() {
 #[test]
 fn oversized_or_mismatched_upload_leaves_no_file() {
     let disk = MemoryDisk::new();
-    let blobs = Blobs::open(disk.clone()).unwrap();
-    let mut writer = blobs.begin(1_000_000).unwrap();
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
+    let mut writer = files.begin(1_000_000).unwrap();
     writer.write(&content(1, 900_000)).unwrap();
-    assert!(matches!(writer.write(&content(1, 100_001)), Err(StoreError::BlobRefused(_))));
+    assert!(matches!(writer.write(&content(1, 100_001)), Err(StoreError::AttachmentRefused(_))));
     drop(writer);
-    let mut writer = blobs.begin(CAP).unwrap();
+    let mut writer = files.begin(CAP).unwrap();
     writer.write(&content(1, 900_000)).unwrap();
     let other = Some(AttachmentId([1; 32]));
-    assert!(matches!(writer.finish_as(other, &about(), LogTime(1)), Err(StoreError::BlobRefused(_))));
+    assert!(matches!(writer.finish_as(other, &about(), LogTime(1)), Err(StoreError::AttachmentRefused(_))));
     assert!(Disk::list(&disk, "blobs/staging").unwrap().is_empty());
-    assert!(all(&blobs).is_empty());
+    assert!(all(&files).is_empty());
 }
 
 /// Flips one bit of a file.
@@ -148,36 +154,36 @@ fn flip(disk: &MemoryDisk, path: &str, place: u64) {
 #[test]
 fn attachment_with_flipped_bit_is_reported_as_damaged() {
     let disk = MemoryDisk::new();
-    let blobs = Blobs::open(disk.clone()).unwrap();
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
     let bytes = content(3, 200_000);
-    let id = put(&blobs, &bytes, 1).unwrap().id;
-    let reader = blobs.open_checked(id).unwrap().unwrap();
+    let id = put(&files, &bytes, 1).unwrap().id;
+    let reader = files.open_checked(id).unwrap().unwrap();
     for place in [0, 65_535, 65_536, 199_999] {
         flip(&disk, &path(id), place);
-        assert!(matches!(blobs.open_checked(id), Err(StoreError::BlobDamaged(_))));
-        assert_eq!(blobs.check(id).unwrap(), Condition::Damaged);
+        assert!(matches!(files.open_checked(id), Err(StoreError::AttachmentDamaged(_))));
+        assert_eq!(files.check(id).unwrap(), Condition::Damaged);
         // Also by a reader that was opened before, wherever it looks.
         let part = reader.read(place, 1);
-        assert!(matches!(part, Err(StoreError::BlobDamaged(_))), "{part:?}");
+        assert!(matches!(part, Err(StoreError::AttachmentDamaged(_))), "{part:?}");
         flip(&disk, &path(id), place);
     }
     assert_eq!(reader.read(0, 10).unwrap(), bytes[..10]);
     // In the record, too; and a file that ends early.
     flip(&disk, &path(id), 200_010);
-    assert_eq!(blobs.check(id).unwrap(), Condition::Damaged);
-    assert!(blobs.set_aside(id).unwrap());
-    assert!(!blobs.set_aside(id).unwrap());
-    assert_eq!((blobs.check(id).unwrap(), blobs.set_aside_count()), (Condition::Absent, 1));
-    assert_eq!(Blobs::open(disk.clone()).unwrap().set_aside_count(), 1);
-    put(&blobs, &bytes, 1).unwrap();
-    assert_eq!((blobs.check(id).unwrap(), blobs.set_aside_count()), (Condition::Whole, 0));
-    check_totals(&blobs);
+    assert_eq!(files.check(id).unwrap(), Condition::Damaged);
+    assert!(files.set_aside(id).unwrap());
+    assert!(!files.set_aside(id).unwrap());
+    assert_eq!((files.check(id).unwrap(), files.set_aside_count()), (Condition::Absent, 1));
+    assert_eq!(AttachmentFiles::open(disk.clone()).unwrap().set_aside_count(), 1);
+    put(&files, &bytes, 1).unwrap();
+    assert_eq!((files.check(id).unwrap(), files.set_aside_count()), (Condition::Whole, 0));
+    check_totals(&files);
     Disk::write_whole(&disk, &path(id), &bytes[..1_000]).unwrap();
-    assert_eq!(blobs.check(id).unwrap(), Condition::Damaged);
+    assert_eq!(files.check(id).unwrap(), Condition::Damaged);
     // The same bytes replace it.
-    put(&blobs, &bytes, 1).unwrap();
-    assert_eq!(blobs.check(id).unwrap(), Condition::Whole);
-    check_totals(&blobs);
+    put(&files, &bytes, 1).unwrap();
+    assert_eq!(files.check(id).unwrap(), Condition::Whole);
+    check_totals(&files);
 }
 
 /// A disk that stops after some steps: before or after the last of them was done.
@@ -204,7 +210,7 @@ impl FailingDisk {
     }
 }
 
-impl BlobFiles for FailingDisk {
+impl AttachmentDisk for FailingDisk {
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         self.steps.fetch_add(1, Ordering::Relaxed);
         Disk::list(&self.disk, directory)
@@ -246,8 +252,8 @@ impl BlobFiles for FailingDisk {
 /// of steps.
 fn stop_at_every_step(
     prepare: impl Fn(&MemoryDisk),
-    action: impl Fn(&Blobs<FailingDisk>) -> Result<(), StoreError>,
-    verify: impl Fn(&Blobs<MemoryDisk>, bool),
+    action: impl Fn(&AttachmentFiles<FailingDisk>) -> Result<(), StoreError>,
+    verify: impl Fn(&AttachmentFiles<MemoryDisk>, bool),
 ) -> u64 {
     let mut stops = 0;
     for last_is_done in [false, true] {
@@ -261,17 +267,17 @@ fn stop_at_every_step(
                 last_is_done,
                 steps: Arc::default(),
             };
-            let blobs = Blobs::open(failing).unwrap();
+            let files = AttachmentFiles::open(failing).unwrap();
             counter.store(left, Ordering::Relaxed);
-            let done = action(&blobs).is_ok();
+            let done = action(&files).is_ok();
             let stopped = counter.load(Ordering::Relaxed) == 0;
             counter.store(0, Ordering::Relaxed);
-            drop(blobs);
+            drop(files);
             disk.crash();
-            let blobs = Blobs::open(disk.clone()).unwrap();
+            let files = AttachmentFiles::open(disk.clone()).unwrap();
             assert!(Disk::list(&disk, "blobs/staging").unwrap().is_empty());
-            verify(&blobs, done);
-            check_totals(&blobs);
+            verify(&files, done);
+            check_totals(&files);
             if !stopped {
                 break;
             }
@@ -286,49 +292,49 @@ fn attachment_operations_are_atomic_across_crashes() {
     let (bytes, other) = (content(1, 600_000), content(2, 1_000));
     let (id, other_id) = (id_of(&bytes), id_of(&other));
     let old = |disk: &MemoryDisk| {
-        let blobs = Blobs::open(disk.clone()).unwrap();
-        put(&blobs, &other, 1).unwrap();
-        blobs.save_totals().unwrap();
+        let files = AttachmentFiles::open(disk.clone()).unwrap();
+        put(&files, &other, 1).unwrap();
+        files.save_totals().unwrap();
     };
-    let store = |blobs: &Blobs<FailingDisk>| put(blobs, &bytes, 1).map(drop);
-    let stops = stop_at_every_step(old, store, |blobs, done| {
-        let condition = blobs.check(id).unwrap();
+    let store = |files: &AttachmentFiles<FailingDisk>| put(files, &bytes, 1).map(drop);
+    let stops = stop_at_every_step(old, store, |files, done| {
+        let condition = files.check(id).unwrap();
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
-        assert_eq!(blobs.check(other_id).unwrap(), Condition::Whole);
+        assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
     assert!(stops > 12, "{stops} stops");
-    let remove = |blobs: &Blobs<FailingDisk>| blobs.remove(other_id).map(drop);
-    stop_at_every_step(old, remove, |blobs, done| {
-        let condition = blobs.check(other_id).unwrap();
+    let remove = |files: &AttachmentFiles<FailingDisk>| files.remove(other_id).map(drop);
+    stop_at_every_step(old, remove, |files, done| {
+        let condition = files.check(other_id).unwrap();
         assert!(condition == Condition::Absent || (condition == Condition::Whole && !done), "{condition:?}");
     });
-    let renew = |blobs: &Blobs<FailingDisk>| blobs.renew(other_id, LogTime(8)).map(drop);
-    stop_at_every_step(old, renew, |blobs, done| {
-        let stored_at = blobs.record(other_id).unwrap().unwrap().stored_at.0;
+    let renew = |files: &AttachmentFiles<FailingDisk>| files.renew(other_id, LogTime(8)).map(drop);
+    stop_at_every_step(old, renew, |files, done| {
+        let stored_at = files.record(other_id).unwrap().unwrap().stored_at.0;
         assert!(stored_at == 8 || (stored_at == 1 && !done), "{stored_at}");
-        assert_eq!(blobs.check(other_id).unwrap(), Condition::Whole);
+        assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
     let damaged = |disk: &MemoryDisk| {
         old(disk);
         flip(disk, &path(other_id), 7);
     };
-    let aside = |blobs: &Blobs<FailingDisk>| {
-        blobs.set_aside(other_id)?;
-        put(blobs, &other, 2).map(drop)
+    let aside = |files: &AttachmentFiles<FailingDisk>| {
+        files.set_aside(other_id)?;
+        put(files, &other, 2).map(drop)
     };
-    stop_at_every_step(damaged, aside, |blobs, done| {
-        let condition = blobs.check(other_id).unwrap();
+    stop_at_every_step(damaged, aside, |files, done| {
+        let condition = files.check(other_id).unwrap();
         assert!(condition == Condition::Whole || !done, "{condition:?}");
     });
-    let save = |blobs: &Blobs<FailingDisk>| {
-        put(blobs, &bytes, 1)?;
-        blobs.save_totals()?;
-        blobs.remove(other_id)?;
-        blobs.save_totals()
+    let save = |files: &AttachmentFiles<FailingDisk>| {
+        put(files, &bytes, 1)?;
+        files.save_totals()?;
+        files.remove(other_id)?;
+        files.save_totals()
     };
-    stop_at_every_step(old, save, |blobs, done| {
-        assert!(!done || blobs.totals().exact);
-        assert_ne!(blobs.check(id).unwrap(), Condition::Damaged);
+    stop_at_every_step(old, save, |files, done| {
+        assert!(!done || files.totals().exact);
+        assert_ne!(files.check(id).unwrap(), Condition::Damaged);
     });
 }
 
@@ -337,16 +343,17 @@ fn disk_operations_do_not_grow_with_attachment_count() {
     let disk = MemoryDisk::new();
     let left = Arc::new(AtomicU64::new(u64::MAX));
     let steps = Arc::new(AtomicU64::new(0));
-    let blobs =
-        Blobs::open(FailingDisk { disk, left, last_is_done: false, steps: Arc::clone(&steps) }).unwrap();
+    let files =
+        AttachmentFiles::open(FailingDisk { disk, left, last_is_done: false, steps: Arc::clone(&steps) })
+            .unwrap();
     // The first write creates the shared directories.
-    put(&blobs, &content(0, 5), 1).unwrap();
+    put(&files, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)
         .map(|number| {
             // Lengths and contents repeat every 256; the length makes them differ.
             let before = steps.load(Ordering::Relaxed);
-            let id = put(&blobs, &content(number, 300 + number), 1).unwrap().id;
-            blobs.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();
+            let id = put(&files, &content(number, 300 + number), 1).unwrap().id;
+            files.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();
             steps.load(Ordering::Relaxed) - before
         })
         .collect();
@@ -358,9 +365,9 @@ fn disk_operations_do_not_grow_with_attachment_count() {
 #[test]
 fn attachment_file_holds_content_then_trailer() {
     let disk = MemoryDisk::new();
-    let blobs = Blobs::open(disk.clone()).unwrap();
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
     let bytes = content(5, 70_000);
-    let id = put(&blobs, &bytes, 3).unwrap().id;
+    let id = put(&files, &bytes, 3).unwrap().id;
     let file = Disk::read(&disk, &path(id)).unwrap().unwrap();
     assert_eq!(long(file.len()), 70_000 + TRAILER_BYTES);
     assert_eq!(file[..70_000], bytes);

@@ -12,7 +12,7 @@ use store::{Engine, NewAttachments};
 use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::runtime::{self, Instant};
 use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MISSING_MAX};
 
@@ -84,7 +84,7 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Adds newly referenced attachments that are not stored here to the missing set.
-    async fn note_referenced(&self) -> Result<(), BlobError> {
+    async fn note_referenced(&self) -> Result<(), AttachmentFailure> {
         let NewAttachments::These(names) = self.node.machine().take_named() else {
             self.sweep.store(true, Ordering::Relaxed);
             return Ok(());
@@ -96,7 +96,7 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Begins a sweep if one is due, and continues it while the missing set has space for a page.
-    async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), BlobError> {
+    async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), AttachmentFailure> {
         let now = runtime::now();
         if sweeps.running.is_none()
             && (self.sweep.swap(false, Ordering::Relaxed) || sweeps.repeat_at.is_some_and(|at| at <= now))
@@ -134,7 +134,7 @@ impl<E: Engine> Attachments<E> {
         &self,
         names: Vec<AttachmentId>,
         silent: &mut BTreeSet<NodeId>,
-    ) -> Result<u64, BlobError> {
+    ) -> Result<u64, AttachmentFailure> {
         let (absent, mut unavailable) = (self.absent(names).await?, 0);
         for (id, holders) in absent.iter().zip(self.locate(&absent, silent).await) {
             if holders.is_empty() {
@@ -148,9 +148,9 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Leaves an attachment to the next sweep if no peer has it any more, or if failures clog the missing set.
-    fn note_failed(&self, id: AttachmentId, error: &BlobError) {
+    fn note_failed(&self, id: AttachmentId, error: &AttachmentFailure) {
         let mut missing = self.missing.lock();
-        if *error == BlobError::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {
+        if *error == AttachmentFailure::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {
             missing.remove(&id);
             self.sweep.store(true, Ordering::Relaxed);
         }

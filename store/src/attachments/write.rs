@@ -1,7 +1,7 @@
 //! Writes an attachment.
 //!
 //! Invariant: a file gets its final name only after its bytes and record are durable. The name is durable when
-//! [`BlobWriter::finish`] returns. A dropped writer leaves nothing behind.
+//! [`AttachmentWriter::finish`] returns. A dropped writer leaves nothing behind.
 
 use std::sync::atomic::Ordering;
 
@@ -9,19 +9,21 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::{AttachmentId, LogTime, hex};
 use tally::units;
 
-use super::files::BlobFiles;
+use super::files::AttachmentDisk;
 use super::record;
 use super::totals::Change;
-use super::{Blobs, Condition, STAGING, check_metadata, failed, path_of, quarantine_path, shard_of};
+use super::{
+    AttachmentFiles, Condition, STAGING, check_metadata, failed, path_of, quarantine_path, shard_of,
+};
 use crate::error::StoreError;
-use crate::records::{AttachmentMetadata, BlobRecord};
+use crate::records::{AttachmentMetadata, AttachmentRecord};
 
 const BUFFER_BYTES: usize = 256 * 1024;
 
 /// Writes one attachment. Every call may block on the disk.
 #[derive(Debug)]
-pub struct BlobWriter<F: BlobFiles> {
-    blobs: Blobs<F>,
+pub struct AttachmentWriter<F: AttachmentDisk> {
+    attachment_files: AttachmentFiles<F>,
     path: String,
     hasher: Sha256,
     buffer: Vec<u8>,
@@ -34,13 +36,13 @@ pub struct BlobWriter<F: BlobFiles> {
     settled: bool,
 }
 
-impl<F: BlobFiles> BlobWriter<F> {
-    pub(super) fn new(blobs: Blobs<F>, bytes_max: u64) -> Result<Self, StoreError> {
-        blobs.prepare()?;
-        let number = blobs.shared.staged.fetch_add(1, Ordering::Relaxed);
+impl<F: AttachmentDisk> AttachmentWriter<F> {
+    pub(super) fn new(attachment_files: AttachmentFiles<F>, bytes_max: u64) -> Result<Self, StoreError> {
+        attachment_files.prepare()?;
+        let number = attachment_files.shared.staged.fetch_add(1, Ordering::Relaxed);
         let path = format!("{STAGING}/{number}");
         Ok(Self {
-            blobs,
+            attachment_files,
             path,
             hasher: Sha256::new(),
             buffer: Vec::new(),
@@ -61,7 +63,7 @@ impl<F: BlobFiles> BlobWriter<F> {
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), StoreError> {
         self.size += units::to_u64(bytes.len());
         if self.size > self.bytes_max {
-            return Err(StoreError::BlobRefused(format!("it is larger than {} bytes", self.bytes_max)));
+            return Err(StoreError::AttachmentRefused(format!("it is larger than {} bytes", self.bytes_max)));
         }
         self.hasher.update(bytes);
         self.buffer.extend_from_slice(bytes);
@@ -70,7 +72,7 @@ impl<F: BlobFiles> BlobWriter<F> {
 
     fn write_out(&mut self) -> Result<(), StoreError> {
         self.touched = true;
-        let files = &self.blobs.shared.files;
+        let files = &self.attachment_files.shared.files;
         files.write_at(&self.path, self.written, &self.buffer).map_err(failed("writing", &self.path))?;
         self.written += units::to_u64(self.buffer.len());
         self.buffer.clear();
@@ -79,7 +81,7 @@ impl<F: BlobFiles> BlobWriter<F> {
 
     /// Stores the attachment durably and returns its record. An intact existing copy is kept and renewed; a damaged one
     /// is replaced.
-    pub fn finish(self, about: &AttachmentMetadata, at: LogTime) -> Result<BlobRecord, StoreError> {
+    pub fn finish(self, about: &AttachmentMetadata, at: LogTime) -> Result<AttachmentRecord, StoreError> {
         self.finish_as(None, about, at)
     }
 
@@ -89,64 +91,73 @@ impl<F: BlobFiles> BlobWriter<F> {
         expected: Option<AttachmentId>,
         about: &AttachmentMetadata,
         at: LogTime,
-    ) -> Result<BlobRecord, StoreError> {
+    ) -> Result<AttachmentRecord, StoreError> {
         check_metadata(about)?;
         let id = AttachmentId(std::mem::take(&mut self.hasher).finalize().into());
         if expected.is_some_and(|expected| expected != id) {
-            return Err(StoreError::BlobRefused(format!("its SHA-256 is {}", hex(&id.0))));
+            return Err(StoreError::AttachmentRefused(format!("its SHA-256 is {}", hex(&id.0))));
         }
-        let record = BlobRecord { generation: 1, id, size: self.size, stored_at: at, about: about.clone() };
+        let record =
+            AttachmentRecord { generation: 1, id, size: self.size, stored_at: at, about: about.clone() };
         let trailer = record::trailer(&record).map_err(failed("writing", &self.path))?;
         self.buffer.extend_from_slice(&trailer);
         self.write_out()?;
-        self.blobs.shared.files.sync_file(&self.path).map_err(failed("flushing", &self.path))?;
+        self.attachment_files.shared.files.sync_file(&self.path).map_err(failed("flushing", &self.path))?;
         self.commit(&record)
     }
 
-    fn commit(&mut self, record: &BlobRecord) -> Result<BlobRecord, StoreError> {
-        let blobs = self.blobs.clone();
+    fn commit(&mut self, record: &AttachmentRecord) -> Result<AttachmentRecord, StoreError> {
+        let attachment_files = self.attachment_files.clone();
         let (id, path) = (record.id, path_of(record.id));
-        blobs.flush_directory(id)?;
-        if blobs.check(id)? == Condition::Whole && blobs.renew(id, record.stored_at)? {
-            return blobs.record(id)?.ok_or_else(|| StoreError::BlobRefused("it was removed".to_owned()));
+        attachment_files.flush_directory(id)?;
+        if attachment_files.check(id)? == Condition::Whole && attachment_files.renew(id, record.stored_at)? {
+            return attachment_files
+                .record(id)?
+                .ok_or_else(|| StoreError::AttachmentRefused("it was removed".to_owned()));
         }
         let shard = shard_of(id);
-        let _held = blobs.shard(shard);
+        let _held = attachment_files.shard(shard);
         // Another writer of the same bytes may have finished first; either file is good. A file of another length is
         // damaged, and its share of the totals is unknown.
-        let replaced = if blobs.contains(id)? { Some(blobs.size(&path)?) } else { None };
+        let replaced =
+            if attachment_files.contains(id)? { Some(attachment_files.size(&path)?) } else { None };
         let change = match replaced {
             None => Some(Change::Added(record.size)),
             Some(size) if size == record.size => Some(Change::None),
             Some(_) => None,
         };
-        let (files, tracker) = (&blobs.shared.files, &blobs.shared.tracker);
+        let (files, tracker) = (&attachment_files.shared.files, &attachment_files.shared.tracker);
         tracker.begin(files)?;
         let renamed = files.rename(&self.path, &path);
         tracker.end(shard, change.filter(|_| renamed.is_ok()));
         self.settled = renamed.is_ok();
         renamed.map_err(failed("renaming", &path))?;
-        remove_quarantined(&blobs, id);
+        remove_quarantined(&attachment_files, id);
         Ok(record.clone())
     }
 }
 
 /// Removes the quarantined copy once an intact one has arrived.
-fn remove_quarantined<F: BlobFiles>(blobs: &Blobs<F>, id: AttachmentId) {
-    let files = &blobs.shared.files;
+fn remove_quarantined<F: AttachmentDisk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
+    let files = &attachment_files.shared.files;
     let path = quarantine_path(id);
-    if blobs.set_aside_count() > 0 && files.exists(&path).unwrap_or(false) && files.remove_tree(&path).is_ok()
+    if attachment_files.set_aside_count() > 0
+        && files.exists(&path).unwrap_or(false)
+        && files.remove_tree(&path).is_ok()
     {
-        blobs.shared.damaged.update(Ordering::AcqRel, Ordering::Acquire, |count| count.saturating_sub(1));
+        attachment_files
+            .shared
+            .damaged
+            .update(Ordering::AcqRel, Ordering::Acquire, |count| count.saturating_sub(1));
     }
 }
 
-impl<F: BlobFiles> Drop for BlobWriter<F> {
+impl<F: AttachmentDisk> Drop for AttachmentWriter<F> {
     fn drop(&mut self) {
         if self.settled || !self.touched {
             return;
         }
-        if let Err(error) = self.blobs.shared.files.remove_tree(&self.path) {
+        if let Err(error) = self.attachment_files.shared.files.remove_tree(&self.path) {
             // The next start removes it.
             tracing::warn!(%error, path = self.path, "an unfinished attachment could not be removed");
         }

@@ -13,12 +13,12 @@ use tally::ids::{AttachmentId, NodeId, hex};
 use tally::units;
 use tokio::sync::watch;
 
-use super::{Attachments, BlobError, increment, transfer_time};
+use super::{AttachmentFailure, Attachments, increment, transfer_time};
 use crate::dial::Purpose;
 use crate::member::{Member, MemberRole};
 use crate::rpc::route::Route;
 use crate::rpc::wire;
-use crate::rpc::wire::blobs::{Part, PartResponse};
+use crate::rpc::wire::attachments::{Part, PartResponse};
 use crate::runtime::{self, Instant};
 use crate::settings::{ATTACHMENT_BYTES_MAX, ATTACHMENT_PART_BYTES};
 use crate::space::DiskLevel;
@@ -47,12 +47,15 @@ impl<E: Engine> Attachments<E> {
         id: AttachmentId,
         first: Option<NodeId>,
         deadline: Instant,
-    ) -> Result<(), BlobError> {
+    ) -> Result<(), AttachmentFailure> {
         self.await_fetch(id, first, Priority::Foreground, deadline).await
     }
 
     /// Fetches an attachment at the background rate.
-    pub(super) async fn fetch_in_background(self: &Arc<Self>, id: AttachmentId) -> Result<(), BlobError> {
+    pub(super) async fn fetch_in_background(
+        self: &Arc<Self>,
+        id: AttachmentId,
+    ) -> Result<(), AttachmentFailure> {
         let deadline = runtime::now() + FETCH_DEADLINE;
         self.await_fetch(id, None, Priority::Background, deadline).await
     }
@@ -63,15 +66,18 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         priority: Priority,
         deadline: Instant,
-    ) -> Result<(), BlobError> {
+    ) -> Result<(), AttachmentFailure> {
         let mut pending_fetch = self.join_or_start(id, first, priority)?;
         let result =
             async { pending_fetch.wait_for(Option::is_some).await.map(|result| result.clone()).ok() };
         let result = match runtime::timeout(runtime::remaining(deadline), result).await {
             Ok(result) => result.flatten(),
-            Err(_) => Some(Err(BlobError::Unavailable("the attachment did not arrive in time".into()))),
+            Err(_) => {
+                Some(Err(AttachmentFailure::Unavailable("the attachment did not arrive in time".into())))
+            }
         };
-        result.unwrap_or_else(|| Err(BlobError::Unavailable("the fetch ended without a result".into())))
+        result
+            .unwrap_or_else(|| Err(AttachmentFailure::Unavailable("the fetch ended without a result".into())))
     }
 
     /// Joins the running fetch of an attachment, or starts one.
@@ -80,7 +86,7 @@ impl<E: Engine> Attachments<E> {
         id: AttachmentId,
         first: Option<NodeId>,
         priority: Priority,
-    ) -> Result<super::PendingFetch, BlobError> {
+    ) -> Result<super::PendingFetch, AttachmentFailure> {
         let mut pending = self.pending.lock();
         if let Some(pending_fetch) = pending.get(&id) {
             return Ok(pending_fetch.clone());
@@ -89,12 +95,12 @@ impl<E: Engine> Attachments<E> {
         // disk.
         let limit = if self.node.settings().edge { DiskLevel::Plenty } else { DiskLevel::Scarce };
         if self.disk.pressure() > limit {
-            return Err(BlobError::Unavailable(
+            return Err(AttachmentFailure::Unavailable(
                 "this node has too little disk space for the attachment".into(),
             ));
         }
         if pending.len() >= PENDING_FETCHES_MAX {
-            return Err(BlobError::Unavailable("too many attachments are being fetched".into()));
+            return Err(AttachmentFailure::Unavailable("too many attachments are being fetched".into()));
         }
         let (sender, pending_fetch) = watch::channel(None);
         pending.insert(id, pending_fetch.clone());
@@ -102,8 +108,8 @@ impl<E: Engine> Attachments<E> {
         runtime::spawn(async move {
             let fetched =
                 runtime::timeout(FETCH_DEADLINE, attachments.fetch_from_peers(id, first, priority)).await;
-            let fetched =
-                fetched.unwrap_or_else(|_| Err(BlobError::Unavailable("no peer sent it in time".into())));
+            let fetched = fetched
+                .unwrap_or_else(|_| Err(AttachmentFailure::Unavailable("no peer sent it in time".into())));
             if fetched.is_ok() {
                 increment(&attachments.fetched);
                 attachments.missing.lock().remove(&id);
@@ -119,26 +125,27 @@ impl<E: Engine> Attachments<E> {
         id: AttachmentId,
         first: Option<NodeId>,
         priority: Priority,
-    ) -> Result<(), BlobError> {
+    ) -> Result<(), AttachmentFailure> {
         let slots = match priority {
             Priority::Foreground => &self.fetches,
             Priority::Background => &self.pulls,
         };
-        let _slot = slots.acquire().await.map_err(|error| BlobError::Unavailable(error.to_string()))?;
-        let mut outcome = BlobError::Unknown;
+        let _slot =
+            slots.acquire().await.map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
+        let mut outcome = AttachmentFailure::Unknown;
         for peer in self.sources(first) {
             if self.node.should_stop() {
-                return Err(BlobError::Unavailable("this node is stopping".into()));
+                return Err(AttachmentFailure::Unavailable("this node is stopping".into()));
             }
             match self.fetch_from(&peer, id, priority).await {
                 Ok(()) => return Ok(()),
-                Err(BlobError::Unknown) => {}
-                Err(BlobError::Storage(text)) => return Err(BlobError::Storage(text)),
+                Err(AttachmentFailure::Unknown) => {}
+                Err(AttachmentFailure::Storage(text)) => return Err(AttachmentFailure::Storage(text)),
                 Err(error) => {
                     if self.node.reminders().due((peer.id, "fetch")) {
                         tracing::warn!(%error, peer = peer.id.0, attachment = hex(&id.0), "an attachment was not fetched");
                     }
-                    outcome = BlobError::Unavailable(error.to_string());
+                    outcome = AttachmentFailure::Unavailable(error.to_string());
                 }
             }
         }
@@ -162,22 +169,27 @@ impl<E: Engine> Attachments<E> {
         sources
     }
 
-    async fn fetch_from(&self, peer: &Member, id: AttachmentId, priority: Priority) -> Result<(), BlobError> {
+    async fn fetch_from(
+        &self,
+        peer: &Member,
+        id: AttachmentId,
+        priority: Priority,
+    ) -> Result<(), AttachmentFailure> {
         let link = self.node.peers().link(peer, Purpose::Bulk);
-        let mut writer = self.on_disk(|blobs| blobs.begin(ATTACHMENT_BYTES_MAX)).await?;
-        let broken = |error: &dyn std::fmt::Display| BlobError::Unavailable(error.to_string());
+        let mut writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
+        let broken = |error: &dyn std::fmt::Display| AttachmentFailure::Unavailable(error.to_string());
         let mut offset = 0_u64;
         loop {
             let length = u32::try_from(ATTACHMENT_PART_BYTES).unwrap_or(u32::MAX);
-            let request = wire::blobs::READ_REQUEST.encode(&Part { id, offset, length });
-            let answer = link.call(Route::BlobRead, request, PART_DEADLINE).await;
+            let request = wire::attachments::READ_REQUEST.encode(&Part { id, offset, length });
+            let answer = link.call(Route::AttachmentRead, request, PART_DEADLINE).await;
             let answer = answer.map_err(|error| broken(&error))?;
-            let found = wire::blobs::READ_RESPONSE.decode(answer).map_err(|error| broken(&error))?;
-            let PartResponse { size, about, bytes } = found.ok_or(BlobError::Unknown)?;
+            let found = wire::attachments::READ_RESPONSE.decode(answer).map_err(|error| broken(&error))?;
+            let PartResponse { size, about, bytes } = found.ok_or(AttachmentFailure::Unknown)?;
             let length = units::to_u64(bytes.len());
             offset += length;
             if length == 0 && offset < size {
-                return Err(BlobError::Unavailable("the peer's attachment ends early".into()));
+                return Err(AttachmentFailure::Unavailable("the peer's attachment ends early".into()));
             }
             let last = offset >= size;
             let at = self.storing_time();
@@ -188,13 +200,13 @@ impl<E: Engine> Attachments<E> {
                 }
                 Ok::<_, store::StoreError>(Some(writer))
             });
-            let step = step.await.map_err(|error| BlobError::Storage(error.to_string()))??;
+            let step = step.await.map_err(|error| AttachmentFailure::Storage(error.to_string()))??;
             match step {
                 None => return Ok(()),
                 Some(unfinished) => writer = unfinished,
             }
             if self.node.should_stop() {
-                return Err(BlobError::Unavailable("this node is stopping".into()));
+                return Err(AttachmentFailure::Unavailable("this node is stopping".into()));
             }
             if priority == Priority::Background {
                 runtime::sleep(transfer_time(length, self.node.settings().attachment_pace.pull_bytes_per_s))

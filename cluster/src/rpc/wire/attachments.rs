@@ -4,7 +4,7 @@
 //! out path traversal.
 
 use bytes::Bytes;
-use store::blobs::ENGINE_BYTES_MAX;
+use store::attachments::ENGINE_BYTES_MAX;
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
 use tally::ids::{AttachmentId, LogTime};
 
@@ -13,15 +13,15 @@ use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
 /// Carries the log time, so that a lagging receiver does not expire the attachments too early.
-pub(crate) const HOLD_REQUEST: Codec<(LogTime, Vec<AttachmentId>)> = Codec::new(Kind::BlobHoldRequest);
+pub(crate) const HOLD_REQUEST: Codec<(LogTime, Vec<AttachmentId>)> = Codec::new(Kind::AttachmentHoldRequest);
 /// One flag per requested id, in the same order.
-pub(crate) const HOLD_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::BlobHoldResponse);
-pub(crate) const CHECK_REQUEST: Codec<Vec<AttachmentId>> = Codec::new(Kind::BlobCheckRequest);
+pub(crate) const HOLD_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentHoldResponse);
+pub(crate) const CHECK_REQUEST: Codec<Vec<AttachmentId>> = Codec::new(Kind::AttachmentCheckRequest);
 /// One flag per requested id, in the same order.
-pub(crate) const CHECK_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::BlobCheckResponse);
-pub(crate) const READ_REQUEST: Codec<Part> = Codec::new(Kind::BlobReadRequest);
+pub(crate) const CHECK_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentCheckResponse);
+pub(crate) const READ_REQUEST: Codec<Part> = Codec::new(Kind::AttachmentReadRequest);
 /// `None` means that the attachment is missing or unreadable.
-pub(crate) const READ_RESPONSE: Codec<Option<PartResponse>> = Codec::new(Kind::BlobReadResponse);
+pub(crate) const READ_RESPONSE: Codec<Option<PartResponse>> = Codec::new(Kind::AttachmentReadResponse);
 
 record! {
     /// A request for a part of an attachment.

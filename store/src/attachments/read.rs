@@ -8,9 +8,9 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::units;
 
-use super::files::BlobFiles;
+use super::files::AttachmentDisk;
 use crate::error::StoreError;
-use crate::records::BlobRecord;
+use crate::records::AttachmentRecord;
 
 /// Largest part that is read at once, in bytes.
 pub const PART_BYTES_MAX: usize = 1024 * 1024;
@@ -21,16 +21,16 @@ const PASS_BYTES: usize = 4 * BLOCK_BYTES;
 
 /// Reads an attachment that was intact when opened. Every call may block on the disk.
 #[derive(Clone, Debug)]
-pub struct BlobReader<F> {
+pub struct AttachmentFileReader<F> {
     files: F,
     path: String,
-    record: BlobRecord,
+    record: AttachmentRecord,
     /// CRC-32C of each block.
     checksums: Vec<u32>,
 }
 
-impl<F: BlobFiles> BlobReader<F> {
-    pub(super) fn check(files: F, path: String, record: BlobRecord) -> Result<Self, StoreError> {
+impl<F: AttachmentDisk> AttachmentFileReader<F> {
+    pub(super) fn check(files: F, path: String, record: AttachmentRecord) -> Result<Self, StoreError> {
         let mut hasher = Sha256::new();
         let mut checksums = Vec::new();
         let mut offset = 0;
@@ -48,12 +48,12 @@ impl<F: BlobFiles> BlobReader<F> {
         }
         let found: [u8; 32] = hasher.finalize().into();
         if offset != record.size || found != record.id.0 {
-            return Err(StoreError::BlobDamaged(hex(&record.id.0)));
+            return Err(StoreError::AttachmentDamaged(hex(&record.id.0)));
         }
         Ok(Self { files, path, record, checksums })
     }
 
-    pub const fn record(&self) -> &BlobRecord {
+    pub const fn record(&self) -> &AttachmentRecord {
         &self.record
     }
 
@@ -69,7 +69,7 @@ impl<F: BlobFiles> BlobReader<F> {
         let first = first_block * block;
         let last = (end.div_ceil(block) * block).min(size);
         let number = |value: u64| {
-            usize::try_from(value).map_err(|_| StoreError::BlobRefused("it is too large".to_owned()))
+            usize::try_from(value).map_err(|_| StoreError::AttachmentRefused("it is too large".to_owned()))
         };
         let bytes = self
             .files
@@ -79,7 +79,7 @@ impl<F: BlobFiles> BlobReader<F> {
         let found = bytes.chunks(BLOCK_BYTES).map(crc32c::crc32c);
         let whole = units::to_u64(bytes.len()) == last - first;
         if !whole || found.zip(known).any(|(found, known)| found != *known) {
-            return Err(StoreError::BlobDamaged(hex(&self.record.id.0)));
+            return Err(StoreError::AttachmentDamaged(hex(&self.record.id.0)));
         }
         Ok(bytes.slice(number(offset - first)?..number(end - first)?))
     }

@@ -5,9 +5,9 @@
 
 use tally::ids::AttachmentId;
 
-use super::files::BlobFiles;
+use super::files::AttachmentDisk;
 use crate::codec;
-use crate::records::BlobRecord;
+use crate::records::AttachmentRecord;
 
 /// Bytes of a slot: a length (2 bytes), a frame, zeros.
 const SLOT_BYTES: usize = 256;
@@ -16,8 +16,8 @@ pub const TRAILER_BYTES: u64 = 512;
 
 const _: () = assert!(TRAILER_BYTES == 2 * 256 && SLOT_BYTES == 256);
 
-fn slot(record: &BlobRecord) -> std::io::Result<Vec<u8>> {
-    let frame = codec::encode_blob_record(record);
+fn slot(record: &AttachmentRecord) -> std::io::Result<Vec<u8>> {
+    let frame = codec::encode_attachment_record(record);
     let mut bytes = u16::try_from(frame.len()).map_err(std::io::Error::other)?.to_be_bytes().to_vec();
     bytes.extend_from_slice(&frame);
     if bytes.len() > SLOT_BYTES {
@@ -28,23 +28,23 @@ fn slot(record: &BlobRecord) -> std::io::Result<Vec<u8>> {
 }
 
 /// Both slots of a new file.
-pub(super) fn trailer(record: &BlobRecord) -> std::io::Result<Vec<u8>> {
+pub(super) fn trailer(record: &AttachmentRecord) -> std::io::Result<Vec<u8>> {
     let mut bytes = slot(record)?;
     bytes.resize(SLOT_BYTES * 2, 0);
     Ok(bytes)
 }
 
-fn parse(slot: &[u8]) -> Option<BlobRecord> {
+fn parse(slot: &[u8]) -> Option<AttachmentRecord> {
     let (length, rest) = slot.split_first_chunk::<2>()?;
-    codec::decode_blob_record(rest.get(..usize::from(u16::from_be_bytes(*length)))?).ok()
+    codec::decode_attachment_record(rest.get(..usize::from(u16::from_be_bytes(*length)))?).ok()
 }
 
 /// Reads the record of a file, if it matches the attachment and the file's length.
-pub(super) fn read<F: BlobFiles>(
+pub(super) fn read<F: AttachmentDisk>(
     files: &F,
     path: &str,
     id: AttachmentId,
-) -> std::io::Result<Option<(BlobRecord, usize)>> {
+) -> std::io::Result<Option<(AttachmentRecord, usize)>> {
     let Some(size) = files.size(path)?.checked_sub(TRAILER_BYTES) else { return Ok(None) };
     let bytes = files.read_at(path, size, SLOT_BYTES * 2)?;
     let slots = bytes.chunks(SLOT_BYTES).enumerate();
@@ -54,10 +54,10 @@ pub(super) fn read<F: BlobFiles>(
 }
 
 /// Writes a newer record into the slot that the current one does not use.
-pub(super) fn write<F: BlobFiles>(
+pub(super) fn write<F: AttachmentDisk>(
     files: &F,
     path: &str,
-    record: &BlobRecord,
+    record: &AttachmentRecord,
     present: usize,
 ) -> std::io::Result<()> {
     let other = if present == 0 { tally::units::to_u64(SLOT_BYTES) } else { 0 };

@@ -12,7 +12,7 @@ use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 use tally::units;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::dial::Purpose;
 use crate::error::OperateError;
 use crate::rpc::route::Route;
@@ -24,7 +24,7 @@ const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 
 /// The attachments that a set of voters lacks and could fetch.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct MissingBlobs {
+pub struct MissingAttachments {
     /// Number of attachments that accepted forms reference.
     pub named: u64,
     /// How many of them each voter lacks. Voters that lack none are omitted.
@@ -39,7 +39,7 @@ pub struct MissingBlobs {
 
 /// The lost attachments among one page of the referenced ones.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct LostBlobs {
+pub struct LostAttachmentPage {
     /// No member that answered stores them.
     pub lost: Vec<AttachmentId>,
     /// Members that did not answer.
@@ -50,8 +50,11 @@ pub struct LostBlobs {
 
 impl<E: Engine> Attachments<E> {
     /// Counts the referenced attachments that `voters` lack and that some member stores.
-    pub(crate) async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingBlobs, OperateError> {
-        let mut missing = MissingBlobs::default();
+    pub(crate) async fn missing_for(
+        &self,
+        voters: &BTreeSet<u64>,
+    ) -> Result<MissingAttachments, OperateError> {
+        let mut missing = MissingAttachments::default();
         let mut after = None;
         loop {
             // Take a new view for each page: a view pins old row versions.
@@ -73,17 +76,23 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Checks the next page of referenced attachments.
-    pub(crate) async fn lost(&self, after: Option<AttachmentId>) -> Result<LostBlobs, BlobError> {
+    pub(crate) async fn lost(
+        &self,
+        after: Option<AttachmentId>,
+    ) -> Result<LostAttachmentPage, AttachmentFailure> {
         let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX)?;
         let next = names.last().copied().filter(|_| names.len() == ATTACHMENT_NAMES_MAX);
         let (absent, mut silent) = (self.absent(names).await?, BTreeSet::new());
         let located = absent.iter().zip(self.locate(&absent, &mut silent).await);
         let lost = located.filter(|(_, holders)| holders.is_empty()).map(|(id, _)| *id).collect();
-        Ok(LostBlobs { lost, silent, next })
+        Ok(LostAttachmentPage { lost, silent, next })
     }
 
     /// The `names` that are not stored here.
-    pub(super) async fn absent(&self, names: Vec<AttachmentId>) -> Result<Vec<AttachmentId>, BlobError> {
+    pub(super) async fn absent(
+        &self,
+        names: Vec<AttachmentId>,
+    ) -> Result<Vec<AttachmentId>, AttachmentFailure> {
         let present = self.present(names.clone()).await?;
         Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())
     }
@@ -124,13 +133,23 @@ impl<E: Engine> Attachments<E> {
         present.ok().filter(|present| present.len() == names.len())
     }
 
-    async fn ask_present(&self, member: NodeId, names: &[AttachmentId]) -> Result<Vec<bool>, BlobError> {
-        let member = self.node.member(member).ok_or(BlobError::Unknown)?;
+    async fn ask_present(
+        &self,
+        member: NodeId,
+        names: &[AttachmentId],
+    ) -> Result<Vec<bool>, AttachmentFailure> {
+        let member = self.node.member(member).ok_or(AttachmentFailure::Unknown)?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
         let answer = link
-            .call(Route::BlobCheck, wire::blobs::CHECK_REQUEST.encode(&names.to_vec()), CHECK_DEADLINE)
+            .call(
+                Route::AttachmentCheck,
+                wire::attachments::CHECK_REQUEST.encode(&names.to_vec()),
+                CHECK_DEADLINE,
+            )
             .await;
-        let answer = answer.map_err(|error| BlobError::Unavailable(error.to_string()))?;
-        wire::blobs::CHECK_RESPONSE.decode(answer).map_err(|error| BlobError::Unavailable(error.to_string()))
+        let answer = answer.map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
+        wire::attachments::CHECK_RESPONSE
+            .decode(answer)
+            .map_err(|error| AttachmentFailure::Unavailable(error.to_string()))
     }
 }

@@ -10,7 +10,7 @@ use store::Engine;
 use tally::ids::{AttachmentId, LogTime, NodeId};
 use tokio::sync::mpsc;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::dial::Purpose;
 use crate::quorum::is_majority;
 use crate::rpc::route::Route;
@@ -127,9 +127,9 @@ impl<E: Engine> Attachments<E> {
         let link = self.node.peers().link(&member, Purpose::Bulk);
         let mut held = Vec::with_capacity(ids.len());
         for names in ids.chunks(ATTACHMENT_NAMES_MAX) {
-            let request = wire::blobs::HOLD_REQUEST.encode(&(at, names.to_vec()));
-            let answer = link.call(Route::BlobHold, request, HOLD_DEADLINE).await.ok()?;
-            let flags = wire::blobs::HOLD_RESPONSE.decode(answer).ok()?;
+            let request = wire::attachments::HOLD_REQUEST.encode(&(at, names.to_vec()));
+            let answer = link.call(Route::AttachmentHold, request, HOLD_DEADLINE).await.ok()?;
+            let flags = wire::attachments::HOLD_RESPONSE.decode(answer).ok()?;
             if flags.len() != names.len() {
                 return None;
             }
@@ -148,8 +148,8 @@ impl<E: Engine> Attachments<E> {
         let at = at.max(self.storing_time());
         let deadline = runtime::now() + LOCAL_FETCH_DEADLINE;
         let names = ids.clone();
-        let here = self.on_disk(move |blobs| {
-            names.into_iter().map(|id| renew_if_stored(blobs, id, at)).collect::<Result<Vec<bool>, _>>()
+        let here = self.on_disk(move |files| {
+            names.into_iter().map(|id| renew_if_stored(files, id, at)).collect::<Result<Vec<bool>, _>>()
         });
         let here = here.await.unwrap_or_else(|error| {
             tracing::warn!(%error, "stored attachments could not be checked");
@@ -167,28 +167,28 @@ impl<E: Engine> Attachments<E> {
         at: LogTime,
         ids: Vec<AttachmentId>,
         peer: NodeId,
-    ) -> Result<Vec<bool>, BlobError> {
+    ) -> Result<Vec<bool>, AttachmentFailure> {
         if ids.len() > ATTACHMENT_NAMES_MAX {
-            return Err(BlobError::Refused("too many attachment ids".into()));
+            return Err(AttachmentFailure::Refused("too many attachment ids".into()));
         }
         Ok(self.store_locally(ids, at, Some(peer)).await)
     }
 }
 
 /// Whether the attachment is stored. Renews its timestamp if that is old.
-fn renew_if_stored<F: store::blobs::BlobFiles>(
-    blobs: &store::Blobs<F>,
+fn renew_if_stored<F: store::attachments::AttachmentDisk>(
+    files: &store::AttachmentFiles<F>,
     id: AttachmentId,
     at: LogTime,
 ) -> Result<bool, store::StoreError> {
-    match blobs.record(id) {
+    match files.record(id) {
         Ok(Some(record)) => {
-            blobs.flush_directory(id)?;
+            files.flush_directory(id)?;
             let is_old = at.0.saturating_sub(record.stored_at.0) > ATTACHMENT_RENEW_MS;
-            if is_old { blobs.renew(id, at) } else { Ok(true) }
+            if is_old { files.renew(id, at) } else { Ok(true) }
         }
         // The fetch replaces a damaged copy.
-        Ok(None) | Err(store::StoreError::BlobDamaged(_)) => Ok(false),
+        Ok(None) | Err(store::StoreError::AttachmentDamaged(_)) => Ok(false),
         Err(error) => Err(error),
     }
 }

@@ -7,9 +7,9 @@ use std::time::Duration;
 use store::{Engine, StoreError};
 use tally::ids::AttachmentId;
 
-use super::{Attachments, BlobError};
+use super::{AttachmentFailure, Attachments};
 use crate::rpc::wire;
-use crate::rpc::wire::blobs::PartResponse;
+use crate::rpc::wire::attachments::PartResponse;
 use crate::runtime;
 use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PART_BYTES};
 
@@ -20,35 +20,35 @@ impl<E: Engine> Attachments<E> {
     /// Reads one part for a peer. Returns `None` if the attachment is missing or damaged.
     pub(crate) async fn read_for_peer(
         &self,
-        part: wire::blobs::Part,
-    ) -> Result<Option<PartResponse>, BlobError> {
+        part: wire::attachments::Part,
+    ) -> Result<Option<PartResponse>, AttachmentFailure> {
         let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
         let _slot = slot
-            .map_err(|_| BlobError::Unavailable("too many concurrent attachment requests".into()))?
-            .map_err(|error| BlobError::Unavailable(error.to_string()))?;
+            .map_err(|_| AttachmentFailure::Unavailable("too many concurrent attachment requests".into()))?
+            .map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
         // Otherwise a damaged last copy would count as available until the scrubber finds it.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }
         let length = usize::try_from(part.length).unwrap_or(usize::MAX).min(ATTACHMENT_PART_BYTES);
-        self.on_disk(move |blobs| match blobs.read_unchecked(part.id, part.offset, length) {
+        self.on_disk(move |files| match files.read_unchecked(part.id, part.offset, length) {
             Ok(found) => Ok(found.map(|(record, bytes)| PartResponse {
                 size: record.size,
                 about: record.about,
                 bytes,
             })),
             // The scrubber repairs it, and the peer asks another node.
-            Err(StoreError::BlobDamaged(_)) => Ok(None),
+            Err(StoreError::AttachmentDamaged(_)) => Ok(None),
             Err(error) => Err(error),
         })
         .await
     }
 
     /// Which of `names` are stored here.
-    pub(crate) async fn present(&self, names: Vec<AttachmentId>) -> Result<Vec<bool>, BlobError> {
+    pub(crate) async fn present(&self, names: Vec<AttachmentId>) -> Result<Vec<bool>, AttachmentFailure> {
         if names.len() > ATTACHMENT_NAMES_MAX {
-            return Err(BlobError::Refused("too many attachment ids".into()));
+            return Err(AttachmentFailure::Refused("too many attachment ids".into()));
         }
-        self.on_disk(move |blobs| names.into_iter().map(|id| blobs.contains(id)).collect()).await
+        self.on_disk(move |files| names.into_iter().map(|id| files.contains(id)).collect()).await
     }
 }

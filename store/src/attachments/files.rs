@@ -9,7 +9,7 @@ use bytes::Bytes;
 use crate::engine::Disk;
 
 /// File operations for attachments. Each method behaves like the [`Disk`] method of the same name.
-pub trait BlobFiles: Clone + Send + Sync + 'static {
+pub trait AttachmentDisk: Clone + Send + Sync + 'static {
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
     fn exists(&self, path: &str) -> io::Result<bool>;
     fn read(&self, path: &str) -> io::Result<Option<Bytes>>;
@@ -23,7 +23,7 @@ pub trait BlobFiles: Clone + Send + Sync + 'static {
     fn remove_tree(&self, path: &str) -> io::Result<()>;
 }
 
-impl<D: Disk> BlobFiles for D {
+impl<D: Disk> AttachmentDisk for D {
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         Disk::list(self, directory)
     }

@@ -22,8 +22,8 @@ use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt as _;
 use parking_lot::Mutex;
-use store::blobs::Blobs;
-use store::{BlobReader, Engine, StoreError};
+use store::attachments::AttachmentFiles;
+use store::{AttachmentFileReader, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::query::StateQueries as _;
 use tally::units;
@@ -38,16 +38,16 @@ use crate::settings::{
 use crate::types::TypeConfig;
 
 pub(crate) use hold::Holders;
-pub use inventory::{LostBlobs, MissingBlobs};
+pub use inventory::{LostAttachmentPage, MissingAttachments};
 pub use rule::{BucketChecks, named_by};
-pub use upload::{BlobUpload, StoredBlob};
+pub use upload::{AttachmentUpload, StoredAttachment};
 
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
 const SLEEP_STEP_MAX: Duration = Duration::from_millis(250);
 
 /// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-pub enum BlobError {
+pub enum AttachmentFailure {
     #[error("no reachable node has the attachment")]
     Unknown,
     /// The attachment or the request is invalid. The text says why.
@@ -64,9 +64,9 @@ pub enum BlobError {
     Storage(String),
 }
 
-impl From<StoreError> for BlobError {
+impl From<StoreError> for AttachmentFailure {
     fn from(error: StoreError) -> Self {
-        if let StoreError::BlobRefused(text) = error {
+        if let StoreError::AttachmentRefused(text) = error {
             return Self::Refused(text);
         }
         Self::Storage(error.to_string())
@@ -74,7 +74,7 @@ impl From<StoreError> for BlobError {
 }
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub struct BlobStatus {
+pub struct AttachmentStatus {
     pub count: u64,
     pub bytes: u64,
     /// Whether count and size are exact. After a crash they are recounted in the background.
@@ -93,7 +93,7 @@ pub struct BlobStatus {
     pub fetched_total: u64,
 }
 
-type PendingFetch = watch::Receiver<Option<Result<(), BlobError>>>;
+type PendingFetch = watch::Receiver<Option<Result<(), AttachmentFailure>>>;
 
 fn increment(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
@@ -150,16 +150,16 @@ impl<E: Engine> Attachments<E> {
         runtime::spawn(async move { counter.count_attachments().await });
     }
 
-    pub(crate) fn status(&self) -> BlobStatus {
-        let blobs = self.node.machine().blobs();
-        let totals = blobs.totals();
-        BlobStatus {
+    pub(crate) fn status(&self) -> AttachmentStatus {
+        let files = self.node.machine().attachment_files();
+        let totals = files.totals();
+        AttachmentStatus {
             count: totals.count,
             bytes: totals.bytes,
             exact: totals.exact,
             missing: units::to_u64(self.missing.lock().len()) + self.unavailable.load(Ordering::Relaxed),
             lost: self.lost.load(Ordering::Relaxed),
-            damaged: blobs.set_aside_count(),
+            damaged: files.set_aside_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),
             scrub_errors_total: self.damaged.load(Ordering::Relaxed),
             fetched_total: self.fetched.load(Ordering::Relaxed),
@@ -171,19 +171,22 @@ impl<E: Engine> Attachments<E> {
         self: &Arc<Self>,
         id: AttachmentId,
         deadline: Duration,
-    ) -> Result<BlobReader<E::Disk>, BlobError> {
+    ) -> Result<AttachmentFileReader<E::Disk>, AttachmentFailure> {
         if let Some(reader) = self.open_here(id).await? {
             return Ok(reader);
         }
         self.fetch(id, None, runtime::now() + deadline).await?;
-        self.open_here(id).await?.ok_or(BlobError::Unknown)
+        self.open_here(id).await?.ok_or(AttachmentFailure::Unknown)
     }
 
     /// Opens the local copy if it is intact. Quarantines a damaged copy.
-    async fn open_here(&self, id: AttachmentId) -> Result<Option<BlobReader<E::Disk>>, BlobError> {
+    async fn open_here(
+        &self,
+        id: AttachmentId,
+    ) -> Result<Option<AttachmentFileReader<E::Disk>>, AttachmentFailure> {
         let opened = self
-            .on_disk(move |blobs| match blobs.open_checked(id) {
-                Err(StoreError::BlobDamaged(_)) => Ok(None),
+            .on_disk(move |files| match files.open_checked(id) {
+                Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 opened => opened.map(Some),
             })
             .await?;
@@ -195,8 +198,8 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Quarantines a damaged attachment and logs it.
-    async fn quarantine(&self, id: AttachmentId) -> Result<(), BlobError> {
-        if self.on_disk(move |blobs| blobs.set_aside(id)).await? {
+    async fn quarantine(&self, id: AttachmentId) -> Result<(), AttachmentFailure> {
+        if self.on_disk(move |files| files.set_aside(id)).await? {
             increment(&self.damaged);
             if !self.node.settings().edge && !self.node.storage().writes_to_bucket() {
                 self.note_missing(id);
@@ -213,12 +216,12 @@ impl<E: Engine> Attachments<E> {
     /// Runs `work` on the attachment store, on the blocking pool.
     async fn on_disk<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Blobs<E::Disk>) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, BlobError> {
+        work: impl FnOnce(&AttachmentFiles<E::Disk>) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, AttachmentFailure> {
         let machine = self.node.machine().clone();
-        let done = TypeConfig::spawn_blocking(move || work(machine.blobs())).await;
-        let done = done.map_err(|error| BlobError::Storage(error.to_string()))?;
-        done.map_err(BlobError::from)
+        let done = TypeConfig::spawn_blocking(move || work(machine.attachment_files())).await;
+        let done = done.map_err(|error| AttachmentFailure::Storage(error.to_string()))?;
+        done.map_err(AttachmentFailure::from)
     }
 
     /// The timestamp for a new attachment: log time, or the clock if this node lags behind the log.

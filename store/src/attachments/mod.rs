@@ -18,12 +18,12 @@ use parking_lot::Mutex;
 use tally::ids::{AttachmentId, LogTime, hex};
 
 pub use crate::records::{
-    AttachmentMetadata, BlobRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
+    AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
 };
-pub use files::BlobFiles;
-pub use read::{BlobReader, PART_BYTES_MAX};
+pub use files::AttachmentDisk;
+pub use read::{AttachmentFileReader, PART_BYTES_MAX};
 pub use record::TRAILER_BYTES;
-pub use write::BlobWriter;
+pub use write::AttachmentWriter;
 
 use crate::error::StoreError;
 use totals::{Change, TotalsTracker};
@@ -88,11 +88,11 @@ struct Shared<F> {
 }
 
 /// The attachment store of a node. Clones share it. Every call may block on the disk.
-pub struct Blobs<F> {
+pub struct AttachmentFiles<F> {
     shared: Arc<Shared<F>>,
 }
 
-impl<F> Clone for Blobs<F> {
+impl<F> Clone for AttachmentFiles<F> {
     fn clone(&self) -> Self {
         Self { shared: Arc::clone(&self.shared) }
     }
@@ -102,7 +102,7 @@ fn failed(what: &str, path: &str) -> impl FnOnce(std::io::Error) -> StoreError {
     StoreError::file(format!("{what} {path}"))
 }
 
-impl<F: BlobFiles> Blobs<F> {
+impl<F: AttachmentDisk> AttachmentFiles<F> {
     /// Opens the store and removes incomplete uploads. Writes nothing if no attachment was ever stored.
     pub fn open(files: F) -> Result<Self, StoreError> {
         files.remove_tree(STAGING).map_err(failed("clearing", STAGING))?;
@@ -121,8 +121,8 @@ impl<F: BlobFiles> Blobs<F> {
     }
 
     /// Starts writing an attachment of at most `bytes_max` bytes.
-    pub fn begin(&self, bytes_max: u64) -> Result<BlobWriter<F>, StoreError> {
-        BlobWriter::new(self.clone(), bytes_max)
+    pub fn begin(&self, bytes_max: u64) -> Result<AttachmentWriter<F>, StoreError> {
+        AttachmentWriter::new(self.clone(), bytes_max)
     }
 
     /// Whether a file of that name exists. Use [`Self::check`] to detect damage.
@@ -132,20 +132,22 @@ impl<F: BlobFiles> Blobs<F> {
     }
 
     /// The record of an attachment; `None` if the attachment is missing. An unreadable record is reported as damage.
-    pub fn record(&self, id: AttachmentId) -> Result<Option<BlobRecord>, StoreError> {
+    pub fn record(&self, id: AttachmentId) -> Result<Option<AttachmentRecord>, StoreError> {
         if !self.contains(id)? {
             return Ok(None);
         }
         let path = path_of(id);
         let read = record::read(&self.shared.files, &path, id).map_err(failed("reading", &path))?;
-        let (record, _) = read.ok_or_else(|| StoreError::BlobDamaged(hex(&id.0)))?;
+        let (record, _) = read.ok_or_else(|| StoreError::AttachmentDamaged(hex(&id.0)))?;
         Ok(Some(record))
     }
 
     /// Verifies an attachment and returns a reader for it; `None` if it is missing.
-    pub fn open_checked(&self, id: AttachmentId) -> Result<Option<BlobReader<F>>, StoreError> {
+    pub fn open_checked(&self, id: AttachmentId) -> Result<Option<AttachmentFileReader<F>>, StoreError> {
         match self.record(id)? {
-            Some(record) => BlobReader::check(self.shared.files.clone(), path_of(id), record).map(Some),
+            Some(record) => {
+                AttachmentFileReader::check(self.shared.files.clone(), path_of(id), record).map(Some)
+            }
             None => Ok(None),
         }
     }
@@ -155,7 +157,7 @@ impl<F: BlobFiles> Blobs<F> {
         match self.open_checked(id) {
             Ok(Some(_)) => Ok(Condition::Whole),
             Ok(None) => Ok(Condition::Absent),
-            Err(StoreError::BlobDamaged(_)) => Ok(Condition::Damaged),
+            Err(StoreError::AttachmentDamaged(_)) => Ok(Condition::Damaged),
             Err(error) => Err(error),
         }
     }
@@ -166,7 +168,7 @@ impl<F: BlobFiles> Blobs<F> {
         id: AttachmentId,
         offset: u64,
         length: usize,
-    ) -> Result<Option<(BlobRecord, Bytes)>, StoreError> {
+    ) -> Result<Option<(AttachmentRecord, Bytes)>, StoreError> {
         let Some(record) = self.record(id)? else { return Ok(None) };
         let rest = usize::try_from(record.size.saturating_sub(offset)).unwrap_or(usize::MAX);
         let length = length.min(rest).min(PART_BYTES_MAX);
@@ -177,19 +179,19 @@ impl<F: BlobFiles> Blobs<F> {
 
     /// Records that the attachment is still needed at a log time. Returns whether it exists with a readable record.
     pub fn renew(&self, id: AttachmentId, at: LogTime) -> Result<bool, StoreError> {
-        self.rewrite(id, |record| BlobRecord { stored_at: record.stored_at.max(at), ..record })
+        self.rewrite(id, |record| AttachmentRecord { stored_at: record.stored_at.max(at), ..record })
     }
 
     /// Replaces the metadata, for example after a later scan. Returns whether the attachment exists.
     pub fn set_about(&self, id: AttachmentId, about: &AttachmentMetadata) -> Result<bool, StoreError> {
         check_metadata(about)?;
-        self.rewrite(id, |record| BlobRecord { about: about.clone(), ..record })
+        self.rewrite(id, |record| AttachmentRecord { about: about.clone(), ..record })
     }
 
     fn rewrite(
         &self,
         id: AttachmentId,
-        change: impl FnOnce(BlobRecord) -> BlobRecord,
+        change: impl FnOnce(AttachmentRecord) -> AttachmentRecord,
     ) -> Result<bool, StoreError> {
         let path = path_of(id);
         let _shard = self.shard(shard_of(id));
@@ -202,7 +204,7 @@ impl<F: BlobFiles> Blobs<F> {
         };
         let changed = change(present.clone());
         if changed != present {
-            let changed = BlobRecord { generation: present.generation.saturating_add(1), ..changed };
+            let changed = AttachmentRecord { generation: present.generation.saturating_add(1), ..changed };
             record::write(files, &path, &changed, slot).map_err(failed("writing", &path))?;
         }
         Ok(true)
@@ -356,14 +358,14 @@ fn quarantine_path(id: AttachmentId) -> String {
 fn check_metadata(about: &AttachmentMetadata) -> Result<(), StoreError> {
     match &about.scan {
         Some(scan) if scan.engine.len() > ENGINE_BYTES_MAX => {
-            Err(StoreError::BlobRefused("the scanner's name is too long".to_owned()))
+            Err(StoreError::AttachmentRefused("the scanner's name is too long".to_owned()))
         }
         Some(_) | None => Ok(()),
     }
 }
 
-impl<F> std::fmt::Debug for Blobs<F> {
+impl<F> std::fmt::Debug for AttachmentFiles<F> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Blobs").finish_non_exhaustive()
+        formatter.debug_struct("AttachmentFiles").finish_non_exhaustive()
     }
 }
