@@ -10,7 +10,7 @@ use store::{LogEntry, LogId, Payload};
 
 use crate::rpc::identity::{EPOCH_HEADER, Envelope, NewestEpoch};
 use crate::rpc::wire::{
-    self, Kind, WireError, append, change, files, forward, membership, points, query, snapshot, vote,
+    self, Kind, WireError, append, attachments, change, forward, membership, points, query, snapshot, vote,
 };
 
 /// Decodes and re-encodes a frame. Returns `None` if decoding fails.

@@ -33,7 +33,7 @@ pub(crate) async fn fit<E: Engine>(settings: &Settings, machine: &Machine<E>, pe
     let slowest = flush + round_trip.unwrap_or_default();
     let timers = settings.timers.fitting(slowest);
     let (flush_us, round_trip_us) = (flush.as_micros(), round_trip.map(|time| time.as_micros()));
-    if timers == settings.timers && timers.leave_room_for(slowest) {
+    if timers == settings.timers && timers.tolerates(slowest) {
         tracing::info!(flush_us, round_trip_us, "disk and peers are fast enough for the timers");
     } else {
         tracing::warn!(
@@ -41,7 +41,7 @@ pub(crate) async fn fit<E: Engine>(settings: &Settings, machine: &Machine<E>, pe
             round_trip_us,
             wanted_election_ms = settings.timers.election_min_ms,
             taken_election_ms = timers.election_min_ms,
-            fits = timers.leave_room_for(slowest),
+            fits = timers.tolerates(slowest),
             "disk or peers are too slow for the timers; set a slower timers.profile on all nodes"
         );
     }

@@ -83,7 +83,7 @@ pub struct Settings {
     /// When to snapshot and purge the log.
     pub log_retention: LogRetention,
     pub scrub: Scrub,
-    pub attachment_pace: AttachmentRates,
+    pub attachment_rates: AttachmentRates,
     pub clock: SharedClock,
     /// Run everything on the caller's thread, without dedicated threads. Only for the simulator.
     pub apply_inline: bool,
@@ -105,7 +105,7 @@ impl Settings {
             release: String::new(),
             log_retention: LogRetention::default(),
             scrub: Scrub::default(),
-            attachment_pace: AttachmentRates::default(),
+            attachment_rates: AttachmentRates::default(),
             clock: Arc::new(SystemClock),
             apply_inline: false,
         }

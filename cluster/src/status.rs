@@ -35,7 +35,7 @@ pub struct MemberStatus {
     /// Whether it last reported being drained: see [`Cluster::drain`](crate::Cluster::drain).
     pub draining: bool,
     /// Its last reported disk space level.
-    pub room: DiskLevel,
+    pub disk_pressure: DiskLevel,
     /// The acknowledged index that it lost, if this node fenced it as leader.
     pub lost_index: Option<u64>,
     /// Its clock minus this node's at its last report, in milliseconds.

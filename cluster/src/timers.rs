@@ -57,7 +57,7 @@ impl Timers {
     }
 
     /// Whether these timers tolerate a response time of `slowest`.
-    pub fn leave_room_for(&self, slowest: Duration) -> bool {
+    pub fn tolerates(&self, slowest: Duration) -> bool {
         slowest <= self.answer_max()
     }
 
@@ -65,13 +65,12 @@ impl Timers {
     /// profile that does, or of the slowest profile.
     #[must_use]
     pub fn fitting(self, slowest: Duration) -> Self {
-        if self.leave_room_for(slowest) {
+        if self.tolerates(slowest) {
             return self;
         }
         let slower =
             || Self::PROFILES.into_iter().filter(|profile| profile.election_min_ms > self.election_min_ms);
-        let profile =
-            slower().find(|profile| profile.leave_room_for(slowest)).or_else(|| slower().next_back());
+        let profile = slower().find(|profile| profile.tolerates(slowest)).or_else(|| slower().next_back());
         profile.map_or(self, |profile| Self { heartbeat_ms: self.heartbeat_ms, ..profile })
     }
 }

@@ -173,8 +173,8 @@ pub fn start(
         interval: Duration::from_secs(settings.scrub.interval_s),
         rows_per_second: settings.scrub.rows_per_second,
     };
-    configuration.attachment_pace.pull_bytes_per_s = settings.attachments.pull_bytes_per_second;
-    configuration.attachment_pace.scrub_bytes_per_s = settings.attachments.scrub_bytes_per_second;
+    configuration.attachment_rates.pull_bytes_per_s = settings.attachments.pull_bytes_per_second;
+    configuration.attachment_rates.scrub_bytes_per_s = settings.attachments.scrub_bytes_per_second;
     env!("CARGO_PKG_VERSION").clone_into(&mut configuration.release);
     let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)));
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
@@ -266,7 +266,7 @@ impl Listeners<'_> {
         let start = ThreadStart { name: "public", begin: || nice(PUBLIC_NICENESS) };
         let counters = api.counters();
         // Validated when the settings were loaded, so the default is never used.
-        let proxies = |listener: &ProxiedListener| listener.in_front().unwrap_or_default();
+        let proxies = |listener: &ProxiedListener| listener.trusted_proxies().unwrap_or_default();
         let fronted = (&proxies(&self.settings.listeners.public), &counters.public);
         let accept: Arc<dyn Accept> = if self.settings.tls.public {
             Arc::new(TlsAccept::new(Arc::clone(self.tls), Side::Officers))
@@ -275,12 +275,13 @@ impl Listeners<'_> {
         };
         let ready: Arc<dyn Ready> = publisher;
         let public = on_threads(public, fronted, (ready, front, accept), limited, start, &self.stop);
-        let in_front = self.settings.listeners.officer.as_ref().map(proxies).unwrap_or_default();
+        let trusted_proxies = self.settings.listeners.officer.as_ref().map(proxies).unwrap_or_default();
         let officer = officer.map(|officer| {
             let accept: Arc<dyn Accept> = Arc::new(TlsAccept::new(Arc::clone(self.tls), Side::Officers));
             let limited = self.limited(Limits::officer(), limits.officer_connections);
-            let server =
-                Server::new(officer, accept, limited).with_proxies(in_front).with_counters(counters.officer);
+            let server = Server::new(officer, accept, limited)
+                .with_proxies(trusted_proxies)
+                .with_counters(counters.officer);
             let routes = api::OfficerService::new(&api);
             runtimes.officer.spawn(server.run(routes, stopped(self.stop.clone())))
         });

@@ -30,19 +30,19 @@ impl Process {
     /// Writes the current resource usage.
     pub fn export(self, figures: &mut Exposition) {
         let started = Figure::Milliseconds(i64::try_from(self.started_ms).unwrap_or(i64::MAX));
-        figures.gauge("process_start_time_seconds", "Start of the process, as Unix time").is(started);
+        figures.gauge("process_start_time_seconds", "Start of the process, as Unix time").value(started);
         let used = Figure::Microseconds(micros(clock_gettime(ClockId::ProcessCPUTime)));
-        figures.counter("process_cpu_seconds_total", "Processor time used, user and system").is(used);
+        figures.counter("process_cpu_seconds_total", "Processor time used, user and system").value(used);
         if let Some(kib) = resident_kib() {
             let bytes = kib * 1_024;
-            figures.gauge("process_resident_memory_bytes", "Resident memory").is(bytes);
+            figures.gauge("process_resident_memory_bytes", "Resident memory").value(bytes);
         }
         if let Ok(open) = std::fs::read_dir("/proc/self/fd") {
             // Excludes the descriptor used to list the directory.
-            figures.gauge("process_open_fds", "File descriptors open").is(open.count().saturating_sub(1));
+            figures.gauge("process_open_fds", "File descriptors open").value(open.count().saturating_sub(1));
         }
         if let Some(most) = getrlimit(Resource::Nofile).current {
-            figures.gauge("process_max_fds", "Limit of open file descriptors").is(most);
+            figures.gauge("process_max_fds", "Limit of open file descriptors").value(most);
         }
     }
 }

@@ -70,7 +70,7 @@ fn send_states(what: &[NotifyState<'_>]) {
 async fn ping_watchdog(cluster: Cluster<RocksEngine>, timeout: Duration) {
     let pause = timeout / 2;
     while cluster.failure().is_none() {
-        if cluster.answers(pause).await {
+        if cluster.is_responsive(pause).await {
             send_states(&[NotifyState::Watchdog]);
         } else {
             tracing::error!("Raft does not respond; skipping the watchdog ping");

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use node_setup::failure::{Failure, Obstacle};
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::shutdown::Signals;
 use node_setup::text;
 use tokio::runtime::Runtime;
@@ -93,9 +93,9 @@ impl<'r> Waiter<'r> {
     fn report(&self, failure: &Failure, left_s: u64) {
         supervisor::waiting(&failure.to_string());
         if self.logging {
-            tracing::warn!(reason = %failure, left_s, "the start is waiting");
+            tracing::warn!(reason = %failure, left_s, "startup blocked");
         } else {
-            complain(&text!(
+            print_error(&text!(
                 "{failure}; menunggu sampai {left_s} detik",
                 "{failure}; waiting up to {left_s} seconds"
             ));

@@ -62,7 +62,7 @@ pub struct Options {
     pub flusher: Flusher,
     /// Called when the disk fails.
     pub fatal: Fatal,
-    pub pace: LogClock,
+    pub clock: LogClock,
     /// The supported feature levels: those of this build, except when simulating other releases.
     pub levels: tally::Levels,
 }
@@ -78,7 +78,7 @@ impl Default for Options {
                 drop(writeln!(std::io::stderr(), "rakit: the disk failed: {what}"));
                 exit_after_disk_failure();
             }),
-            pace: LogClock::default(),
+            clock: LogClock::default(),
             levels: tally::Levels::KNOWN,
         }
     }

@@ -87,7 +87,7 @@ async fn drained(cluster: &Cluster, node: usize) -> Option<bool> {
 
 /// Waits for a drained node and returns its position.
 async fn out_of_use(cluster: &Cluster) -> usize {
-    wait::until("a node out of use", async || {
+    wait::until("a drained node", async || {
         for node in 0..3 {
             if drained(cluster, node).await == Some(true) {
                 return Some(node);
@@ -227,7 +227,7 @@ async fn logs_trace_a_form_by_its_idempotency_key() {
     };
     let sent = wait::until("the hop in the log", async || lines(other, "forwarded to the leader")).await;
     assert_eq!(sent["leader"], cluster.nodes()[leader].id, "{sent}");
-    let written = "on the disks of a majority, and applied here";
+    let written = "entry committed and applied";
     let written = wait::until("the entry in the leader's log", async || lines(leader, written)).await;
     assert_eq!(written["index"], stored["receipt"]["index"], "{written}");
 }

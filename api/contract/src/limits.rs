@@ -96,7 +96,7 @@ pub const DOWNLOADS_PER_ADDRESS_MAX: u32 = 64;
 /// whole office shares one address.
 pub const DOWNLOADS_OFFICER_MAX: usize = 64;
 /// Maximum exports being generated for one address: a quarter of the total.
-pub const ORDERS_PER_ADDRESS_MAX: usize = 4;
+pub const EXPORTS_PER_ADDRESS_MAX: usize = 4;
 /// Timeout for downloading an attachment, in milliseconds.
 pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
 /// Maximum back office report files generated concurrently. Each holds thousands of rows.

@@ -17,7 +17,7 @@ pub const fn role(role: Role) -> &'static str {
 }
 
 /// The Indonesian label for a role's API name.
-pub fn role_words(name: &str) -> &'static str {
+pub fn role_label(name: &str) -> &'static str {
     Role::parse(name).map_or("", role)
 }
 
@@ -35,6 +35,6 @@ pub const fn count_kind(kind: CountKind) -> &'static str {
 }
 
 /// KPU's term for the API name of a kind of count; `Reguler` without one.
-pub fn count_kind_words(name: Option<&str>) -> &'static str {
+pub fn count_kind_label(name: Option<&str>) -> &'static str {
     count_kind(name.and_then(CountKind::parse).unwrap_or_default())
 }

@@ -106,7 +106,7 @@ impl From<Bytes> for ReadyBody {
 
 impl ReadyBody {
     /// A body for many readers. If it is large enough, it is also stored in the memfd for `sendfile`.
-    pub fn for_many(bytes: Bytes) -> Self {
+    pub fn shared(bytes: Bytes) -> Self {
         let arena = ARENA.as_ref().filter(|_| bytes.len() >= LENGTH_MIN);
         let place = arena.and_then(|arena| arena.put(&bytes).ok()).map(Arc::new);
         Self { bytes, place }

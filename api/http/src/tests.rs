@@ -314,7 +314,7 @@ impl Ready for SampleResponses {
         head.extend_from_slice(
             format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\nshelf: 1\r\n\r\n").as_bytes(),
         );
-        Some(ReadyBody::for_many(body.into()))
+        Some(ReadyBody::shared(body.into()))
     }
 }
 
@@ -344,7 +344,7 @@ async fn fast_path_answers_fragmented_pipeline_in_order() {
 
 #[tokio::test]
 async fn sendfile_delivers_whole_body_after_drop() {
-    assert!(ReadyBody::for_many(huge().into()).in_memfd().is_some(), "this machine has no such memory");
+    assert!(ReadyBody::shared(huge().into()).in_memfd().is_some(), "this machine has no such memory");
     let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     get(&mut stream, "/huge", "").await;

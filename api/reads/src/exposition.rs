@@ -18,7 +18,7 @@ pub enum Figure {
     Milliseconds(i64),
     Microseconds(u64),
     /// Positive infinity.
-    Boundless,
+    Infinity,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +74,7 @@ impl Exposition {
 
 impl Family<'_> {
     /// Writes the family's only sample, without labels.
-    pub fn is(self, figure: impl Into<Figure>) {
+    pub fn value(self, figure: impl Into<Figure>) {
         let Self { text, name } = self;
         write(text, format_args!("{name} {}\n", figure.into()));
     }
@@ -85,11 +85,11 @@ impl Family<'_> {
     }
 
     /// Writes a histogram with labels.
-    pub fn spread(&mut self, labels: &Labels<'_>, spread: DurationHistogram<'_>) -> &mut Self {
+    pub fn histogram(&mut self, labels: &Labels<'_>, spread: DurationHistogram<'_>) -> &mut Self {
         let mut cumulative = 0_u64;
         for (class, count) in spread.counts.iter().enumerate() {
             cumulative += count;
-            let bound = spread.bounds_us.get(class).map_or(Figure::Boundless, |us| Figure::Microseconds(*us));
+            let bound = spread.bounds_us.get(class).map_or(Figure::Infinity, |us| Figure::Microseconds(*us));
             let bound = bound.to_string();
             let mut labels = labels.to_vec();
             labels.push(("le", &bound));
@@ -127,7 +127,7 @@ impl Display for Figure {
                 seconds(ms.unsigned_abs().saturating_mul(1_000), formatter)
             }
             Self::Microseconds(us) => seconds(us, formatter),
-            Self::Boundless => formatter.write_str("+Inf"),
+            Self::Infinity => formatter.write_str("+Inf"),
         }
     }
 }
@@ -172,11 +172,11 @@ mod tests {
     #[test]
     fn families_match_prometheus_text_format() {
         let mut page = Exposition::default();
-        page.gauge("a_bytes", "One\nline, one \\").is(3_usize);
+        page.gauge("a_bytes", "One\nline, one \\").value(3_usize);
         page.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);
         let spread =
             DurationHistogram { bounds_us: &[500, 1_000_000], counts: &[2, 0, 1], total_us: 1_500_010 };
-        page.histogram("c_seconds", "Three").spread(&[("at", "x")], spread);
+        page.histogram("c_seconds", "Three").histogram(&[("at", "x")], spread);
         let expected = "# HELP a_bytes One\\nline, one \\\\\n# TYPE a_bytes gauge\na_bytes 3\n\
             # HELP b_total Two\n# TYPE b_total counter\nb_total{who=\"a \\\"b\\\"\\n\\\\\",at=\"1\"} 7\nb_total 1\n\
             # HELP c_seconds Three\n# TYPE c_seconds histogram\nc_seconds_bucket{at=\"x\",le=\"0.0005\"} 2\n\
@@ -193,7 +193,7 @@ mod tests {
             (Figure::Milliseconds(1_767_225_600_123), "1767225600.123"),
             (Figure::Microseconds(1), "0.000001"),
             (Figure::Microseconds(0), "0"),
-            (Figure::Boundless, "+Inf"),
+            (Figure::Infinity, "+Inf"),
         ] {
             assert_eq!(figure.to_string(), text);
         }

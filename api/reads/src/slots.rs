@@ -32,7 +32,7 @@ impl SlotPool {
 
     /// Takes a slot. Fails with 429 if `address` uses its whole share, 503 if no slot is free.
     pub fn take(&self, address: IpAddr) -> Result<SlotPermit, Problem> {
-        let share = self.by_address.enter(address, self.each).ok_or_else(crowded)?;
+        let share = self.by_address.enter(address, self.each).ok_or_else(address_busy)?;
         let place = Arc::clone(&self.all).try_acquire_owned();
         let place = place.map_err(|_| Problem::new(Code::Overloaded))?;
         Ok(SlotPermit { _of_all: place, _of_address: share })
@@ -48,7 +48,7 @@ impl SlotPool {
 }
 
 /// The 429 for an address that uses its whole share. Slots are freed as requests finish, so retry after a second.
-pub fn crowded() -> Problem {
+pub fn address_busy() -> Problem {
     let detail = texts::address_busy();
     Problem { retry_after_s: Some(1), ..Problem::with_detail(Code::TooManyRequests, detail) }
 }

@@ -66,5 +66,5 @@ fn find(view: &dyn StateView, id: SessionId, now: LogTime) -> Result<Option<Call
     let Some(session) = view.session(id)?.filter(|session| session.alive_at(now)) else { return Ok(None) };
     let account = view.account(session.account)?;
     let alive = account.filter(|account| account.active && session.opened_at > account.sessions_after);
-    Ok(alive.map(|account| Caller { account, session: id, unseen: session.unseen_at(now) }))
+    Ok(alive.map(|account| Caller { account, session: id, unseen: session.needs_touch(now) }))
 }

@@ -52,7 +52,7 @@ pub(super) async fn list(
     let limit = params.limit()?;
     let role = params
         .one("role")?
-        .map(|role| Role::parse(role).ok_or_else(|| Problem::wrong("role", texts::role_unknown())));
+        .map(|role| Role::parse(role).ok_or_else(|| Problem::invalid_field("role", texts::role_unknown())));
     let role = role.transpose()?;
     let prefix = params.words("q")?.unwrap_or_default().to_owned();
     let after = params.one("next")?.unwrap_or_default().to_owned();
@@ -85,7 +85,9 @@ pub(super) async fn sessions(
     let options = params.read_options()?;
     let limit = params.limit()?;
     let after = params.one("next")?.map(|text| {
-        parse_hex(text).map(SessionCursor).ok_or_else(|| Problem::wrong("next", texts::cursor_wrong()))
+        parse_hex(text)
+            .map(SessionCursor)
+            .ok_or_else(|| Problem::invalid_field("next", texts::cursor_wrong()))
     });
     let after = after.transpose()?;
     may_list(&caller)?;

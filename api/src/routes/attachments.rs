@@ -145,7 +145,7 @@ pub(super) async fn describe(state: &HandlerState, attachments: &mut [Attachment
 }
 
 pub(super) async fn lost(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
-    let parse = |text| parse_hex(text).ok_or_else(|| Problem::wrong("next", texts::cursor_wrong()));
+    let parse = |text| parse_hex(text).ok_or_else(|| Problem::invalid_field("next", texts::cursor_wrong()));
     let after = params.one("next")?.map(parse).transpose()?.map(AttachmentId);
     json(StatusCode::OK, &state.ports().attachments.lost(after).await?)
 }

@@ -48,7 +48,7 @@ pub(super) async fn offer(State(state): State<HandlerState>, params: Params) -> 
     let may_be_stale = match params.one("stale")? {
         None => false,
         Some("allow") => true,
-        Some(_) => return Err(Problem::wrong("stale", texts::stale_not_allow())),
+        Some(_) => return Err(Problem::invalid_field("stale", texts::stale_not_allow())),
     };
     if let Some(offered) = state.ports().backups.offer(may_be_stale).await? {
         return Ok(manifest_response(offered));
@@ -78,13 +78,14 @@ pub(super) async fn object(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let sha256 = parse_hex::<32>(&sha256).ok_or_else(|| Problem::new(Code::NotFound))?;
-    let (offset, length) = range(&headers).ok_or_else(|| Problem::wrong("Range", texts::range_wrong()))?;
+    let (offset, length) =
+        range(&headers).ok_or_else(|| Problem::invalid_field("Range", texts::range_wrong()))?;
     let part = state.ports().backups.object(&id, sha256, offset, length).await?;
     let (bytes, size) = part.ok_or_else(gone)?;
     let length = units::to_u64(bytes.len());
     let Some(last) = offset.checked_add(length).and_then(|end| end.checked_sub(1)).filter(|_| length > 0)
     else {
-        return Err(Problem::wrong("Range", texts::range_beyond_end(size)));
+        return Err(Problem::invalid_field("Range", texts::range_beyond_end(size)));
     };
     let mut response = octets(StatusCode::PARTIAL_CONTENT, bytes);
     let place = HeaderValue::from_str(&format!("bytes {offset}-{last}/{size}"));

@@ -60,7 +60,7 @@ pub(super) async fn waiting(
     let limit = params.limit()?;
     let region = match (params.one("region")?, caller.account.scope) {
         (Some(text), _) => {
-            RegionCode::parse(text).ok_or_else(|| Problem::wrong("region", texts::not_a_region()))?
+            RegionCode::parse(text).ok_or_else(|| Problem::invalid_field("region", texts::not_a_region()))?
         }
         (None, Scope::Region(region)) => region,
         (None, Scope::Station(station)) => station.village(),

@@ -16,7 +16,7 @@ const PROFILE_S_DEFAULT: u64 = 10;
 
 fn apply_log_settings(state: &HandlerState, change: LogSettings) -> Result<Response, Problem> {
     let settings = state.ports().diagnostics.change_log(change);
-    json(StatusCode::OK, &settings.map_err(|fault| Problem::wrong("", fault))?)
+    json(StatusCode::OK, &settings.map_err(|fault| Problem::invalid_field("", fault))?)
 }
 
 pub(super) async fn log(State(state): State<HandlerState>) -> Result<Response, Problem> {
@@ -29,7 +29,10 @@ pub(super) async fn change_log(
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let change = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
-    apply_log_settings(&state, change.map_err(|_| Problem::wrong("", texts::log_settings_malformed()))?)
+    apply_log_settings(
+        &state,
+        change.map_err(|_| Problem::invalid_field("", texts::log_settings_malformed()))?,
+    )
 }
 
 pub(super) async fn profile(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {

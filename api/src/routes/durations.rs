@@ -43,7 +43,7 @@ impl Durations {
     pub(super) fn expose(&self, labels: &Labels<'_>, family: &mut Family<'_>) {
         let counts = self.counts.each_ref().map(|count| count.load(Ordering::Relaxed));
         let total_us = self.total_us.load(Ordering::Relaxed);
-        family.spread(labels, DurationHistogram { bounds_us: &BOUNDS_US, counts: &counts, total_us });
+        family.histogram(labels, DurationHistogram { bounds_us: &BOUNDS_US, counts: &counts, total_us });
     }
 }
 

@@ -66,8 +66,9 @@ fn event_stream(body: Body) -> Response {
 
 async fn open_stream(state: HandlerState, params: Params, request: Request) -> Result<Response, Problem> {
     let (headers, address) = (request.headers(), client_address(request.extensions()));
-    let needed =
-        |name: &str| params.one(name)?.ok_or_else(|| Problem::wrong(name, texts::parameter_missing()));
+    let needed = |name: &str| {
+        params.one(name)?.ok_or_else(|| Problem::invalid_field(name, texts::parameter_missing()))
+    };
     let missing = || Problem::with_detail(Code::NotFound, texts::contest_not_in_region());
     let (contest, region) = (needed("contest")?, needed("region")?);
     let last_event_id = read_last_event_id(headers)?;
@@ -89,7 +90,7 @@ fn read_last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
     let Some(text) = headers.get(LAST_EVENT) else { return Ok(None) };
     let number = text.to_str().ok().and_then(|text| text.parse().ok());
     let number = number.filter(|number| *number <= INTEGER_MAX);
-    let wrong = || Problem::wrong("Last-Event-ID", texts::event_id_wrong());
+    let wrong = || Problem::invalid_field("Last-Event-ID", texts::event_id_wrong());
     number.map(Some).ok_or_else(wrong)
 }
 

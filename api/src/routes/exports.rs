@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use api_contract::dto::text::grouped;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::ORDERS_PER_ADDRESS_MAX;
+use api_contract::limits::EXPORTS_PER_ADDRESS_MAX;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 use api_http::address::ClientAddress;
 use api_http::{AddressCounters, Share};
 use api_reads::elections;
 use api_reads::ports::Consistency;
-use api_reads::slots::crowded;
+use api_reads::slots::address_busy;
 use api_site::export::region::{ExportFile, ExportFreshness, Failure, Format, Order, make};
 use api_site::page::accepts_gzip;
 use axum::body::Body;
@@ -84,7 +84,7 @@ pub(super) struct ExportQuota(AddressCounters);
 impl ExportQuota {
     /// Counts one more job for an address until the returned guard is dropped.
     fn begin(&self, address: IpAddr) -> Result<Share, Failure> {
-        let most = u32::try_from(ORDERS_PER_ADDRESS_MAX).unwrap_or(u32::MAX);
+        let most = u32::try_from(EXPORTS_PER_ADDRESS_MAX).unwrap_or(u32::MAX);
         self.0.enter(address, most).ok_or(Failure::Crowded)
     }
 }
@@ -123,7 +123,7 @@ fn problem(failure: Failure, index: u64) -> Problem {
             let detail = texts::workbook_too_large(most);
             Problem::with_detail(Code::TooLarge, detail)
         }
-        Failure::Crowded => crowded(),
+        Failure::Crowded => address_busy(),
         Failure::Overloaded => overloaded(texts::exports_busy()),
         Failure::Unread => overloaded(texts::exports_unread()),
         Failure::NotYet if index == 0 => overloaded(texts::export_pending()),

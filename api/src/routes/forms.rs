@@ -55,15 +55,15 @@ impl StateFilter {
 impl FormFilter {
     fn read(params: &Params) -> Result<Self, Problem> {
         let state = params.one("state")?.map(|text| {
-            StateFilter::parse(text).ok_or_else(|| Problem::wrong("state", texts::state_unknown()))
+            StateFilter::parse(text).ok_or_else(|| Problem::invalid_field("state", texts::state_unknown()))
         });
-        let rule = params
-            .one("rule")?
-            .map(|text| RuleId::parse(text).ok_or_else(|| Problem::wrong("rule", texts::not_a_rule("R14"))));
+        let rule = params.one("rule")?.map(|text| {
+            RuleId::parse(text).ok_or_else(|| Problem::invalid_field("rule", texts::not_a_rule("R14")))
+        });
         let flag = |name: &str| match params.one(name)? {
             None | Some("false") => Ok(false),
             Some("true") => Ok(true),
-            Some(_) => Err(Problem::wrong(name, texts::not_a_flag())),
+            Some(_) => Err(Problem::invalid_field(name, texts::not_a_flag())),
         };
         Ok(Self {
             state: state.transpose()?,
@@ -116,7 +116,7 @@ pub(super) async fn list(
     let filter = FormFilter::read(&params)?;
     let region = match (params.one("region")?, caller.account.scope) {
         (Some(text), _) => {
-            RegionCode::parse(text).ok_or_else(|| Problem::wrong("region", texts::not_a_region()))?
+            RegionCode::parse(text).ok_or_else(|| Problem::invalid_field("region", texts::not_a_region()))?
         }
         (None, Scope::Region(region)) => region,
         (None, Scope::Station(station)) => station.village(),

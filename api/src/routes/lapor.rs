@@ -40,7 +40,7 @@ pub(super) fn pages(state: &HandlerState) -> Router {
         .with_state(state.clone())
         .layer(DefaultBodyLimit::max(COMPLAINT_BODY_BYTES_MAX))
         .layer(from_fn(async |request: Request, next: Next| {
-            api_desk::back_office::sealed(next.run(request).await)
+            api_desk::back_office::with_security_headers(next.run(request).await)
         }))
 }
 

@@ -17,7 +17,7 @@ use tally::region::StationCode;
 use tlog::note::Note;
 use tlog::tile::Tile;
 use transparency::forms;
-use transparency::reader::{self, Lookup, Under};
+use transparency::reader::{self, CheckpointChoice, Lookup};
 use transparency::witnesses::with_cosignatures;
 
 use super::compression::TaggedBody;
@@ -142,13 +142,17 @@ pub(super) async fn receipt(
     let is_cosigned = witness.is_some() || request.uri().path().ends_with("/cosigned");
     let read = move |view: &dyn StateView| {
         if !is_cosigned {
-            return proof(view, reader::receipt(view, form, revision, Under::Newest)?, RECEIPT_RETRY_S);
+            return proof(
+                view,
+                reader::receipt(view, form, revision, CheckpointChoice::Newest)?,
+                RECEIPT_RETRY_S,
+            );
         }
         let name = witness.as_deref();
         if !view.signatures()?.witnesses.iter().any(|known| name.is_none_or(|name| known.name == name)) {
             return Err(Problem::with_detail(Code::NotFound, texts::witnesses_unknown()));
         }
-        proof(view, reader::receipt(view, form, revision, Under::Cosigned(name))?, TOTALS_RETRY_S)
+        proof(view, reader::receipt(view, form, revision, CheckpointChoice::Cosigned(name))?, TOTALS_RETRY_S)
     };
     in_pool(&state, client_address(request.extensions()), read).await
 }

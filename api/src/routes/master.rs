@@ -208,7 +208,7 @@ fn region_parts((regions, stations): (Vec<RegionDefinition>, Vec<StationDefiniti
 
 fn contest_parts(contests: Vec<Contest>) -> Result<Vec<Part>, Problem> {
     if contests.is_empty() {
-        return Err(Problem::wrong("/contests", texts::contests_empty()));
+        return Err(Problem::invalid_field("/contests", texts::contests_empty()));
     }
     let numbered = contests.into_iter().enumerate();
     Ok(numbered

@@ -73,7 +73,7 @@ pub(super) async fn change(
 ) -> Result<Response, Problem> {
     let member = MemberBody::parse(&body(request).await?)?;
     if id != member.id.to_string() {
-        return Err(Problem::wrong("/id", texts::node_differs_from_path()));
+        return Err(Problem::invalid_field("/id", texts::node_differs_from_path()));
     }
     state.ports().operations.move_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())

@@ -133,16 +133,16 @@ impl Meters {
             }
         }
         let (pages, bytes) = publisher.kept();
-        figures.gauge("rakit_kept_pages", "Cached public pages").is(pages);
-        figures.gauge("rakit_kept_pages_bytes", "Size of the cached pages in all encodings").is(bytes);
+        figures.gauge("rakit_kept_pages", "Cached public pages").value(pages);
+        figures.gauge("rakit_kept_pages_bytes", "Size of the cached pages in all encodings").value(bytes);
         figures
             .counter("rakit_kept_pages_served_total", "Responses from the page cache")
-            .is(publisher.hits());
+            .value(publisher.hits());
         figures
             .gauge("rakit_events_regions", "Regions with event stream subscribers")
-            .is(publisher.followed());
+            .value(publisher.followed());
         let next_poll = Figure::Milliseconds(publisher.next_poll_ms().into());
-        figures.gauge("rakit_next_poll_seconds", "Polling interval for readers").is(next_poll);
+        figures.gauge("rakit_next_poll_seconds", "Polling interval for readers").value(next_poll);
     }
 
     fn expose_responses(&self, figures: &mut Exposition) {

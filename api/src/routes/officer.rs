@@ -22,7 +22,7 @@ pub(crate) fn router(api: &Api) -> Router {
     let state = HandlerState::new(api, Listener::Officer);
     let whole = |routes: Router| {
         routes
-            .fallback(api_site::web::nowhere)
+            .fallback(api_site::web::fallback)
             .layer(from_fn_with_state(state.clone(), authenticated))
             .layer(from_fn_with_state(state.clone(), envelope))
     };

@@ -36,7 +36,8 @@ pub(super) async fn stations(
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let limit = params.limit()?;
-    let named = params.one("contest")?.ok_or_else(|| Problem::wrong("contest", texts::value_missing()))?;
+    let named =
+        params.one("contest")?.ok_or_else(|| Problem::invalid_field("contest", texts::value_missing()))?;
     let after = params.after_station()?;
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), named)?;

@@ -121,8 +121,8 @@ pub(super) async fn set(
             .filter(|secret| {
                 (tally::account::SECRET_BYTES_MIN..=tally::account::SECRET_BYTES_MAX).contains(&secret.len())
             })
-            .ok_or_else(|| Problem::wrong("/secret", texts::secret_not_issued()))?,
-        (true, None, _) => return Err(Problem::wrong("/secret", texts::value_missing())),
+            .ok_or_else(|| Problem::invalid_field("/secret", texts::secret_not_issued()))?,
+        (true, None, _) => return Err(Problem::invalid_field("/secret", texts::value_missing())),
         (false, _, Some(factor)) => factor.secret.clone(),
         (true, Some(_), Some(_)) => {
             return Err(Problem::with_detail(Code::InvalidState, texts::second_factor_exists()));

@@ -26,7 +26,7 @@ impl FromRequestParts<HandlerState> for Params {
 
     async fn from_request_parts(parts: &mut Parts, state: &HandlerState) -> Result<Self, Problem> {
         let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri)
-            .map_err(|_| Problem::wrong("query", texts::query_unreadable()))?;
+            .map_err(|_| Problem::invalid_field("query", texts::query_unreadable()))?;
         Ok(Self { pairs, uri: parts.uri.clone(), listener: state.listener })
     }
 }
@@ -37,7 +37,7 @@ impl Params {
         let mut values = self.pairs.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str());
         let value = values.next();
         if values.next().is_some() {
-            return Err(Problem::wrong(name, texts::parameter_repeated()));
+            return Err(Problem::invalid_field(name, texts::parameter_repeated()));
         }
         Ok(value)
     }
@@ -47,14 +47,14 @@ impl Params {
         let Some(text) = self.one(name)? else { return Ok(None) };
         let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         let number = text.parse().ok().filter(|number| digits && (least..=most).contains(number));
-        number.map(Some).ok_or_else(|| Problem::wrong(name, texts::not_in_range(least, most)))
+        number.map(Some).ok_or_else(|| Problem::invalid_field(name, texts::not_in_range(least, most)))
     }
 
     /// A search text of limited length.
     pub(super) fn words(&self, name: &str) -> Result<Option<&str>, Problem> {
         let text = self.one(name)?;
         if text.is_some_and(|text| text.chars().nth(SEARCH_LETTERS_MAX).is_some()) {
-            return Err(Problem::wrong(name, texts::too_many_letters(SEARCH_LETTERS_MAX)));
+            return Err(Problem::invalid_field(name, texts::too_many_letters(SEARCH_LETTERS_MAX)));
         }
         Ok(text)
     }
@@ -72,7 +72,7 @@ impl Params {
 
     /// The `next` cursor, converted by `parse`.
     pub(super) fn after<T>(&self, parse: impl FnOnce(&str) -> Option<T>) -> Result<Option<T>, Problem> {
-        let wrong = || Problem::wrong("next", texts::cursor_wrong());
+        let wrong = || Problem::invalid_field("next", texts::cursor_wrong());
         self.one("next")?.map(|text| parse(text).ok_or_else(wrong)).transpose()
     }
 
@@ -98,10 +98,10 @@ impl Params {
             (Some("linearizable"), _) => Consistency::Linearizable,
             (Some("bounded"), Some(max_age_ms)) => Consistency::Bounded { max_age_ms },
             (Some("bounded"), None) => {
-                return Err(Problem::wrong("max_age_ms", texts::max_age_missing()));
+                return Err(Problem::invalid_field("max_age_ms", texts::max_age_missing()));
             }
             (Some(_), _) => {
-                return Err(Problem::wrong("consistency", texts::consistency_unknown()));
+                return Err(Problem::invalid_field("consistency", texts::consistency_unknown()));
             }
         };
         Ok(ReadOptions { consistency, min_index })

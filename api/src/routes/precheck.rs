@@ -77,12 +77,12 @@ pub(super) async fn any_bytes(headers: &HeaderMap, body: Body, bytes_max: usize)
     let collected = Limited::new(body, bytes_max).collect();
     let collected = tokio::time::timeout(Duration::from_millis(BODY_MS_MAX), collected)
         .await
-        .map_err(|_| Problem::wrong("", texts::body_late()))?;
+        .map_err(|_| Problem::invalid_field("", texts::body_late()))?;
     let bytes = collected.map_err(|error| {
         if error.is::<LengthLimitError>() {
             Problem::new(Code::TooLarge)
         } else {
-            Problem::wrong("", texts::body_cut())
+            Problem::invalid_field("", texts::body_cut())
         }
     })?;
     Ok(bytes.to_bytes())
@@ -90,7 +90,7 @@ pub(super) async fn any_bytes(headers: &HeaderMap, body: Body, bytes_max: usize)
 
 /// Parses the required `Idempotency-Key` header; fails with 400.
 pub(super) fn key(headers: &HeaderMap) -> Result<RequestKey, Problem> {
-    let wrong = || Problem::wrong("Idempotency-Key", texts::idempotency_key_wrong());
+    let wrong = || Problem::invalid_field("Idempotency-Key", texts::idempotency_key_wrong());
     let mut values = headers.get_all("idempotency-key").iter();
     let value = values.next().and_then(|value| value.to_str().ok()).ok_or_else(wrong)?;
     if values.next().is_some() {
@@ -107,17 +107,17 @@ pub(super) fn precondition(headers: &HeaderMap) -> Result<Option<Precondition>, 
         let mut values = headers.get_all(name).iter();
         let Some(value) = values.next() else { return Ok(None) };
         let text = value.to_str().ok().filter(|_| values.next().is_none());
-        let text = text.ok_or_else(|| Problem::wrong(name.as_str(), texts::header_repeated()))?;
+        let text = text.ok_or_else(|| Problem::invalid_field(name.as_str(), texts::header_repeated()))?;
         Ok(Some(text.trim().to_owned()))
     };
     match (one(&IF_MATCH)?, one(&IF_NONE_MATCH)?) {
         (None, None) => Ok(None),
         (None, Some(star)) if star == "*" => Ok(Some(Precondition::Absent)),
-        (None, Some(_)) => Err(Problem::wrong("If-None-Match", texts::if_none_match_wrong())),
+        (None, Some(_)) => Err(Problem::invalid_field("If-None-Match", texts::if_none_match_wrong())),
         (Some(text), None) => revision(&text)
             .map(|revision| Some(Precondition::Revision(revision)))
-            .ok_or_else(|| Problem::wrong("If-Match", texts::if_match_wrong())),
-        (Some(_), Some(_)) => Err(Problem::wrong("If-Match", texts::preconditions_conflict())),
+            .ok_or_else(|| Problem::invalid_field("If-Match", texts::if_match_wrong())),
+        (Some(_), Some(_)) => Err(Problem::invalid_field("If-Match", texts::preconditions_conflict())),
     }
 }
 

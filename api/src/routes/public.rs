@@ -9,7 +9,7 @@ use api_contract::error::Problem;
 use api_contract::limits::{READS_PER_ADDRESS_MAX, WAITING_READS_PER_ADDRESS_MAX};
 use api_contract::routes::{Operation, PublicCall};
 use api_http::address::client_address;
-use api_reads::slots::crowded;
+use api_reads::slots::address_busy;
 use api_site::publisher::has_parameter;
 use axum::Router;
 use axum::extract::{Request, State};
@@ -26,7 +26,7 @@ pub(crate) fn router(api: &Api) -> Router {
     dispatch::router(&state, Operation::all().filter(|operation| *operation != ready))
         .merge(pages(api))
         .merge(lapor::redirects(&state))
-        .fallback(api_site::web::nowhere)
+        .fallback(api_site::web::fallback)
         .layer(from_fn_with_state(state.clone(), limit_per_address))
         // Outside the limit for each address, which a proxy's other requests may have used up.
         .route(ready.route().path, dispatch::handler(ready, Listener::Public).with_state(state.clone()))
@@ -43,10 +43,10 @@ pub(super) async fn limit_per_address(
     next: Next,
 ) -> Result<Response, Problem> {
     let (address, shared) = (client_address(request.extensions()), &state.api.0);
-    let share = shared.reads_by_address.enter(address, READS_PER_ADDRESS_MAX).ok_or_else(crowded)?;
+    let share = shared.reads_by_address.enter(address, READS_PER_ADDRESS_MAX).ok_or_else(address_busy)?;
     let waits = request.uri().query().is_some_and(|query| has_parameter(query, &WAITING));
     let wait = waits.then(|| shared.waits_by_address.enter(address, WAITING_READS_PER_ADDRESS_MAX));
-    let _wait = wait.map(|wait| wait.ok_or_else(crowded)).transpose()?;
+    let _wait = wait.map(|wait| wait.ok_or_else(address_busy)).transpose()?;
     let response = next.run(request).await;
     // Event streams hold their own slots while they are open.
     if response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == events::MEDIA_TYPE) {

@@ -27,7 +27,7 @@ pub(super) async fn find(
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
-    let key = parse_key(&key).ok_or_else(|| Problem::wrong("key", texts::not_a_uuid()))?;
+    let key = parse_key(&key).ok_or_else(|| Problem::invalid_field("key", texts::not_a_uuid()))?;
     let username = params.one("account")?.unwrap_or(&caller.account.username).to_owned();
     let own = username == caller.account.username;
     if !own {

@@ -21,7 +21,8 @@ pub(super) async fn search(
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let limit = if params.one("limit")?.is_some() { params.limit()? } else { SEARCH_DEFAULT };
-    let text = params.words("q")?.ok_or_else(|| Problem::wrong("q", texts::search_empty()))?.to_owned();
+    let text =
+        params.words("q")?.ok_or_else(|| Problem::invalid_field("q", texts::search_empty()))?.to_owned();
     let view = state.view(options).await?;
     let outcome = state.api.0.search.find(view, (text, limit), address).await?;
     let found = outcome.found.ok_or_else(|| Problem::new(Code::Overloaded))?;

@@ -144,7 +144,7 @@ pub(super) async fn photos(
 
 fn conditional_on_revision(write: &FormWrite) -> Result<(), Problem> {
     if write.precondition == Some(Precondition::Absent) {
-        return Err(Problem::wrong("If-None-Match", texts::if_match_missing()));
+        return Err(Problem::invalid_field("If-None-Match", texts::if_match_missing()));
     }
     Ok(())
 }

@@ -37,12 +37,12 @@ pub(super) async fn register(
 ) -> Result<StatusCode, Problem> {
     let (parts, body) = request.into_parts();
     let body = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
-    let WitnessBody { key } = body.map_err(|_| Problem::wrong("", texts::witness_malformed()))?;
+    let WitnessBody { key } = body.map_err(|_| Problem::invalid_field("", texts::witness_malformed()))?;
     let parsed = Some(key.trim()).filter(|key| key.len() <= KEY_BYTES_MAX).and_then(VerifierKey::parse);
-    let wrong = || Problem::wrong("/key", texts::witness_key_wrong());
+    let wrong = || Problem::invalid_field("/key", texts::witness_key_wrong());
     let key = parsed.filter(|key| key.role() == KeyRole::Witness).ok_or_else(wrong)?;
     if name.trim() != name || name.len() > WITNESS_NAME_BYTES_MAX || name.contains(char::is_control) {
-        return Err(Problem::wrong("name", texts::not_one_line(WITNESS_NAME_BYTES_MAX)));
+        return Err(Problem::invalid_field("name", texts::not_one_line(WITNESS_NAME_BYTES_MAX)));
     }
     let view = state.linearizable().await?;
     let (level, signatures) = (view.ledger()?.level, view.signatures()?);
@@ -89,7 +89,7 @@ pub(super) async fn cosign(
     let note = std::str::from_utf8(&bytes).ok().and_then(|text| Note::parse(text).ok());
     let signed = note
         .and_then(|note| Some((Statement::parse(&note.text).filter(|text| text.totals.is_some())?, note)));
-    let (statement, note) = signed.ok_or_else(|| Problem::wrong("", texts::not_a_checkpoint()))?;
+    let (statement, note) = signed.ok_or_else(|| Problem::invalid_field("", texts::not_a_checkpoint()))?;
     let check = move |view: &dyn StateView| cosignatures(view, &statement, &note);
     for command in in_pool(&state, client_address(&parts.extensions), check).await? {
         submit(&state, Principal::System, command).await?;

@@ -12,7 +12,7 @@ use image::{DynamicImage, ImageFormat, RgbImage};
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
-use super::photos::BAD;
+use super::attachment_store::BAD;
 use super::world::{Reply, STATION, World, form, raw, refused, tally};
 
 const UPLOAD: &str = "/api/v1/attachments";

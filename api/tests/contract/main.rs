@@ -11,6 +11,7 @@
 
 mod accounts;
 mod address_limits;
+mod attachment_store;
 mod attachments;
 mod backup;
 mod bad_bodies;
@@ -26,13 +27,12 @@ mod discovery;
 mod events;
 mod exports;
 mod forms;
+mod fuzzing;
 mod idempotency;
-mod kept;
 mod lifecycle;
 mod master;
 mod node;
 mod ops;
-mod photos;
 mod reads;
 mod rights;
 mod sessions;

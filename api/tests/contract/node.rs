@@ -323,6 +323,6 @@ impl Operations for ModelNode {
     }
 
     fn metrics(&self, figures: &mut Exposition) {
-        figures.gauge("rakit_applied", "What the node tells").is(9_u64);
+        figures.gauge("rakit_applied", "What the node tells").value(9_u64);
     }
 }

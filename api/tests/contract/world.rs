@@ -18,8 +18,8 @@ use tally::command::Principal;
 use tally::sample;
 use tower::ServiceExt as _;
 
+use super::attachment_store::MemoryAttachments;
 use super::node::ModelNode;
-use super::photos::MemoryAttachments;
 
 pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";

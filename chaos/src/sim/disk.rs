@@ -109,13 +109,13 @@ impl DiskState {
     /// Injects a bug into the databases whose names start with `begin`.
     pub(super) fn inject(&mut self, begin: &str, bug: &StoreBug) {
         self.injected = true;
-        self.content.lock().plant(begin, bug);
+        self.content.lock().inject_fault(begin, bug);
     }
 
     /// Injects a bug: the file that records the flushed position is never flushed again.
     pub(super) fn inject_lying_marks(&mut self) {
         self.marks_lie = true;
-        self.content.lock().plant_lying_file(MARKS);
+        self.content.lock().inject_lying_sync(MARKS);
     }
 
     /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
@@ -140,7 +140,7 @@ impl DiskState {
             },
             flusher: Flusher::Driven,
             fatal: Arc::new(move |_| fatal()),
-            pace: LogClock { now_us: store_us, on_work: Arc::new(move || work.notify_one()) },
+            clock: LogClock { now_us: store_us, on_work: Arc::new(move || work.notify_one()) },
             ..Options::default()
         }
     }

@@ -209,7 +209,7 @@ impl<E: Engine> Attachments<E> {
                 return Err(AttachmentFailure::Unavailable("this node is stopping".into()));
             }
             if priority == Priority::Background {
-                runtime::sleep(transfer_time(length, self.node.settings().attachment_pace.pull_bytes_per_s))
+                runtime::sleep(transfer_time(length, self.node.settings().attachment_rates.pull_bytes_per_s))
                     .await;
             }
         }

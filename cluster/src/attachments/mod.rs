@@ -39,7 +39,7 @@ use crate::types::TypeConfig;
 
 pub(crate) use hold::Holders;
 pub use inventory::{LostAttachmentPage, MissingAttachments};
-pub use rule::{BucketChecks, named_by};
+pub use rule::{BucketChecks, referenced_by};
 pub use upload::{AttachmentUpload, StoredAttachment};
 
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
@@ -159,7 +159,7 @@ impl<E: Engine> Attachments<E> {
             exact: totals.exact,
             missing: units::to_u64(self.missing.lock().len()) + self.unavailable.load(Ordering::Relaxed),
             lost: self.lost.load(Ordering::Relaxed),
-            damaged: files.set_aside_count(),
+            damaged: files.quarantined_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),
             scrub_errors_total: self.damaged.load(Ordering::Relaxed),
             fetched_total: self.fetched.load(Ordering::Relaxed),
@@ -199,7 +199,7 @@ impl<E: Engine> Attachments<E> {
 
     /// Quarantines a damaged attachment and logs it.
     async fn quarantine(&self, id: AttachmentId) -> Result<(), AttachmentFailure> {
-        if self.on_disk(move |files| files.set_aside(id)).await? {
+        if self.on_disk(move |files| files.quarantine(id)).await? {
             increment(&self.damaged);
             if !self.node.settings().edge && !self.node.storage().writes_to_bucket() {
                 self.note_missing(id);

@@ -85,7 +85,7 @@ impl<E: Engine> Attachments<E> {
 
     /// Adds newly referenced attachments that are not stored here to the missing set.
     async fn note_referenced(&self) -> Result<(), AttachmentFailure> {
-        let NewAttachments::These(names) = self.node.machine().take_named() else {
+        let NewAttachments::These(names) = self.node.machine().take_new_attachments() else {
             self.sweep.store(true, Ordering::Relaxed);
             return Ok(());
         };

@@ -17,7 +17,7 @@ use crate::quorum::is_majority;
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.
-pub fn named_by(items: &[Item]) -> BTreeSet<AttachmentId> {
+pub fn referenced_by(items: &[Item]) -> BTreeSet<AttachmentId> {
     items.iter().filter_map(attachment_refs).flat_map(|refs| refs.attachments.iter().copied()).collect()
 }
 

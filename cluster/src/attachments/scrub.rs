@@ -27,7 +27,7 @@ const SAVE_PAUSE: Duration = Duration::from_mins(1);
 
 impl<E: Engine> Attachments<E> {
     pub(super) async fn scrub_attachments(self: &Arc<Self>) {
-        let pause = Duration::from_millis(self.node.settings().attachment_pace.scrub_pause_ms);
+        let pause = Duration::from_millis(self.node.settings().attachment_rates.scrub_pause_ms);
         while self.sleep(pause).await {
             if let Err(error) = self.scrub_all().await {
                 tracing::warn!(%error, "scrubbing the attachments failed; retrying later");
@@ -45,7 +45,7 @@ impl<E: Engine> Attachments<E> {
             after = Some(*last);
             for id in page {
                 let bytes = self.scrub(id).await?;
-                let rate = self.node.settings().attachment_pace.scrub_bytes_per_s;
+                let rate = self.node.settings().attachment_rates.scrub_bytes_per_s;
                 if !self.sleep(transfer_time(bytes + CHECK_COST_BYTES, rate)).await {
                     return Ok(());
                 }
@@ -87,7 +87,7 @@ impl<E: Engine> Attachments<E> {
     /// Recounts attachments when necessary, and saves the totals periodically.
     pub(super) async fn count_attachments(&self) {
         loop {
-            let counted = self.on_disk(count_some);
+            let counted = self.on_disk(recount_next_shard);
             let pause = match counted.await {
                 Ok(true) => COUNT_PAUSE,
                 Ok(false) => SAVE_PAUSE,
@@ -104,9 +104,9 @@ impl<E: Engine> Attachments<E> {
 }
 
 /// Counts a few directories and returns whether more remain. Saves the totals after the last one.
-fn count_some<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
+fn recount_next_shard<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
     for _ in 0..COUNTED_AT_ONCE {
-        if !files.count_some()? {
+        if !files.recount_next_shard()? {
             files.save_totals()?;
             return Ok(false);
         }

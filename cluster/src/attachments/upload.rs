@@ -43,12 +43,12 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Replaces an attachment's metadata on this node, for example after a later virus scan.
-    pub(crate) async fn set_about(
+    pub(crate) async fn set_metadata(
         &self,
         id: tally::ids::AttachmentId,
         about: AttachmentMetadata,
     ) -> Result<bool, AttachmentFailure> {
-        self.on_disk(move |files| files.set_about(id, &about)).await
+        self.on_disk(move |files| files.set_metadata(id, &about)).await
     }
 }
 

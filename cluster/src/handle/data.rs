@@ -66,7 +66,7 @@ impl<E: Engine> Cluster<E> {
         id: AttachmentId,
         about: AttachmentMetadata,
     ) -> Result<bool, AttachmentFailure> {
-        self.features().attachments.set_about(id, about).await
+        self.features().attachments.set_metadata(id, about).await
     }
 
     /// Checks one page of the referenced attachments for lost ones.

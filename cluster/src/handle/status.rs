@@ -27,7 +27,7 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// This node's disk space level.
-    pub fn room(&self) -> DiskLevel {
+    pub fn disk_pressure(&self) -> DiskLevel {
         self.features().disk.pressure()
     }
 
@@ -96,7 +96,7 @@ impl<E: Engine> Cluster<E> {
 
     /// Whether Raft's main loop responds within the given time. The loop handles ticks, votes and appends, so a node
     /// cannot lead while it is stuck.
-    pub async fn answers(&self, within: Duration) -> bool {
+    pub async fn is_responsive(&self, within: Duration) -> bool {
         let asked = self.features().raft.with_raft_state(|state| state.vote_ref().is_committed());
         runtime::timeout(within, asked).await.is_ok_and(|answered| answered.is_ok())
     }
@@ -143,7 +143,7 @@ impl<E: Engine> Cluster<E> {
                 } else {
                     report.is_some_and(|report| Obstacle::Draining.is_in(report.obstacles))
                 },
-                room: self.features().disk.pressure_of(member.id),
+                disk_pressure: self.features().disk.pressure_of(member.id),
                 lost_index: self.features().replication.fence.lost(&member),
                 clock_offset_ms: if own { Some(0) } else { report.map(|report| report.clock_offset_ms) },
                 member,

@@ -22,7 +22,7 @@ impl<E: Engine> Proposals<E> {
         deadline: Instant,
     ) -> Results {
         let on_nodes: Vec<_> =
-            rule::named_by(&items).into_iter().filter(|id| !checked.contains_key(id)).collect();
+            rule::referenced_by(&items).into_iter().filter(|id| !checked.contains_key(id)).collect();
         let holding = if on_nodes.is_empty() {
             Holders::default()
         } else {

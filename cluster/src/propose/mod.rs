@@ -275,6 +275,6 @@ fn trace_written(items: &[Item], index: u64) {
     }
     for request in items.iter().filter_map(|item| item.request.as_ref()) {
         let key = tally::ids::hex(&request.key.0);
-        tracing::debug!(key, index, "on the disks of a majority, and applied here");
+        tracing::debug!(key, index, "entry committed and applied");
     }
 }

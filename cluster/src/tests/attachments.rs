@@ -196,10 +196,10 @@ async fn attachment_reaches_majority_before_form_references_it() {
     };
     // Readers do not fill its disk.
     free(7);
-    until("it has little room", || edge.room() == DiskLevel::NoUploads).await;
+    until("it has little room", || edge.disk_pressure() == DiskLevel::NoUploads).await;
     assert!(matches!(read(&edge, id).await, Err(AttachmentFailure::Unavailable(_))));
     free(50);
-    until("it has room again", || edge.room() == DiskLevel::Plenty).await;
+    until("it has room again", || edge.disk_pressure() == DiskLevel::Plenty).await;
     assert_eq!(read(&edge, id).await.unwrap(), bytes);
 }
 

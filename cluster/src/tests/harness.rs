@@ -132,13 +132,13 @@ pub(super) fn settings(id: u64) -> Settings {
     let release = format!("release of {id}");
     // Scrub fast, so that damage is found at once.
     let rate = 1_000_000_000;
-    let attachment_pace =
+    let attachment_rates =
         AttachmentRates { pull_bytes_per_s: rate, scrub_bytes_per_s: rate, scrub_pause_ms: 50 };
     Settings {
         timers,
         release,
         log_retention,
-        attachment_pace,
+        attachment_rates,
         ..Settings::new(NodeId(id), CLUSTER, incarnation(id))
     }
 }

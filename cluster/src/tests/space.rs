@@ -27,11 +27,12 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
     fill(&world, 1, 3);
     fill(&world, 2, 3);
     until("two are scarce", || {
-        world.node(1).room() == DiskLevel::Scarce && world.node(2).room() == DiskLevel::Scarce
+        world.node(1).disk_pressure() == DiskLevel::Scarce
+            && world.node(2).disk_pressure() == DiskLevel::Scarce
     })
     .await;
     until("the third knows", || {
-        world.node(3).status().members.iter().filter(|m| m.room == DiskLevel::Scarce).count() == 2
+        world.node(3).status().members.iter().filter(|m| m.disk_pressure == DiskLevel::Scarce).count() == 2
     })
     .await;
     // The current leader learns it within one round of greetings.
@@ -42,7 +43,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
     write(&world.node(3), world.item()).await;
 
     fill(&world, 1, 50);
-    until("there is room again", || world.node(1).room() == DiskLevel::Plenty).await;
+    until("there is room again", || world.node(1).disk_pressure() == DiskLevel::Plenty).await;
     while submit(3).await == Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may not write again");
     }
@@ -73,7 +74,7 @@ async fn full_follower_refuses_client_entries_until_space_is_freed() {
     let world = World::of(3).await;
     let full = world.follower().await;
     fill(&world, full, 1);
-    until("it is critical", || world.node(full).room() == DiskLevel::Critical).await;
+    until("it is critical", || world.node(full).disk_pressure() == DiskLevel::Critical).await;
     let leader = world.node(world.leader_of_others(full).await);
     leader.propose(CLIENT, vec![world.item()]).await.pop().unwrap().unwrap();
     let last = leader.status().last_index;

@@ -185,8 +185,8 @@ impl Client {
     }
 
     /// Like [`Self::call`], for a response without a body.
-    pub async fn call_for_nothing(&self, call: &Call) -> Result<CallResponse<()>, CallError> {
-        self.with_session(|| Box::pin(self.inner.call_for_nothing(call))).await
+    pub async fn call_without_result(&self, call: &Call) -> Result<CallResponse<()>, CallError> {
+        self.with_session(|| Box::pin(self.inner.call_without_result(call))).await
     }
 
     async fn with_session<'c, V>(

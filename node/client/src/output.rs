@@ -82,7 +82,7 @@ impl Output {
 
     /// Prints a warning, also with `--json`, and keeps it for [`Self::notes`].
     pub fn warn(&self, text: &str) {
-        node_setup::messages::complain(text);
+        node_setup::messages::print_error(text);
         self.keep(text);
     }
 

@@ -26,7 +26,7 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
     }
     let input = std::io::stdin();
     if input.is_terminal() {
-        node_setup::messages::complain(&text!(
+        node_setup::messages::print_error(&text!(
             "ketik kata sandi, lalu Enter:",
             "type the password, then Enter:"
         ));

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use api_contract::limits::ORDERS_PER_ADDRESS_MAX;
+use api_contract::limits::EXPORTS_PER_ADDRESS_MAX;
 use futures_util::stream::{self, StreamExt as _};
 use node_setup::failure::Failure;
 use tally::region::Level;
@@ -113,7 +113,7 @@ impl Backlog {
         }
         let folder = draft.folder()?;
         let fetching = regions.into_iter().map(|region| fetch_region(source, region, &folder, budget));
-        let mut fetching = stream::iter(fetching).buffer_unordered(ORDERS_PER_ADDRESS_MAX);
+        let mut fetching = stream::iter(fetching).buffer_unordered(EXPORTS_PER_ADDRESS_MAX);
         while let Some(fetched) = fetching.next().await {
             let (files, shown) = fetched?;
             for file in files {

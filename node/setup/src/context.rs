@@ -11,7 +11,7 @@ use std::sync::Once;
 
 use crate::durable::{self, Access};
 use crate::failure::Failure;
-use crate::messages::complain;
+use crate::messages::print_error;
 use crate::settings::{self, Settings};
 use crate::text;
 use serde::{Deserialize, Serialize};
@@ -94,7 +94,9 @@ impl Context {
             ))
         })?;
         let shown = source.display();
-        NOTE.call_once(|| complain(&text!("memakai klaster dari {shown}", "using the cluster of {shown}")));
+        NOTE.call_once(|| {
+            print_error(&text!("memakai klaster dari {shown}", "using the cluster of {shown}"));
+        });
         context
     }
 

@@ -36,7 +36,7 @@ macro_rules! text {
 }
 
 /// Prints one line on standard error.
-pub fn complain(text: &str) {
+pub fn print_error(text: &str) {
     crate::stderr::write(format!("rakit: {text}\n").as_bytes());
 }
 

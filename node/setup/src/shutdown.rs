@@ -32,7 +32,7 @@ impl Signals {
 }
 
 /// Resolves with the name of the first such signal from now on.
-pub async fn asked() -> Result<&'static str, Failure> {
+pub async fn stop_signal() -> Result<&'static str, Failure> {
     Ok(Signals::listen()?.next().await)
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use api_contract::dto::sms::SmsRejection;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 
 /// How often a lasting fault is logged.
 const REPEAT_PERIOD: Duration = Duration::from_mins(1);
@@ -15,7 +15,7 @@ const REPEAT_PERIOD: Duration = Duration::from_mins(1);
 pub(super) fn rejection(rejection: &SmsRejection) {
     let SmsRejection { at, sender, text, cause, answer, station } = rejection;
     let station = station.as_deref().unwrap_or("-");
-    complain(&format!(
+    print_error(&format!(
         "rejected at={at} cause={cause} sender={sender} station={station} text={text:?} answer={answer:?}"
     ));
 }
@@ -28,7 +28,7 @@ impl Warnings {
     pub(super) fn warn(&mut self, kind: &'static str, text: &str) {
         if self.0.get(kind).is_none_or(|last| last.elapsed() >= REPEAT_PERIOD) {
             self.0.insert(kind, Instant::now());
-            complain(text);
+            print_error(text);
         }
     }
 }

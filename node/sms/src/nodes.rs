@@ -19,7 +19,7 @@ use node_client::client::{CallError, failure};
 use node_client::transport::HttpTransport;
 use node_client::web;
 use node_setup::failure::{Exit, Failure};
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::text;
 use tally::account::Role;
 use tally::ids::{LogTime, hex};
@@ -155,7 +155,7 @@ impl Nodes {
             },
             Err(_) => text!("tidak ada --officer yang menjawab", "no --officer answers"),
         };
-        complain(&text!(
+        print_error(&text!(
             "{fault}; pesan disimpan sampai bisa dikirim",
             "{fault}; messages are stored until they can be sent"
         ));

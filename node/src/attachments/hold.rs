@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bucket::{BucketError, Folder};
 use cluster::ProposeError;
-use cluster::attachments::{BucketChecks, named_by};
+use cluster::attachments::{BucketChecks, referenced_by};
 use futures_util::{StreamExt as _, stream};
 use tally::command::Item;
 use tally::ids::AttachmentId;
@@ -54,7 +54,7 @@ impl ConfirmationCache {
 impl AttachmentStore {
     /// What the bucket says about the attachments of these items. The voters are asked about all others.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
-        let ids = named_by(items);
+        let ids = referenced_by(items);
         if ids.is_empty() {
             return BucketChecks::new();
         }

@@ -58,7 +58,7 @@ impl AttachmentStore {
                 state.moved += units::to_u64(count);
                 state.move_failure = None;
             }
-            throttle(count, bytes, self.cluster.settings().attachment_pace.pull_bytes_per_s).await;
+            throttle(count, bytes, self.cluster.settings().attachment_rates.pull_bytes_per_s).await;
         }
         self.choice() == *choice
     }
@@ -87,7 +87,7 @@ impl AttachmentStore {
         let size =
             if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
         self.on_disk(move |attachment_files| {
-            if size.is_some() { attachment_files.remove(id) } else { attachment_files.set_aside(id) }
+            if size.is_some() { attachment_files.remove(id) } else { attachment_files.quarantine(id) }
         })
         .await?;
         Ok(size)
@@ -184,7 +184,7 @@ impl AttachmentStore {
 
     /// Stores an attachment durably on this node.
     pub(super) async fn store_locally(&self, attachment: Attachment) -> Result<(), BucketError> {
-        if self.cluster.room() != DiskLevel::Plenty {
+        if self.cluster.disk_pressure() != DiskLevel::Plenty {
             return Err(unavailable("this node has too little disk space for attachments"));
         }
         let at = self.cluster.now();

@@ -131,7 +131,7 @@ impl AttachmentStore {
         if bytes.len() <= IN_MEMORY_BYTES_MAX {
             return Ok(Reader(info, Box::new(InMemory(bytes))));
         }
-        if self.cluster.room() != DiskLevel::Plenty {
+        if self.cluster.disk_pressure() != DiskLevel::Plenty {
             return Err(AttachmentError::Bucket("too little disk space for a temporary file".to_owned()));
         }
         let mut file = self.scratch.begin().await?;
@@ -187,7 +187,7 @@ impl AttachmentStore {
 
 impl Attachments for AttachmentStore {
     fn admit(&self) -> Result<(), AttachmentError> {
-        if self.cluster.room() != DiskLevel::Plenty {
+        if self.cluster.disk_pressure() != DiskLevel::Plenty {
             return Err(AttachmentError::DiskFull);
         }
         let choice = self.choice();

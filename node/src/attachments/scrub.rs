@@ -48,7 +48,7 @@ struct Pass<'a> {
 
 impl AttachmentStore {
     pub(super) async fn run_scrubs(self: Arc<Self>) {
-        let pause = Duration::from_millis(self.cluster.settings().attachment_pace.scrub_pause_ms);
+        let pause = Duration::from_millis(self.cluster.settings().attachment_rates.scrub_pause_ms);
         loop {
             let choice = self.choice();
             let outcome = if self.scrubs(&choice) { Some(self.scrub(&choice).await) } else { None };
@@ -129,7 +129,7 @@ impl Pass<'_> {
                 try_join_all(some.iter().map(|(id, written_s)| self.check(folder, *id, *written_s))).await?;
             let before = self.progress.running.bytes;
             some.iter().zip(findings).for_each(|((id, _), finding)| self.count(*id, &finding));
-            let rate = self.store.cluster.settings().attachment_pace.scrub_bytes_per_s;
+            let rate = self.store.cluster.settings().attachment_rates.scrub_bytes_per_s;
             throttle(some.len(), self.progress.running.bytes - before, rate).await;
             self.checkpoint().await?;
         }

@@ -55,7 +55,7 @@ fn export_members(status: &Status, figures: &mut Exposition) {
     let fenced = status.members.iter().filter(|member| member.lost_index.is_some()).count();
     figures
         .gauge("rakit_peers_fenced", "Members that lost entries which they had acknowledged to this leader")
-        .is(fenced);
+        .value(fenced);
     if status.leader != Some(status.node) {
         return;
     }
@@ -94,7 +94,7 @@ impl Gateway {
                 "rakit_stderr_dropped_lines_total",
                 "Log lines dropped because standard error was too slow",
             )
-            .is(node_setup::stderr::dropped());
+            .value(node_setup::stderr::dropped());
     }
 
     fn export_identity(&self, status: &Status, figures: &mut Exposition) {
@@ -109,12 +109,12 @@ impl Gateway {
         figures
             .gauge("rakit_build_info", "Release, number and role of this node; always 1")
             .of(&labels, 1_u64);
-        figures.gauge("rakit_level", "Feature level in force").is(ledger.level);
+        figures.gauge("rakit_level", "Feature level in force").value(ledger.level);
         let newest = self.cluster.machine().levels().newest;
-        figures.gauge("rakit_level_newest", "Newest feature level that this release knows").is(newest);
+        figures.gauge("rakit_level_newest", "Newest feature level that this release knows").value(newest);
         figures
             .counter("rakit_forms_accepted_total", "Forms and corrections accepted by the cluster")
-            .is(ledger.leaves);
+            .value(ledger.leaves);
     }
 
     fn export_readiness(&self, figures: &mut Exposition) {
@@ -126,71 +126,71 @@ impl Gateway {
         }
         figures
             .gauge("rakit_draining", "Whether an operator drained the node")
-            .is(self.cluster.is_draining());
+            .value(self.cluster.is_draining());
     }
 
     fn export_agreement(&self, status: &Status, figures: &mut Exposition) {
         let timers = self.cluster.settings().timers;
         let (heartbeats, unanswered) = self.cluster.heartbeats();
-        figures.gauge("rakit_raft_term", "Current Raft term").is(status.term);
+        figures.gauge("rakit_raft_term", "Current Raft term").value(status.term);
         let leads = status.leader == Some(status.node);
-        figures.gauge("rakit_raft_is_leader", "Whether this node believes it is the leader").is(leads);
+        figures.gauge("rakit_raft_is_leader", "Whether this node believes it is the leader").value(leads);
         figures
             .counter(
                 "rakit_raft_leader_changes_total",
                 "Leader changes seen, not counting the first leader after the start",
             )
-            .is(self.cluster.leader_changes());
-        let age_ms = u64::try_from(status.leader_age_ms).map_or(Figure::Boundless, ms);
+            .value(self.cluster.leader_changes());
+        let age_ms = u64::try_from(status.leader_age_ms).map_or(Figure::Infinity, ms);
         figures
             .gauge(
                 "rakit_leader_age_seconds",
                 "Time since a leader was last confirmed by a majority, as seen by this node",
             )
-            .is(age_ms);
+            .value(age_ms);
         figures
             .gauge("rakit_raft_election_timeout_min_seconds", "Minimum election timeout")
-            .is(ms(timers.election_min_ms));
-        figures.counter("rakit_raft_heartbeats_total", "Heartbeats sent as leader").is(heartbeats);
+            .value(ms(timers.election_min_ms));
+        figures.counter("rakit_raft_heartbeats_total", "Heartbeats sent as leader").value(heartbeats);
         figures
             .counter(
                 "rakit_raft_heartbeats_unanswered_total",
                 "Heartbeats without an answer when the next was due",
             )
-            .is(unanswered);
+            .value(unanswered);
         for (name, help, index) in indexes(status) {
-            figures.gauge(name, help).is(index);
+            figures.gauge(name, help).value(index);
         }
         if let Some(deviation_ms) = status.clock_deviation_ms {
             figures
                 .gauge("rakit_clock_deviation_seconds", "This node's clock minus the median of the voters'")
-                .is(Figure::Milliseconds(deviation_ms));
+                .value(Figure::Milliseconds(deviation_ms));
         }
     }
 
     fn export_writes(&self, status: &Status, figures: &mut Exposition) {
         figures
             .gauge("rakit_proposals_in_flight", "Commands proposed here whose outcome is not known yet")
-            .is(status.items_in_flight);
+            .value(status.items_in_flight);
         figures
             .gauge("rakit_proposals_in_flight_bytes", "Bytes of the commands in flight")
-            .is(status.bytes_in_flight);
+            .value(status.bytes_in_flight);
         figures
             .counter(
                 "rakit_proposals_refused_total",
                 "Commands refused because the proposal queue was stalled",
             )
-            .is(self.cluster.proposals_refused());
+            .value(self.cluster.proposals_refused());
         let snapshots = self.cluster.snapshot_bytes();
         figures
             .counter("rakit_snapshot_sent_bytes_total", "Bytes of snapshots sent to other nodes")
-            .is(snapshots.sent);
+            .value(snapshots.sent);
         figures
             .counter("rakit_snapshot_received_bytes_total", "Bytes of snapshots received")
-            .is(snapshots.received);
+            .value(snapshots.received);
         figures
             .counter("rakit_snapshot_resumed_bytes_total", "Snapshot bytes reused when a transfer resumed")
-            .is(snapshots.resumed);
+            .value(snapshots.resumed);
     }
 
     fn export_log(&self, figures: &mut Exposition) {
@@ -200,42 +200,42 @@ impl Gateway {
             counts: &log.fsync_counts,
             total_us: log.fsync_total_us,
         };
-        figures.histogram("rakit_log_fsync_duration_seconds", "Flushes of the log").spread(&[], flushes);
+        figures.histogram("rakit_log_fsync_duration_seconds", "Flushes of the log").histogram(&[], flushes);
         figures
             .gauge(
                 "rakit_log_unflushed_age_seconds",
                 "Age of the oldest write that no flush has covered; 0 for none",
             )
-            .is(ms(log.oldest_unsynced_ms));
+            .value(ms(log.oldest_unsynced_ms));
         figures
             .gauge("rakit_disk_free_bytes", "Free bytes in the data directory")
-            .is(self.cluster.free_bytes());
-        let room = u32::from(self.cluster.room().number());
+            .value(self.cluster.free_bytes());
+        let room = u32::from(self.cluster.disk_pressure().number());
         figures
             .gauge("rakit_disk_room", "Disk level: 0 plenty, 1 no attachments, 2 scarce, 3 critical")
-            .is(room);
+            .value(room);
     }
 
     fn export_equality(&self, figures: &mut Exposition) {
         let equality = self.cluster.equality();
         figures
             .gauge("rakit_equality_quarantined", "Whether this node's state is quarantined")
-            .is(equality.quarantine.is_some());
+            .value(equality.quarantine.is_some());
         figures
             .gauge("rakit_equality_differing_nodes", "Members whose state differs from a majority's")
-            .is(equality.differing.len());
+            .value(equality.differing.len());
         figures
             .gauge("rakit_equality_split", "Whether voters differ and no state has a majority")
-            .is(equality.split.is_some());
+            .value(equality.split.is_some());
         figures
             .gauge("rakit_equality_agreed_index", "Newest index at which a majority has one state")
-            .is(equality.agreed.unwrap_or_default());
+            .value(equality.agreed.unwrap_or_default());
         figures
             .counter("rakit_scrub_passes_total", "Scrub passes without a finding")
-            .is(equality.scrub_passes);
+            .value(equality.scrub_passes);
         figures
             .gauge("rakit_scrub_index", "Log index of the last scrub pass without a finding")
-            .is(equality.scrubbed_index);
+            .value(equality.scrubbed_index);
     }
 
     fn export_attachments(&self, figures: &mut Exposition) {
@@ -273,7 +273,7 @@ impl Gateway {
             ),
             ("rakit_bucket_bytes", "Their bytes", bucket.bytes),
         ] {
-            figures.gauge(name, help).is(value);
+            figures.gauge(name, help).value(value);
         }
         for (name, help, value) in [
             (
@@ -293,7 +293,7 @@ impl Gateway {
                 self.attachments.moved(),
             ),
         ] {
-            figures.counter(name, help).is(value);
+            figures.counter(name, help).value(value);
         }
     }
 
@@ -318,7 +318,7 @@ impl Gateway {
             .of(&[("state", "agreeing")], witnessed.agreeing);
         figures
             .counter("rakit_transparency_refusals_total", "Checkpoints that contradicted this node's state")
-            .is(self.signer.refusals());
+            .value(self.signer.refusals());
     }
 
     fn export_upkeep(&self, figures: &mut Exposition) {
@@ -333,12 +333,12 @@ impl Gateway {
                 "rakit_backup_last_offer_time_seconds",
                 "Start of this node's last confirmed backup, as Unix time; 0 if none since the process started",
             )
-            .is(ms(self.offers.offered_ms.load(Ordering::Relaxed)));
+            .value(ms(self.offers.offered_ms.load(Ordering::Relaxed)));
         figures
             .gauge(
                 "rakit_backup_last_stored_time_seconds",
                 "The time up to which this node's last stored backup is complete, as Unix time; 0 if none",
             )
-            .is(ms(self.offers.stored_ms.load(Ordering::Relaxed)));
+            .value(ms(self.offers.stored_ms.load(Ordering::Relaxed)));
     }
 }

@@ -87,7 +87,7 @@ impl Operations for Gateway {
             release: member.release,
             levels: member.levels.map(|levels| KnownLevels { oldest: levels.oldest, newest: levels.newest }),
             draining: member.draining,
-            disk: match member.room {
+            disk: match member.disk_pressure {
                 cluster::DiskLevel::Plenty => DiskState::Plenty,
                 cluster::DiskLevel::NoUploads => DiskState::NoUploads,
                 cluster::DiskLevel::Scarce => DiskState::Scarce,
@@ -126,7 +126,7 @@ impl Operations for Gateway {
 
     fn live(&self) -> BoxFuture<'_, HealthCheck> {
         Box::pin(async {
-            let answers = self.cluster.answers(RAFT_ANSWER_MAX).await;
+            let answers = self.cluster.is_responsive(RAFT_ANSWER_MAX).await;
             Self::check("raft", answers, texts::node_frozen)
         })
     }

@@ -91,7 +91,7 @@ impl Gateway {
             Self::check("leader", u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max), || {
                 if age_ms < 0 { texts::node_never_heard_leader() } else { texts::node_lost_leader(age_ms) }
             }),
-            Self::check("disk", self.cluster.room() < cluster::DiskLevel::Critical, || {
+            Self::check("disk", self.cluster.disk_pressure() < cluster::DiskLevel::Critical, || {
                 texts::node_disk_full(self.cluster.free_bytes())
             }),
             Self::check("apply", self.cluster.failure().is_none(), || {

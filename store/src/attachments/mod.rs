@@ -183,7 +183,7 @@ impl<F: AttachmentDisk> AttachmentFiles<F> {
     }
 
     /// Replaces the metadata, for example after a later scan. Returns whether the attachment exists.
-    pub fn set_about(&self, id: AttachmentId, about: &AttachmentMetadata) -> Result<bool, StoreError> {
+    pub fn set_metadata(&self, id: AttachmentId, about: &AttachmentMetadata) -> Result<bool, StoreError> {
         check_metadata(about)?;
         self.rewrite(id, |record| AttachmentRecord { about: about.clone(), ..record })
     }
@@ -245,7 +245,7 @@ impl<F: AttachmentDisk> AttachmentFiles<F> {
 
     /// Quarantines a damaged attachment, so that it counts as missing until an intact copy arrives. Returns whether
     /// there was one.
-    pub fn set_aside(&self, id: AttachmentId) -> Result<bool, StoreError> {
+    pub fn quarantine(&self, id: AttachmentId) -> Result<bool, StoreError> {
         let shard = shard_of(id);
         let path = path_of(id);
         let _shard = self.shard(shard);
@@ -291,12 +291,12 @@ impl<F: AttachmentDisk> AttachmentFiles<F> {
     }
 
     /// The number of quarantined attachments that have no intact copy yet.
-    pub fn set_aside_count(&self) -> u64 {
+    pub fn quarantined_count(&self) -> u64 {
         self.shared.damaged.load(Ordering::Relaxed)
     }
 
     /// Recounts one more directory if the totals are not exact. Returns whether more remain.
-    pub fn count_some(&self) -> Result<bool, StoreError> {
+    pub fn recount_next_shard(&self) -> Result<bool, StoreError> {
         let Some(shard) = self.shared.tracker.next_to_count() else { return Ok(false) };
         let directory = directory(shard);
         let _shard = self.shard(shard);

@@ -141,7 +141,7 @@ impl<F: AttachmentDisk> AttachmentWriter<F> {
 fn remove_quarantined<F: AttachmentDisk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
     let files = &attachment_files.shared.files;
     let path = quarantine_path(id);
-    if attachment_files.set_aside_count() > 0
+    if attachment_files.quarantined_count() > 0
         && files.exists(&path).unwrap_or(false)
         && files.remove_tree(&path).is_ok()
     {

@@ -138,7 +138,7 @@ impl MemoryDisk {
     }
 
     /// Injects a fault into all current and future databases whose name starts with `begin`.
-    pub fn plant(&self, begin: &str, fault: &InjectedFault) {
+    pub fn inject_fault(&self, begin: &str, fault: &InjectedFault) {
         let mut contents = self.contents.lock();
         contents.faults.push((begin.to_owned(), fault.clone()));
         let matching = contents.databases.iter().filter(|(path, _)| path.starts_with(begin));
@@ -146,7 +146,7 @@ impl MemoryDisk {
     }
 
     /// Injects a fault into a file: every sync after the first reports success and does nothing.
-    pub fn plant_lying_file(&self, path: &str) {
+    pub fn inject_lying_sync(&self, path: &str) {
         self.contents.lock().lying.push(path.to_owned());
     }
 

@@ -111,7 +111,7 @@ mod tests {
     fn disk_with(fault: Option<InjectedFault>) -> (MemoryDisk, crate::engine::memory::MemoryEngine) {
         let disk = MemoryDisk::new();
         if let Some(fault) = fault {
-            disk.plant("log", &fault);
+            disk.inject_fault("log", &fault);
         }
         let engine = disk.open("log", Purpose::Log, OpenMode::Create).unwrap();
         (disk, engine)

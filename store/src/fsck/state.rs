@@ -147,7 +147,7 @@ fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut FindingsByKind) -> Option<Sta
             Ok(row) => check.row(&parsed, &row),
             Err(error) => kinds.rows.wrong(format!("row {parsed:?}: {error}")),
         }
-        kinds.take(check.take_found());
+        kinds.take(check.take_violations());
         ControlFlow::Continue(())
     });
     if let Err(error) = scanned {

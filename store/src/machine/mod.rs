@@ -169,7 +169,7 @@ impl<E: Engine> Machine<E> {
     }
 
     /// Takes the attachments that forms referenced since the last call.
-    pub fn take_named(&self) -> NewAttachments {
+    pub fn take_new_attachments(&self) -> NewAttachments {
         std::mem::take(&mut *self.shared.attachments.lock())
     }
 

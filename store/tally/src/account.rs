@@ -265,7 +265,7 @@ impl Session {
     }
 
     /// Whether `seen_at` is due for an update.
-    pub const fn unseen_at(&self, now: LogTime) -> bool {
+    pub const fn needs_touch(&self, now: LogTime) -> bool {
         now.0.saturating_sub(self.seen_at.0) >= self.idle_ms / 8
     }
 }

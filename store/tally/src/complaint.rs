@@ -168,7 +168,7 @@ impl Complaints {
     }
 
     /// Whether the limits allow another complaint.
-    pub const fn has_room(self) -> bool {
+    pub const fn accepts_more(self) -> bool {
         self.open < COMPLAINTS_OPEN_MAX && self.all < COMPLAINTS_MAX
     }
 }

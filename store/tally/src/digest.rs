@@ -1,7 +1,7 @@
 //! The digest of a form, which an officer, the public and a node can each compute and compare.
 //!
 //! Promise: SHA-256 over the form as JSON with all keys present, nulls written, keys sorted by byte, no white
-//! space and plain integers (`docs/using/digest.md` has test vectors). Two forms have one digest only if they are
+//! space and plain integers (`docs/reference/log.md` has test vectors). Two forms have one digest only if they are
 //! equal box by box, whatever the order of the contest's options.
 
 use alloc::string::String;
@@ -120,7 +120,7 @@ mod tests {
     use crate::ids::hex;
     use crate::tests::fixtures;
 
-    // The three vectors of docs/using/digest.md, made by another program.
+    // The three vectors of docs/reference/log.md, made by another program.
     fn check(form: &Form, contest: &Contest, json: &str, digest: &str) {
         assert_eq!(canonical_json(form, contest), json);
         assert_eq!(hex(&form_digest(form, contest).0), digest);

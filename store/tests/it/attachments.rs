@@ -63,7 +63,7 @@ fn all<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
 
 /// Counts until the totals are exact, and compares them with what is there.
 fn check_totals<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Totals {
-    while files.count_some().unwrap() {}
+    while files.recount_next_shard().unwrap() {}
     let totals = files.totals();
     let sizes: Vec<u64> = all(files).into_iter().map(|id| files.record(id).unwrap().unwrap().size).collect();
     let counted = Totals { count: long(sizes.len()), bytes: sizes.iter().sum(), exact: true };
@@ -99,8 +99,8 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     assert_eq!(check_totals(&files).count, 6);
     let scan = Scan { at: LogTime(7), engine: "clamav".to_owned(), verdict: ScanResult::Clean };
     let scanned = AttachmentMetadata { media_type: MediaType::Pdf, scan: Some(scan) };
-    assert!(files.set_about(ids[2], &scanned).unwrap());
-    assert!(!files.set_about(AttachmentId([0; 32]), &scanned).unwrap());
+    assert!(files.set_metadata(ids[2], &scanned).unwrap());
+    assert!(!files.set_metadata(AttachmentId([0; 32]), &scanned).unwrap());
     assert!(files.remove(ids[1]).unwrap());
     assert!(!files.remove(ids[1]).unwrap());
     // After a clean stop, the next start need not recount.
@@ -108,7 +108,7 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     let kept = files.totals();
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     assert_eq!((files.totals(), kept.exact), (kept, true));
-    assert!(!files.count_some().unwrap());
+    assert!(!files.recount_next_shard().unwrap());
     assert_eq!(files.record(ids[2]).unwrap().unwrap().about, scanned);
     // After any other stop it recounts.
     put(&files, &content(9, 10), 5).unwrap();
@@ -171,12 +171,12 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
     // In the record, too; and a file that ends early.
     flip(&disk, &path(id), 200_010);
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
-    assert!(files.set_aside(id).unwrap());
-    assert!(!files.set_aside(id).unwrap());
-    assert_eq!((files.check(id).unwrap(), files.set_aside_count()), (Condition::Absent, 1));
-    assert_eq!(AttachmentFiles::open(disk.clone()).unwrap().set_aside_count(), 1);
+    assert!(files.quarantine(id).unwrap());
+    assert!(!files.quarantine(id).unwrap());
+    assert_eq!((files.check(id).unwrap(), files.quarantined_count()), (Condition::Absent, 1));
+    assert_eq!(AttachmentFiles::open(disk.clone()).unwrap().quarantined_count(), 1);
     put(&files, &bytes, 1).unwrap();
-    assert_eq!((files.check(id).unwrap(), files.set_aside_count()), (Condition::Whole, 0));
+    assert_eq!((files.check(id).unwrap(), files.quarantined_count()), (Condition::Whole, 0));
     check_totals(&files);
     Disk::write_whole(&disk, &path(id), &bytes[..1_000]).unwrap();
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
@@ -319,7 +319,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         flip(disk, &path(other_id), 7);
     };
     let aside = |files: &AttachmentFiles<FailingDisk>| {
-        files.set_aside(other_id)?;
+        files.quarantine(other_id)?;
         put(files, &other, 2).map(drop)
     };
     stop_at_every_step(damaged, aside, |files, done| {

@@ -186,7 +186,7 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
 
 /// The checkpoint under which a receipt is proven.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Under<'a> {
+pub enum CheckpointChoice<'a> {
     Newest,
     /// The one with the most cosignatures, or the last one of a named witness.
     Cosigned(Option<&'a str>),
@@ -198,7 +198,7 @@ pub fn receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     (contest, station): (ContestId, StationCode),
     revision: Option<u32>,
-    under: Under<'_>,
+    under: CheckpointChoice<'_>,
 ) -> Result<Lookup<ReceiptProof>, Q::Error> {
     let events = state.events(&contest, station)?;
     let event = match revision {
@@ -207,8 +207,10 @@ pub fn receipt<Q: StateQueries + ?Sized>(
     };
     let Some(event) = event else { return Ok(Lookup::Absent) };
     let note = match under {
-        Under::Newest => checkpoint(state)?,
-        Under::Cosigned(witness) => witnesses::covering(&*state.signatures()?, event.index, witness),
+        CheckpointChoice::Newest => checkpoint(state)?,
+        CheckpointChoice::Cosigned(witness) => {
+            witnesses::covering(&*state.signatures()?, event.index, witness)
+        }
     };
     proof_under(state, event, note)
 }

@@ -4,13 +4,13 @@
 
 #[path = "../../../api/tests/contract/backup.rs"]
 mod backup;
-#[path = "../../../api/tests/contract/kept.rs"]
-mod kept;
+#[path = "../../../api/tests/contract/fuzzing.rs"]
+mod fuzzing;
 #[path = "../../../api/tests/contract/node.rs"]
 mod node;
-#[path = "../../../api/tests/contract/photos.rs"]
-mod photos;
+#[path = "../../../api/tests/contract/attachment_store.rs"]
+mod attachment_store;
 #[path = "../../../api/tests/contract/world.rs"]
 mod world;
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| kept::requests(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| fuzzing::requests(data));

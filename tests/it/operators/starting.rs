@@ -24,7 +24,7 @@ async fn startup_waits_for_disk_clock_and_port() {
 
     place.logged("cannot read the settings file").await;
     fs::rename(place.path("late"), place.path("c/node-1")).unwrap();
-    assert!(place.logged("this machine's clock says 20").await.contains("the start is waiting"));
+    assert!(place.logged("this machine's clock says 20").await.contains("startup blocked"));
     fs::remove_file(place.path("clock")).unwrap();
     place.logged("there is no data in").await;
     fs::rename(place.path("data"), place.path("c/node-1/data")).unwrap();
@@ -32,7 +32,7 @@ async fn startup_waits_for_disk_clock_and_port() {
     drop(held);
     assert!(place.logged("serving").await.contains("node=1 name=\"node-1\""));
     wait::until("the first page", async || place.public_status().await.filter(|status| *status == 200)).await;
-    assert_eq!(fs::read_to_string(place.path("log")).unwrap().matches("the start is waiting").count(), 3);
+    assert_eq!(fs::read_to_string(place.path("log")).unwrap().matches("startup blocked").count(), 3);
 }
 
 #[tokio::test]

@@ -115,7 +115,7 @@ fn modules_import_only_from_below() {
 }
 
 #[test]
-fn a_circle_is_found() {
+fn import_cycle_is_detected() {
     let edge = |from: &str, to: &str| (from.to_owned(), BTreeSet::from([to.to_owned()]));
     assert!(unlayered([edge("a", "b"), edge("b", "c")].into()).is_empty());
     assert_eq!(unlayered([edge("a", "b"), edge("b", "a"), edge("c", "d")].into()).len(), 2);

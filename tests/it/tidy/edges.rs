@@ -158,7 +158,7 @@ fn dependencies(package: &Value, development: bool) -> Vec<String> {
 }
 
 #[test]
-fn crates_name_only_what_the_diagram_allows() {
+fn crates_depend_only_on_allowed_crates() {
     let packages = packages();
     let crates: Vec<&str> = packages.iter().filter_map(|package| package["name"].as_str()).collect();
     let mut complaints: Vec<String> = crates
@@ -186,7 +186,7 @@ fn crates_name_only_what_the_diagram_allows() {
 }
 
 #[test]
-fn libraries_stay_behind_their_fence() {
+fn restricted_libraries_are_used_only_by_their_crates() {
     let mut complaints = Vec::new();
     for package in packages() {
         let name = package["name"].as_str().unwrap_or_default();

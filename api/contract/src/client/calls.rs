@@ -57,7 +57,7 @@ impl<T: Transport> Client<T> {
 
     /// Signs out and forgets the token.
     pub async fn sign_out(&self, key: Uuid) -> Answer<()> {
-        let answer = self.call_for_nothing(&Call::of(OfficerCall::SignOut, &[]).with_key(key)?).await?;
+        let answer = self.call_without_result(&Call::of(OfficerCall::SignOut, &[]).with_key(key)?).await?;
         self.set_token(None);
         Ok(answer)
     }
@@ -269,31 +269,31 @@ impl<T: Transport> Client<T> {
     }
 
     pub async fn withdraw(&self, id: &str) -> Answer<()> {
-        self.call_for_nothing(&Call::of(OpsCall::WithdrawInvitation, &[id])).await
+        self.call_without_result(&Call::of(OpsCall::WithdrawInvitation, &[id])).await
     }
 
     /// Adds a learner, or promotes it if the requested role is `voter`.
     pub async fn add_member(&self, member: &MemberBody) -> Answer<()> {
         let call = Call::of(OpsCall::AddMember, &[]).with_json(member)?;
-        self.call_for_nothing(&call).await
+        self.call_without_result(&call).await
     }
 
     /// Removes a member. With the cluster's name in `forced_by`, does so even if too few voters remain.
     pub async fn remove_member(&self, id: u64, forced_by: Option<&str>) -> Answer<()> {
         let force = forced_by.map(|name| format!("force={}", encoded(name)));
-        self.call_for_nothing(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await
+        self.call_without_result(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await
     }
 
     /// Replaces a voter with a learner.
     pub async fn replace_member(&self, old: u64, new: u64) -> Answer<()> {
         let call = Call::of(OpsCall::ReplaceMember, &[&old.to_string()]);
-        self.call_for_nothing(&call.with_json(&ReplacementBody { by: new })?).await
+        self.call_without_result(&call.with_json(&ReplacementBody { by: new })?).await
     }
 
     /// Changes a member's addresses.
     pub async fn move_member(&self, member: &MemberBody) -> Answer<()> {
         let call = Call::of(OpsCall::MoveMember, &[&member.id.to_string()]);
-        self.call_for_nothing(&call.with_json(member)?).await
+        self.call_without_result(&call.with_json(member)?).await
     }
 
     /// Drains the addressed node: it gives up leadership and reports itself as not ready.
@@ -303,22 +303,22 @@ impl<T: Transport> Client<T> {
 
     /// Undoes [`Self::drain`].
     pub async fn resume(&self) -> Answer<()> {
-        self.call_for_nothing(&Call::of(OpsCall::Resume, &[])).await
+        self.call_without_result(&Call::of(OpsCall::Resume, &[])).await
     }
 
     /// Registers a witness of the transparency log, or replaces its key.
     pub async fn set_witness(&self, name: &str, key: &str) -> Answer<()> {
         let call = Call::of(OpsCall::SetWitness, &[&encoded(name)]);
-        self.call_for_nothing(&call.with_json(&WitnessBody { key: key.to_owned() })?).await
+        self.call_without_result(&call.with_json(&WitnessBody { key: key.to_owned() })?).await
     }
 
     pub async fn remove_witness(&self, name: &str) -> Answer<()> {
-        self.call_for_nothing(&Call::of(OpsCall::RemoveWitness, &[&encoded(name)])).await
+        self.call_without_result(&Call::of(OpsCall::RemoveWitness, &[&encoded(name)])).await
     }
 
     /// Replaces the addressed voter's key for the transparency log.
     pub async fn replace_log_key(&self) -> Answer<()> {
-        self.call_for_nothing(&Call::of(OpsCall::ReplaceLogKey, &[])).await
+        self.call_without_result(&Call::of(OpsCall::ReplaceLogKey, &[])).await
     }
 
     /// Transfers leadership to the given voter, or to the best candidate.
@@ -329,7 +329,7 @@ impl<T: Transport> Client<T> {
 
     /// Reports rollout progress to the addressed node. `None` means that the rollout has ended.
     pub async fn note_rollout(&self, rollout: Option<&Rollout>) -> Answer<()> {
-        self.call_for_nothing(&Call::of(OpsCall::ReportRollout, &[]).with_json(&rollout)?).await
+        self.call_without_result(&Call::of(OpsCall::ReportRollout, &[]).with_json(&rollout)?).await
     }
 
     /// Builds a snapshot now.

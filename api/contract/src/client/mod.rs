@@ -217,7 +217,7 @@ impl<T: Transport> Client<T> {
     }
 
     /// Like [`Self::call`], for answers without a body.
-    pub async fn call_for_nothing(&self, call: &Call) -> Result<CallResponse<()>, ClientError> {
+    pub async fn call_without_result(&self, call: &Call) -> Result<CallResponse<()>, ClientError> {
         let (response, attempts) = self.send(call).await?;
         Ok(call_response(&response, (), attempts))
     }

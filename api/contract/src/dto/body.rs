@@ -80,7 +80,7 @@ impl<'de> Visitor<'de> for StrictVisitor {
 pub fn parse(bytes: &[u8]) -> Result<Value, Problem> {
     match serde_json::from_slice::<Strict>(bytes) {
         Ok(Strict(value)) => Ok(value),
-        Err(error) => Err(Problem::wrong("", texts::json_invalid(&error))),
+        Err(error) => Err(Problem::invalid_field("", texts::json_invalid(&error))),
     }
 }
 

@@ -203,7 +203,7 @@ impl ComplaintRequest {
     pub fn about(&self, contest: &Contest) -> Result<NewComplaint, Problem> {
         let Some(named) = &self.field else { return Ok(self.complaint.clone()) };
         let field = field_at(named, contest);
-        let field = field.ok_or_else(|| Problem::wrong("/field", texts::complaint_box_unknown()))?;
+        let field = field.ok_or_else(|| Problem::invalid_field("/field", texts::complaint_box_unknown()))?;
         Ok(NewComplaint { field: Some(field), ..self.complaint.clone() })
     }
 }

@@ -98,7 +98,7 @@ impl Errors {
     /// Returns the value if it was parsed without errors.
     pub(super) fn finish<T>(self, parsed: Option<T>) -> Result<T, Problem> {
         let errors = self.0.into_inner();
-        parsed.filter(|_| errors.is_empty()).ok_or_else(|| Problem::wrong_places(errors))
+        parsed.filter(|_| errors.is_empty()).ok_or_else(|| Problem::invalid_fields(errors))
     }
 }
 

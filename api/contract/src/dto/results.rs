@@ -161,7 +161,7 @@ pub struct ResultStationLine {
 impl ResultStationLine {
     /// Its name, with the kind of its last irregular count.
     pub fn label(&self) -> String {
-        let marked = |kind| format!("{} ({})", self.name, crate::words::count_kind_words(Some(kind)));
+        let marked = |kind| format!("{} ({})", self.name, crate::words::count_kind_label(Some(kind)));
         self.count_kind.as_deref().map_or_else(|| self.name.clone(), marked)
     }
 }

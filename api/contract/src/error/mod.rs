@@ -137,8 +137,8 @@ impl Problem {
     }
 
     /// A problem with one field error.
-    pub fn wrong(pointer: impl Into<String>, message: Message) -> Self {
-        Self::wrong_places(vec![FieldError::new(pointer, message)])
+    pub fn invalid_field(pointer: impl Into<String>, message: Message) -> Self {
+        Self::invalid_fields(vec![FieldError::new(pointer, message)])
     }
 
     /// An unacceptable form or file. The message is both the detail and a field error.
@@ -149,7 +149,7 @@ impl Problem {
     }
 
     /// A problem with several field errors.
-    pub fn wrong_places(errors: Vec<FieldError>) -> Self {
+    pub fn invalid_fields(errors: Vec<FieldError>) -> Self {
         let mut problem = Self::new(Code::BadRequest);
         problem.extra.errors = Some(errors);
         problem

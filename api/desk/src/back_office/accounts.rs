@@ -6,7 +6,7 @@ use api_contract::client::Call;
 use api_contract::dto::accounts::{
     AccountEntry, AccountPatch, Accounts, NewAccountBody, SessionEntry, Sessions,
 };
-use api_contract::words::role_words;
+use api_contract::words::role_label;
 use api_site::export::Value;
 use api_site::web::when;
 use axum::extract::Path;
@@ -107,7 +107,7 @@ fn table(accounts: &[AccountEntry]) -> Table {
     let rows = accounts.iter().map(|account| Row {
         cells: vec![
             account.username.as_str().into(),
-            role_words(&account.role).into(),
+            role_label(&account.role).into(),
             account.scope.as_str().into(),
             yes(account.active),
             code_words(&account.code).into(),
@@ -263,7 +263,7 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
         }
         "akhiri" => {
             let call = Call::new(Method::DELETE, format!("{api}/sessions")).with_key(key)?;
-            client.call_for_nothing(&call).await?;
+            client.call_without_result(&call).await?;
             "sesi-diakhiri"
         }
         _ => return Err(Failure::unreadable()),
@@ -293,7 +293,7 @@ fn session_table(sessions: &[SessionEntry]) -> Table {
     let rows = sessions.iter().map(|session| Row {
         cells: vec![
             session.username.as_str().into(),
-            role_words(&session.role).into(),
+            role_label(&session.role).into(),
             session.scope.as_str().into(),
             session.address.as_deref().map_or(Value::Unknown, Value::from),
             when(&session.opened_at, &session.scope).into(),

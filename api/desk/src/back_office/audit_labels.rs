@@ -81,9 +81,9 @@ pub(super) fn actor(name: &str) -> &str {
 /// One detail. Values that people typed stay as they are.
 pub(super) fn detail(name: &str, value: &str) -> String {
     let label = match name {
-        "role" => api_contract::words::role_words(value),
-        "kind" => api_site::web::complaint_words(value),
-        "verdict" => return format!("jawaban: {}", api_site::web::verdict_words(value)),
+        "role" => api_contract::words::role_label(value),
+        "kind" => api_site::web::complaint_label(value),
+        "verdict" => return format!("jawaban: {}", api_site::web::verdict_label(value)),
         "active" | "by" | "credential" | "enabled" => translated(&DETAILS, value),
         _ => value,
     };

@@ -2,7 +2,7 @@
 
 use api_contract::client::Call;
 use api_contract::dto::accounts::{AccountEntry, CodeIssued};
-use api_contract::words::role_words;
+use api_contract::words::role_label;
 use axum::response::Response;
 
 use super::blocks::{Block, Link, Section};
@@ -45,7 +45,7 @@ async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [
         ("Nama akun", name.as_str()),
-        ("Peran", role_words(&account.role)),
+        ("Peran", role_label(&account.role)),
         ("Lingkup", &scope),
         ("Alamat", &address),
     ];

@@ -8,9 +8,9 @@ use api_contract::dto::complaints::{
     WaitingComplaints,
 };
 use api_contract::dto::contests::Contest;
-use api_contract::words::role_words;
+use api_contract::words::role_label;
 use api_site::export::Value;
-use api_site::web::{complaint_words, verdict_words, when};
+use api_site::web::{complaint_label, verdict_label, when};
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
@@ -66,7 +66,7 @@ fn row(waiting: WaitingComplaint, contests: &[Contest]) -> Row {
     let cells = vec![
         format!("{station} nomor {}", complaint.number).into(),
         name.into(),
-        complaint_words(&complaint.kind).into(),
+        complaint_label(&complaint.kind).into(),
         contest.map_or_else(String::new, |contest| place(&complaint, contest)).into(),
         complaint.text.into(),
         u64::from(complaint.revision).into(),
@@ -110,7 +110,7 @@ pub(super) async fn one(
     let mut pairs = vec![
         ("Kode TPS".to_owned(), station.clone()),
         ("Pemilihan".to_owned(), contest.name.clone()),
-        ("Jenis".to_owned(), complaint_words(&complaint.kind).to_owned()),
+        ("Jenis".to_owned(), complaint_label(&complaint.kind).to_owned()),
         ("Tentang revisi".to_owned(), complaint.revision.to_string()),
         ("Waktu".to_owned(), when(&complaint.at, &station)),
     ];
@@ -126,15 +126,15 @@ pub(super) async fn one(
     let mut sections = vec![Section::new("", blocks)];
     if let Some(answer) = &complaint.answer {
         let pairs = vec![
-            ("Keputusan".to_owned(), verdict_words(&answer.verdict).to_owned()),
+            ("Keputusan".to_owned(), verdict_label(&answer.verdict).to_owned()),
             ("Alasan".to_owned(), answer.text.clone()),
-            ("Oleh".to_owned(), role_words(&answer.role).to_owned()),
+            ("Oleh".to_owned(), role_label(&answer.role).to_owned()),
             ("Waktu".to_owned(), when(&answer.at, &station)),
         ];
         sections.push(Section::new("Jawaban", vec![Block::Pairs(pairs)]));
     } else if visitor.is(&ANSWERING_ROLES) {
         let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
-        let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_words(verdict.name())));
+        let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_label(verdict.name())));
         let fields = vec![
             Field::choice("keputusan", "Keputusan", &verdicts, ComplaintVerdict::Declined.name()),
             Field::new("alasan", "Alasan", Kind::Lines)

@@ -9,7 +9,7 @@ use api_contract::dto::stations::{HistoryEntry, StationPage, TallyPage};
 use api_contract::dto::steps::StepBody;
 use api_contract::error::ProblemBody;
 use api_contract::limits::JSON_BYTES_MAX;
-use api_contract::words::{count_kind_words, role_words};
+use api_contract::words::{count_kind_label, role_label};
 use api_site::export::Value;
 use api_site::web::{event_words, level_words, state_words, when};
 use axum::body::Body;
@@ -99,7 +99,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         ("Letak".to_owned(), place.join(" \u{203a} ")),
     ];
     if let Some(kind) = &tally.count_kind {
-        pairs.push(("Jenis".to_owned(), count_kind_words(Some(kind)).to_owned()));
+        pairs.push(("Jenis".to_owned(), count_kind_label(Some(kind)).to_owned()));
     }
     if let Some(level) = &tally.certified_level {
         pairs.push(("Disahkan di tingkat".to_owned(), level_words(level).to_owned()));
@@ -136,7 +136,7 @@ fn history(contest: &Contest, tally: &TallyPage) -> Table {
             Value::Text(event_words(&entry.kind).to_owned()),
             u64::from(entry.revision).into(),
             when(&entry.at, &tally.station).into(),
-            role_words(&entry.role).into(),
+            role_label(&entry.role).into(),
             entry.reason.clone().unwrap_or_default().into(),
             votes(entry).into(),
             entry.index.into(),

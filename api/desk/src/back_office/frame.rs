@@ -3,7 +3,7 @@
 //! Pages must not be cached or framed. Their only script helps with typing and printing, and forms submit only to this host.
 
 use api_contract::error::{Code, Problem};
-use api_contract::words::role_words;
+use api_contract::words::role_label;
 use api_site::web::DeskAssets;
 use askama::Template;
 use axum::response::{Html, IntoResponse as _, Response};
@@ -25,7 +25,7 @@ const HEADERS: [(HeaderName, &str); 7] = [
 ];
 
 /// Adds the security and cache headers of every back office response.
-pub fn sealed(mut response: Response) -> Response {
+pub fn with_security_headers(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in HEADERS {
         if !headers.contains_key(&name) {
@@ -123,7 +123,7 @@ impl Frame {
         Self {
             account: Some(AccountBadge {
                 username: account.username.clone(),
-                role: role_words(&account.role),
+                role: role_label(&account.role),
                 scope: visitor.scope_name.clone(),
             }),
             is_demo: visitor.is_demo,

@@ -48,7 +48,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 
 use failure::Failure;
-pub use frame::sealed;
+pub use frame::with_security_headers;
 use state::BackOffice;
 
 /// Builds the back office routes on top of the API's `routes`.
@@ -85,5 +85,5 @@ pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static
 }
 
 async fn seal(request: Request, next: Next) -> Response {
-    sealed(next.run(request).await)
+    with_security_headers(next.run(request).await)
 }

@@ -4,7 +4,7 @@
 
 use api_contract::client::Call;
 use api_contract::dto::accounts::{PasswordBody, SecondFactorBody, SecondFactorOffer};
-use api_contract::words::role_words;
+use api_contract::words::role_label;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 
@@ -27,7 +27,7 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [
         ("Nama akun", account.username.as_str()),
-        ("Peran", role_words(&account.role)),
+        ("Peran", role_label(&account.role)),
         ("Lingkup", scope.as_str()),
     ];
     let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
@@ -91,7 +91,7 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
         _ => return Err(Failure::unreadable()),
     };
     let (call, message) = call;
-    match posted.visitor.client.call_for_nothing(&call.with_key(key)?).await {
+    match posted.visitor.client.call_without_result(&call.with_key(key)?).await {
         // A new password ends all sessions, this one too.
         Ok(_) if message == "sandi-diganti" => Ok(signed_out_with(message)),
         Ok(_) => Ok(Redirect::to(&format!("/meja/profil?pesan={message}")).into_response()),

@@ -59,11 +59,11 @@ impl UploadDeadline {
 }
 
 fn too_slow() -> Problem {
-    Problem::wrong("", texts::upload_late())
+    Problem::invalid_field("", texts::upload_late())
 }
 
 fn cut_off() -> Problem {
-    Problem::wrong("", texts::upload_cut())
+    Problem::invalid_field("", texts::upload_cut())
 }
 
 /// Receives the whole body and returns its size in bytes.

@@ -2,7 +2,7 @@
 
 use api_contract::dto::results::{ResultsPage, Totals};
 use api_contract::dto::text::{day, local_seconds, parse_time};
-use api_contract::words::count_kind_words;
+use api_contract::words::count_kind_label;
 use serde_json::{Map, Value};
 use tally::calendar::{Day, Zone};
 use tally::contest::Contest;
@@ -31,7 +31,7 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
 
 /// A line of a `table`. Only a station has a `kind` of count.
 pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kind: Option<&str>) -> Value {
-    row.insert("psu".to_owned(), Value::from(count_kind_words(kind)));
+    row.insert("psu".to_owned(), Value::from(count_kind_label(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));
     row.insert("status_progress".to_owned(), Value::from(reported > 0));
     Value::Object(row)

@@ -4,7 +4,7 @@
 
 use api_contract::dto::results::ResultChild;
 use api_contract::dto::text::parse_time;
-use api_contract::words::count_kind_words;
+use api_contract::words::count_kind_label;
 use serde_json::{Map, Value, json};
 use tally::contest::Contest;
 use tally::election::Election;
@@ -61,7 +61,7 @@ pub(super) fn sums(
         };
         let mut line = with_progress(counts.unwrap_or_default(), reported, stations);
         line.extend([
-            ("psu".to_owned(), json!(count_kind_words(child.count_kind()))),
+            ("psu".to_owned(), json!(count_kind_label(child.count_kind()))),
             ("status_progress".to_owned(), json!(reported > 0)),
         ]);
         table.insert(code.clone(), Value::Object(line));
@@ -70,7 +70,7 @@ pub(super) fn sums(
     Ok(Some(json!({
         "mode": "hhcw",
         "tungsura": { "chart": with_progress(votes(&page.totals), reported, stations), "table": table },
-        "psu": count_kind_words(None),
+        "psu": count_kind_label(None),
         "progres": { "total": stations, "progres": reported },
         "ts": timestamp(page.as_of.at.as_deref().and_then(parse_time), contest),
     })))

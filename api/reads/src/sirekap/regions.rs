@@ -1,7 +1,7 @@
 //! `hhcw`: the sums of a region and of the regions or stations below it.
 
 use api_contract::dto::results::{ResultChild, Totals};
-use api_contract::words::count_kind_words;
+use api_contract::words::count_kind_label;
 use serde_json::Value;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -39,6 +39,6 @@ pub(super) fn sums(
         (code.clone(), row(totals.map(votes).unwrap_or_default(), reported, stations, child.count_kind()))
     });
     let mut file = sums_file(&page, &contest, chart, table.collect());
-    file.insert("psu".to_owned(), Value::from(count_kind_words(None)));
+    file.insert("psu".to_owned(), Value::from(count_kind_label(None)));
     Ok(Some(Value::Object(file)))
 }

@@ -110,13 +110,13 @@ impl Page {
 
     /// Creates a page with gzip and Brotli variants. A variant that is not smaller is omitted.
     pub fn compressed(kind: Kind, body: Bytes) -> Self {
-        Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY)
+        Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
     }
 
     /// Creates a page with a gzip variant. [`Self::compress`] adds Brotli at its highest quality, which is too slow for a
     /// request to wait for. For files compressed once per process.
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
-        let page = Self::of(kind, ReadyBody::for_many(body), BROTLI_QUALITY_MAX);
+        let page = Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY_MAX);
         page.gzip();
         page
     }
@@ -147,7 +147,7 @@ impl Page {
 
     fn packed(&self, encoding: Encoding, bytes: Option<Vec<u8>>) -> Option<Variant> {
         let bytes = bytes.filter(|bytes| bytes.len() < self.body().len())?;
-        Some(variant(self.kind, &self.digest, encoding, ReadyBody::for_many(bytes.into())))
+        Some(variant(self.kind, &self.digest, encoding, ReadyBody::shared(bytes.into())))
     }
 
     /// Makes all encodings now, so that no thread that serves connections has to.

@@ -5,7 +5,7 @@
 use api_contract::ballot::ballot;
 use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultStationLine, ResultsPage, Totals};
 use api_contract::dto::text::grouped;
-use api_contract::words::count_kind_words;
+use api_contract::words::count_kind_label;
 use api_reads::elections;
 use api_reads::ports::StateView;
 use tally::contest::Contest;
@@ -117,7 +117,7 @@ fn region_row(line: &ResultRegionLine, contest: &Contest, order: &[(usize, &str)
 fn station_row(line: &ResultStationLine, contest: &Contest, order: &[(usize, &str)]) -> Child {
     let state = TallyState::ALL.into_iter().find(|state| state.name() == line.state);
     let flags = (line.flags > 0).then(|| format!("{} tanda", grouped(line.flags)));
-    let kind = line.count_kind.as_deref().map(|kind| count_kind_words(Some(kind)).to_owned());
+    let kind = line.count_kind.as_deref().map(|kind| count_kind_label(Some(kind)).to_owned());
     let marks = kind.into_iter().chain(flags).collect();
     let totals = line.totals.as_ref();
     Child {

@@ -75,7 +75,7 @@ fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> Co
         place,
         text: complaint.text.clone(),
         answer: complaint.answer.as_ref().map(|answer| AnswerLine {
-            verdict: verdict_words(answer.verdict),
+            verdict: verdict_label(answer.verdict),
             text: answer.text.clone(),
             role: api_contract::words::role(answer.role),
             time: datetime::format(answer.at, zone),
@@ -92,7 +92,7 @@ pub(super) const fn kind_words(kind: ComplaintKind) -> &'static str {
     }
 }
 
-pub(super) const fn verdict_words(verdict: ComplaintVerdict) -> &'static str {
+pub(super) const fn verdict_label(verdict: ComplaintVerdict) -> &'static str {
     match verdict {
         ComplaintVerdict::Accepted => "Laporan benar",
         ComplaintVerdict::Declined => "Laporan tidak benar",

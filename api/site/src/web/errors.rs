@@ -26,7 +26,7 @@ pub(super) fn with_status_404(page: &Page) -> Response {
 }
 
 /// Handles unknown paths: an HTML page for browsers, a JSON problem for API clients.
-pub async fn nowhere(request: Request) -> Result<Response, Problem> {
+pub async fn fallback(request: Request) -> Result<Response, Problem> {
     let program = request.uri().path().starts_with("/api/");
     let accepted = request.headers().get_all(header::ACCEPT);
     let reads_pages =

@@ -60,7 +60,7 @@ pub(crate) use amendments::disqualifications;
 pub(crate) use assets::PublicFile;
 pub use datetime::when;
 pub(crate) use errors::refusal_status;
-pub use errors::{not_found, nowhere};
+pub use errors::{fallback, not_found};
 pub use frame::Conditions;
 pub(crate) use labels::children as children_words;
 pub use notice::{NOT_FOUND, UNAVAILABLE};
@@ -98,13 +98,13 @@ pub(crate) fn public_file(path: &str) -> Option<&'static PublicFile> {
 }
 
 /// The Indonesian label for a complaint kind's API name.
-pub fn complaint_words(name: &str) -> &'static str {
+pub fn complaint_label(name: &str) -> &'static str {
     ComplaintKind::parse(name).map_or("", complaints::kind_words)
 }
 
 /// The Indonesian label for a verdict's API name.
-pub fn verdict_words(name: &str) -> &'static str {
-    ComplaintVerdict::parse(name).map_or("", complaints::verdict_words)
+pub fn verdict_label(name: &str) -> &'static str {
+    ComplaintVerdict::parse(name).map_or("", complaints::verdict_label)
 }
 
 /// The Indonesian label for a form state's API name.

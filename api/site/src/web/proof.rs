@@ -111,7 +111,7 @@ fn proof(
     if reader::checkpoint(view)?.is_none() {
         return Ok(Err(seal::NO_LOG));
     }
-    let receipt = match reader::receipt(view, (contest.id, code), None, reader::Under::Newest)? {
+    let receipt = match reader::receipt(view, (contest.id, code), None, reader::CheckpointChoice::Newest)? {
         Lookup::Found(receipt) => receipt,
         Lookup::Pending => return Ok(Err(UNSEALED)),
         Lookup::Absent => return Ok(Err(NO_FORM)),

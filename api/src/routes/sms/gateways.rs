@@ -96,9 +96,9 @@ pub(in crate::routes) async fn report(
     let (head, body) = request.into_parts();
     let report: GatewayReport =
         serde_json::from_value(precheck::body(&head.headers, body, BULK_BYTES_MAX).await?)
-            .map_err(|_| Problem::wrong("", texts::gateway_report_wrong()))?;
+            .map_err(|_| Problem::invalid_field("", texts::gateway_report_wrong()))?;
     if report.rejections.len() > REJECTIONS_MAX || !report.rejections.iter().all(is_short) {
-        return Err(Problem::wrong("/rejections", texts::gateway_report_too_large()));
+        return Err(Problem::invalid_field("/rejections", texts::gateway_report_too_large()));
     }
     let mut reports = state.api.0.sms.reports.0.lock();
     reports.insert(caller.account.username, (state.ports().queries.now(), report));

@@ -73,7 +73,7 @@ impl AdminClient<'_> {
         let Ok(call) = call.with_key(Uuid::new_v4()) else { return false };
         let called_us = self.record.now_us();
         for _ in 0..PATIENCE {
-            match self.admin.call_for_nothing(&call).await {
+            match self.admin.call_without_result(&call).await {
                 Ok(_) => {
                     self.record.acted(line, called_us, true);
                     return true;

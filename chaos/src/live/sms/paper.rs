@@ -143,7 +143,7 @@ impl Paper {
     }
 }
 
-/// The digest of `docs/using/digest.md`.
+/// The digest of `docs/reference/log.md`.
 pub(super) fn digest(form: &Form) -> Result<String, RunError> {
     let mut canonical = serde_json::to_value(form).map_err(harness)?;
     canonical.sort_all_objects();

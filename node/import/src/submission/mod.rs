@@ -80,7 +80,7 @@ fn report_full_disks(patience: Duration) {
     static REPORT: std::sync::Once = std::sync::Once::new();
     let (cause, seconds) = (translations::disks_full(), patience.as_secs());
     REPORT.call_once(|| {
-        node_setup::messages::complain(&text!(
+        node_setup::messages::print_error(&text!(
             "{cause}; menunggu {seconds} detik",
             "{cause}; waiting {seconds} seconds"
         ));

@@ -331,7 +331,7 @@ fn check_scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
 }
 
 fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<(), Failure> {
-    let wrong = match listener.in_front() {
+    let wrong = match listener.trusted_proxies() {
         Err(wrong) => wrong,
         Ok(_) if listener.proxy_protocol && listener.proxies.is_empty() => {
             return Err(Failure::usage(text!(
@@ -349,7 +349,7 @@ fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<
 
 impl ProxiedListener {
     /// The trusted proxies. The error is the entry that is not an address.
-    pub fn in_front(&self) -> Result<Proxies, &str> {
+    pub fn trusted_proxies(&self) -> Result<Proxies, &str> {
         let texts = self.proxies.split(',').map(str::trim).filter(|text| !text.is_empty());
         Proxies::parse(texts, self.proxy_protocol)
     }

@@ -169,7 +169,7 @@ fn proxies_accept_only_addresses_and_networks() {
     let settings = settings.expect("valid");
     let officer = settings.listeners.officer.expect("named");
     assert!(officer.proxy_protocol);
-    let proxies = officer.in_front().expect("valid");
+    let proxies = officer.trusted_proxies().expect("valid");
     assert!(proxies.contains("10.1.2.3".parse().expect("an address")));
     let message = refusal(WHOLE, &[changed("listeners.public.proxies", "10.0.0.0/8, balancer")]);
     assert!(message.contains("listeners.public.proxies") && message.contains("\"balancer\""), "{message}");

@@ -174,7 +174,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             let call = Call::new(Method::DELETE, format!("/api/v1/accounts/{name}/sessions"));
             block_on(async {
                 let call = call.with_key(Uuid::new_v4()).map_err(CallError::from)?;
-                Ok(client.call_for_nothing(&call).await?)
+                Ok(client.call_without_result(&call).await?)
             })?;
             output.answer(&json!({"account": name, "sessions": 0}), || {
                 text!("semua sesi {name} diakhiri", "all sessions of {name} have ended")

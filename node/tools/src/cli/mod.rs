@@ -159,7 +159,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     // These two report them in their own format.
     if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
         for line in node_setup::settings::misspelt_variables() {
-            node_setup::messages::complain(&line);
+            node_setup::messages::print_error(&line);
         }
     }
     let output = Output::new(cli.json);
@@ -210,7 +210,7 @@ fn finish(result: Result<(), Failure>) -> ExitCode {
     match result {
         Ok(()) => exit_code(None),
         Err(failure) => {
-            node_setup::messages::complain(&failure.to_string());
+            node_setup::messages::print_error(&failure.to_string());
             exit_code(Some(failure.exit))
         }
     }

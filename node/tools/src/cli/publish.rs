@@ -17,7 +17,7 @@ use node_publish::round::{Publication, Report};
 use node_publish::source::Source;
 use node_publish::walk::Plan;
 use node_setup::failure::{Exit, Failure};
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::{shutdown, text};
 
 /// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
@@ -146,7 +146,7 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
         let interval = Duration::from_secs(u64::from(seconds));
         tokio::select! {
             biased;
-            signal = shutdown::asked() => {
+            signal = shutdown::stop_signal() => {
                 signal.map(drop)
             }
             failure = Box::pin(publish_repeatedly(&mut publisher, interval, output)) => Err(failure),
@@ -171,7 +171,7 @@ async fn publish_repeatedly(publisher: &mut Publisher, interval: Duration, outpu
             }
             Err(failure) => match failure.exit {
                 Exit::Usage | Exit::Precondition => return failure,
-                Exit::Failed | Exit::Unhealthy | Exit::Unavailable => complain(&failure.to_string()),
+                Exit::Failed | Exit::Unhealthy | Exit::Unavailable => print_error(&failure.to_string()),
             },
         }
     }
@@ -188,7 +188,7 @@ fn report_missing(report: &Report, reported: usize) {
     } else {
         text!("; terakhir: {why_missing}", "; last: {why_missing}")
     };
-    complain(&text!(
+    print_error(&text!(
         "{missing} foto atau berkas unduhan belum datang{why}",
         "{missing} photos or files to download are still to come{why}"
     ));

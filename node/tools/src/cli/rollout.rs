@@ -10,7 +10,7 @@ use futures_util::future::select_all;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::{Value, json};
 use tally::Levels;
@@ -172,14 +172,14 @@ fn resume_or_restart(
         "{shown} holds a rollout that stopped {minutes} minutes ago; nodes that are done: {nodes}"
     );
     if is_checked {
-        complain(&finding);
+        print_error(&finding);
     } else if age > FORGOTTEN_AFTER && !arguments.resume && !arguments.plan {
         return Err(Failure::precondition(text!(
             "{finding}; --resume melewati simpul itu, --start-over mengikutkannya",
             "{finding}; --resume skips them, and --start-over includes them"
         )));
     } else {
-        complain(&text!(
+        print_error(&text!(
             "{finding}; simpul itu dilewati, jadi untuk perubahan yang lebih baru pakai --start-over",
             "{finding}; they are skipped, so use --start-over for a newer change"
         ));

@@ -10,7 +10,7 @@ use node_client::output::Output;
 use node_client::password;
 use node_client::target::{Listener, Target};
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::shutdown::{Signals, survive_hangups};
 use node_setup::stderr;
 use node_sms::engine::{Engine, Event};
@@ -56,7 +56,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let listener = arguments.listen.zip(arguments.token_file.as_deref());
     let listener =
         listener.map(|(address, token_file)| PostListener::bind(address, token_file)).transpose()?;
-    stderr::start_queue(|lines| complain(&format!("dropped lines={lines} cause=slow-stderr")))?;
+    stderr::start_queue(|lines| print_error(&format!("dropped lines={lines} cause=slow-stderr")))?;
     let rate = usize::try_from(arguments.rate).unwrap_or(usize::MAX);
     block_on(async {
         let mut signals = Signals::listen()?;

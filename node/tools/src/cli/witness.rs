@@ -8,7 +8,7 @@ use node_client::operator::block_on;
 use node_client::output::Output;
 use node_client::web;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::shutdown;
 use node_verify::signed::read_keys;
 use node_verify::site::Site;
@@ -93,7 +93,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         let interval = Duration::from_secs(arguments.interval.into());
         tokio::select! {
             biased;
-            signal = shutdown::asked() => signal.map(drop),
+            signal = shutdown::stop_signal() => signal.map(drop),
             result = Box::pin(repeat(&mut witness, interval, output)) => result,
         }
     })
@@ -105,7 +105,7 @@ async fn repeat(witness: &mut Witness, interval: Duration, output: &Output) -> R
         let report = witness.round().await?;
         output.line(&report, || report.text());
         if let Err(failure) = report.result() {
-            complain(&failure.to_string());
+            print_error(&failure.to_string());
         }
         tokio::time::sleep(interval).await;
     }

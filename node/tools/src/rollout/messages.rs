@@ -53,11 +53,11 @@ pub fn concern(concern: &Concern) -> String {
         ),
         Concern::NoMajority { sound, needed } => text!(
             "tersisa {sound} pemilik suara yang sehat, perlu {needed}; pulihkan yang lain dahulu",
-            "{sound} sound voters would be left, {needed} are needed; mend the others first"
+            "{sound} sound voters would be left, {needed} are needed; repair the others first"
         ),
         Concern::NoSuccessor => text!(
             "tidak ada simpul lain yang dapat memimpin; pulihkan yang lain dahulu",
-            "no other node could lead; mend the others first"
+            "no other node could lead; repair the others first"
         ),
         Concern::NotReady { why, .. } => {
             text!("simpul {id} belum siap: {why}", "node {id} is not ready: {why}")
@@ -154,7 +154,7 @@ pub fn halt_reason(error: &RolloutError) -> String {
             let (id, why) = (node.0, concerns.iter().map(concern).collect::<Vec<_>>().join("; "));
             text!(
                 "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama",
-                "stopped before node {id}: {why}; once that is mended run the same command again"
+                "stopped before node {id}: {why}; once that is fixed, run the same command again"
             )
         }
         RolloutError::NoResponse => text!(
@@ -179,7 +179,7 @@ pub fn halt_reason(error: &RolloutError) -> String {
             let id = node.0;
             text!(
                 "perintah --restart untuk simpul {id} gagal: {why}; simpul itu tetap dipakai seperti semula, perbaiki lalu jalankan lagi",
-                "the --restart command for node {id} failed: {why}; the node is in use as before, mend the command and run again"
+                "the --restart command for node {id} failed: {why}; the node is in use as before, fix the command and run again"
             )
         }
         RolloutError::Restart(node, why, false) => {
@@ -207,7 +207,7 @@ pub fn halt_reason(error: &RolloutError) -> String {
             let id = node.0;
             text!(
                 "simpul {id} tidak dipakai: {why}; pakai lagi dengan rakit node resume {id}, atau jalankan perintah yang sama",
-                "node {id} is out of use: {why}; use it again with rakit node resume {id}, or run the same command again"
+                "node {id} is still drained: {why}; resume it with rakit node resume {id}, or run the same command again"
             )
         }
         RolloutError::Save(why) => why.clone(),

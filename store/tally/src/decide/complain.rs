@@ -28,7 +28,7 @@ pub(super) fn decide(
     current(case, seen)?;
     let (contest, station) = (seen.target.contest, seen.target.station);
     let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
-    if !before.has_room() {
+    if !before.accepts_more() {
         return Err(Refusal::ComplaintsFull.into());
     }
     check_complaint(&found, new_complaint)?;

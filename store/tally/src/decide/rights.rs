@@ -55,7 +55,7 @@ pub(super) fn authenticate<'a>(case: &Case<'a>, command: &Command) -> Result<Cal
 /// Updates the last use of the caller's session, if that is due.
 pub(super) fn touch_session(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let Caller::Account { session: Some(session), .. } = caller else { return Ok(()) };
-    if let Some(row) = case.rows.session(*session)?.filter(|row| row.unseen_at(case.now)) {
+    if let Some(row) = case.rows.session(*session)?.filter(|row| row.needs_touch(case.now)) {
         draft.put(RowKey::Session(*session), Row::Session(Session { seen_at: case.now, ..*row }));
     }
     Ok(())

@@ -84,7 +84,7 @@ impl<'a, S: Source> Check<'a, S> {
     }
 
     /// The violations found since the last call.
-    pub fn take_found(&mut self) -> Vec<Violation> {
+    pub fn take_violations(&mut self) -> Vec<Violation> {
         core::mem::take(&mut self.found)
     }
 

@@ -106,7 +106,7 @@ fn backfill_adds_older_forms_in_log_order() {
     assert_eq!(world.complete(), 1);
     world.report(1_300..1_399);
     let receipt = |world: &World, number| {
-        reader::receipt(world, (ppwp(), station(number)), Some(1), reader::Under::Newest).unwrap()
+        reader::receipt(world, (ppwp(), station(number)), Some(1), reader::CheckpointChoice::Newest).unwrap()
     };
     assert_eq!((receipt(&world, 0), receipt(&world, 1_399)), (Lookup::Pending, Lookup::Absent));
     let statement = world.statement();
@@ -161,7 +161,7 @@ fn tampered_event_fails_proof_and_state_check() {
     event.at.0 += 1;
     world.0.model.put(RowKey::Event(ppwp(), station(0), 1), Row::Event(event));
     let Lookup::Found(proof) =
-        reader::receipt(&world, (ppwp(), station(0)), None, reader::Under::Newest).unwrap()
+        reader::receipt(&world, (ppwp(), station(0)), None, reader::CheckpointChoice::Newest).unwrap()
     else {
         panic!()
     };

@@ -112,17 +112,17 @@ function obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto 
   return null;
 }
 
-/** Saves soon after typing, and at once when asked; `told(text)` says when the phone takes nothing more. */
-function saver(draft, told) {
+/** Saves soon after typing, and at once when asked; `warn(text)` says when the phone takes nothing more. */
+function saver(draft, warn) {
   let timer = null;
   let saving = Promise.resolve();
   const attempt = async () => {
     try {
       await save(draft);
-      told(null);
+      warn(null);
     } catch (error) {
       console.warn("save", error);
-      told(NO_ROOM);
+      warn(NO_ROOM);
     }
   };
   const now = () => {

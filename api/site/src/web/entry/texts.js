@@ -74,7 +74,7 @@ const PROBLEMS = {
 };
 
 /** Refusals of which the server knows more than these words. */
-const TOLD_BY_SERVER = ["bad-request", "invalid-form", "gone", "infected"];
+const SERVER_TEXTS = ["bad-request", "invalid-form", "gone", "infected"];
 
 /** A refusal in words: {title, action, detail}. */
 export function problemWords(problem, kind = "report") {
@@ -92,7 +92,7 @@ export function problemWords(problem, kind = "report") {
     return { title: "Alasannya belum ditulis", action: "Tulis alasan di bagian bawah isian, lalu kirim lagi.", detail: null };
   }
   const [title, action] = PROBLEMS[problem?.code] ?? [problem?.title ?? "Kiriman ditolak", "Buka isian, periksa, lalu kirim lagi. Kalau tetap ditolak, hubungi PPK."];
-  const detail = TOLD_BY_SERVER.includes(problem?.code) || !PROBLEMS[problem?.code] ? problem?.detail : null;
+  const detail = SERVER_TEXTS.includes(problem?.code) || !PROBLEMS[problem?.code] ? problem?.detail : null;
   return { title, action, detail: detail ?? null };
 }
 

@@ -131,7 +131,7 @@ async fn check_all(operator: &Operator, any: &OperatorClient) -> Result<(), Fail
     let (mut reached, mut buckets) = (BTreeSet::new(), BTreeSet::new());
     for ((_, client), (_, status)) in operator.each(BUCKET_MAX)?.iter().zip(statuses) {
         let Ok(StorageStatus { node, configured_url, .. }) = status else { continue };
-        let checked = client.call_for_nothing(&Call::new(Method::POST, format!("{PATH}/check"))).await;
+        let checked = client.call_without_result(&Call::new(Method::POST, format!("{PATH}/check"))).await;
         checked.map_err(failure).map_err(|failure| Failure {
             text: text!("simpul {node}: {failure}", "node {node}: {failure}"),
             ..failure

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use node_client::operator::block_on;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::{data, text};
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
@@ -31,7 +31,7 @@ pub(super) fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<Strin
     let ids = directory.list().map_err(|error| data::refused(&error))?;
     let (intact, damaged): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| directory.is_intact(id));
     for id in damaged {
-        complain(&text!(
+        print_error(&text!(
             "peringatan: daftar isi cadangan {id} rusak dan dilewati; periksa diska ini",
             "warning: the manifest of backup {id} is damaged and is skipped; check this disk"
         ));

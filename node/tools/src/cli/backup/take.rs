@@ -8,7 +8,7 @@ use std::sync::Arc;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::{Exit, Failure};
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::{data, text};
 use serde_json::json;
 use store::RocksDisk;
@@ -63,11 +63,11 @@ pub(super) fn run(
     }
     match freshness {
         Freshness::Current => {}
-        Freshness::Resumed => complain(&text!(
+        Freshness::Resumed => print_error(&text!(
             "peringatan: ini lanjutan cadangan dari {time}; jalankan lagi untuk keadaan sekarang",
             "warning: this completes a backup from {time}; run it again for the current state"
         )),
-        Freshness::Unconfirmed => complain(&text!(
+        Freshness::Unconfirmed => print_error(&text!(
             "peringatan: tidak ada pemimpin yang memastikan cadangan ini; formulir sesudah {time} mungkin tidak ada",
             "warning: no leader confirmed this backup; it may lack the forms after {time}"
         )),

@@ -37,7 +37,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let named = ["fast", "lan", "wan"].into_iter();
     let profile = named
         .filter_map(|name| Some((name, Timers::profile(name)?)))
-        .find(|(_, timers)| timers.leave_room_for(slowest))
+        .find(|(_, timers)| timers.tolerates(slowest))
         .map(|(name, _)| name);
     let flushes = times.count();
     output.answer(&json!({"flushes": flushes, "times": times.json(), "profile": profile}), || {

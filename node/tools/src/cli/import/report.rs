@@ -6,7 +6,7 @@ use api_contract::loading::Change;
 use node_client::output::Output;
 use node_import::rejects::Rejects;
 use node_setup::failure::Failure;
-use node_setup::messages::complain;
+use node_setup::messages::print_error;
 use node_setup::text;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -80,7 +80,7 @@ impl Report {
             self.print_with(output, &[("rejects", json!(listed)), ("rejects_file", json!(file))]);
         }
         for reject in listed.iter().take(SHOWN_MAX) {
-            complain(&format!("{name}: {}", reject.message));
+            print_error(&format!("{name}: {}", reject.message));
         }
         let place = file.map(|file| {
             let shown = file.display();
