@@ -11,7 +11,7 @@ import { boxes, CONTEST, FORM } from "./ballot.mjs";
 globalThis.crypto ??= webcrypto;
 
 test("the digest agrees with the published test vectors", async () => {
-  const text = readFileSync(new URL("../../../docs/using/digest.md", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../../docs/reference/log.md", import.meta.url), "utf8");
   const forms = [...text.matchAll(/^ *(\{"ballots.*\})$/gm)].map((match) => match[1]);
   const digests = [...text.matchAll(/^ *`([0-9a-f]{64})`$/gm)].map((match) => match[1]);
   assert.equal(forms.length, 3);
