@@ -64,7 +64,7 @@ fn master_data(ledger: Option<&Row>) -> MasterData {
     if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
 }
 
-/// The catalog after a round; `None` if a stored contest has changed, so that it must be read again.
+/// The catalog after a round; `None` if it must be read again, as after the change of a stored contest.
 fn updated_catalog<E: Engine>(
     before: &View<E>,
     round: &Round<'_, E>,
@@ -82,8 +82,11 @@ fn updated_catalog<E: Engine>(
     // New contests start from the old rows too: the changes follow below.
     catalog.add(added, |code| before.region(code))?;
     for (key, stored) in &round.watched {
-        if catalog.depends_on(key) {
-            catalog.update(key, stored.as_deref(), round.held(key));
+        if catalog.depends_on(key)
+            && let Err(error) = catalog.update(key, stored.as_deref(), round.held(key))
+        {
+            tracing::error!(%error, "party totals are read again from the rows; report this bug");
+            return Ok(None);
         }
     }
     Ok(Some(catalog))

@@ -2,11 +2,14 @@
 
 use proptest::prelude::*;
 use store::{MemoryEngine, Options, View, open_on};
+use tally::aggregate::Aggregate;
 use tally::command::{Command, FormStep, Item, StationDefinition};
 use tally::contest::{Contest, ContestOption};
+use tally::election::SumUnderflow;
 use tally::ids::ContestId;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
+use tally::row::{Row, RowKey};
 use tally::station::StationKind;
 
 use crate::fixture::{STATIONS, apply, form, founding, memory, proposal, station, submission};
@@ -145,4 +148,18 @@ fn catalog_resolves_party_and_election_id_collisions() {
     define(7, Contest { id: id("pdpr"), ..contest(2) });
     assert_eq!(machine.view().catalog().elections().count(), 0);
     assert_eq!(machine.view().catalog().contests_in(RegionCode::NATION).len(), 4);
+}
+
+#[test]
+fn catalog_reports_removal_of_sums_that_were_never_added() {
+    let (_, (_log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    let define = Item { request: None, command: Command::DefineContest(contest(0)) };
+    apply(&machine, 5, &[proposal(5, vec![define])]);
+    let mut catalog = machine.view().catalog().clone();
+    let key = RowKey::Aggregate(id("pdpr-1"), RegionCode::NATION);
+    let row = Row::Aggregate(Aggregate { reported: 1, ..Aggregate::default() });
+    assert_eq!(catalog.update(&key, None, Some(&row)), Ok(()));
+    assert_eq!(catalog.update(&key, Some(&row), None), Ok(()));
+    assert_eq!(catalog.update(&key, Some(&row), None), Err(SumUnderflow));
 }

@@ -5,6 +5,7 @@
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cell::Cell;
 
 use super::kind::Kind;
 use super::layout::Layout;
@@ -13,6 +14,11 @@ use crate::contest::Contest;
 use crate::ids::ContestId;
 use crate::region::{Region, RegionCode};
 use crate::row::{Row, RowKey};
+
+/// A row held more than the sums that should contain it. The catalog is then wrong, and must be loaded again.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[error("the sums of an election are smaller than one of their parts")]
+pub struct SumUnderflow;
 
 /// The contests and elections at one log index. Cheap to clone.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -39,7 +45,7 @@ impl Catalog {
             let first = RowKey::Aggregate(id, RegionCode::NATION);
             if catalog.depends_on(&first) {
                 for (key, row) in rows(first, RowKey::Aggregate(id, last))? {
-                    catalog.update(&key, None, Some(&row));
+                    catalog.shift(&key, &row, &u64::strict_add);
                 }
             }
         }
@@ -100,7 +106,7 @@ impl Catalog {
             };
             for area in contest.areas() {
                 if let Some(area) = region(area)? {
-                    election.shift_coverage(&area, u64::strict_add);
+                    election.shift_coverage(&area, &u64::strict_add);
                 }
             }
         }
@@ -143,22 +149,41 @@ impl Catalog {
     }
 
     /// Follows the change of a row that the catalog depends on.
-    pub fn update(&mut self, key: &RowKey, before: Option<&Row>, after: Option<&Row>) {
-        let steps: [(_, Step); 2] = [(before, u64::strict_sub), (after, u64::strict_add)];
+    pub fn update(
+        &mut self,
+        key: &RowKey,
+        before: Option<&Row>,
+        after: Option<&Row>,
+    ) -> Result<(), SumUnderflow> {
+        let result = Cell::new(Ok(()));
+        let subtract = |sum: u64, part: u64| {
+            sum.checked_sub(part).unwrap_or_else(|| {
+                result.set(Err(SumUnderflow));
+                0
+            })
+        };
+        if let Some(row) = before {
+            self.shift(key, row, &subtract);
+        }
+        if let Some(row) = after {
+            self.shift(key, row, &u64::strict_add);
+        }
+        result.get()
+    }
+
+    fn shift(&mut self, key: &RowKey, row: &Row, step: Step<'_>) {
         for election in self.elections.values_mut() {
-            for (row, step) in steps {
-                if let Some(Row::Region(area)) = row
-                    && election.layout.areas.contains_key(&area.code)
-                {
-                    election.shift_coverage(area, step);
-                }
-                if let (RowKey::Aggregate(contest, region), Some(Row::Aggregate(part))) = (key, row)
-                    && let Some(constituency) = election.layout.constituencies.get(contest)
-                {
-                    let province = Arc::make_mut(&mut election.sums).entry(province_of(*region)).or_default();
-                    let sums = Arc::make_mut(province).entry(*region).or_default();
-                    shift(Arc::make_mut(sums), constituency, part, step);
-                }
+            if let Row::Region(area) = row
+                && election.layout.areas.contains_key(&area.code)
+            {
+                election.shift_coverage(area, step);
+            }
+            if let (RowKey::Aggregate(contest, region), Row::Aggregate(part)) = (key, row)
+                && let Some(constituency) = election.layout.constituencies.get(contest)
+            {
+                let province = Arc::make_mut(&mut election.sums).entry(province_of(*region)).or_default();
+                let sums = Arc::make_mut(province).entry(*region).or_default();
+                shift(Arc::make_mut(sums), constituency, part, step);
             }
         }
     }

@@ -8,7 +8,7 @@ mod kind;
 mod layout;
 mod sums;
 
-pub use catalog::Catalog;
+pub use catalog::{Catalog, SumUnderflow};
 pub use kind::{KINDS, Kind};
 pub use layout::Constituency;
 pub use sums::{Coverage, Election};

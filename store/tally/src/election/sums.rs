@@ -34,19 +34,18 @@ impl Coverage {
 
     /// Adds the stations of a region.
     pub fn add(&mut self, region: &Region) {
-        self.shift(region, u64::strict_add);
+        self.shift(region, &u64::strict_add);
     }
 
-    fn shift(&mut self, region: &Region, step: Step) {
+    fn shift(&mut self, region: &Region, step: Step<'_>) {
         self.stations = step(self.stations, region.stations);
         self.registered = step(self.registered, region.registered);
         self.stations_registered = step(self.stations_registered, region.stations_registered);
     }
 }
 
-/// Addition or subtraction that panics on overflow. No input causes one: a box holds five digits, and only earlier
-/// additions are subtracted. So a bug stops the node instead of publishing a wrong total.
-pub(super) type Step = fn(u64, u64) -> u64;
+/// Addition or subtraction. A sum of stored counts cannot overflow, because a box holds five digits.
+pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 
 /// One election at one log index. Cheap to clone.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -113,7 +112,7 @@ impl Election {
         if region.level() > SUMMED_LEVEL {
             for constituency in self.constituencies_in(region) {
                 if let Some(part) = stored(&constituency.contest.id)? {
-                    shift(sums.get_or_insert_default(), constituency, &part, u64::strict_add);
+                    shift(sums.get_or_insert_default(), constituency, &part, &u64::strict_add);
                 }
             }
         }
@@ -123,7 +122,7 @@ impl Election {
         Ok(sums)
     }
 
-    pub(super) fn shift_coverage(&mut self, area: &Region, step: Step) {
+    pub(super) fn shift_coverage(&mut self, area: &Region, step: Step<'_>) {
         let coverage = Arc::make_mut(&mut self.coverage);
         for above in area.code.ancestry().skip(1) {
             coverage.entry(above).or_default().shift(area, step);
@@ -132,7 +131,7 @@ impl Election {
 }
 
 /// Adds the sums of a constituency to those of its election, or subtracts them.
-pub(super) fn shift(sums: &mut Aggregate, constituency: &Constituency, part: &Aggregate, step: Step) {
+pub(super) fn shift(sums: &mut Aggregate, constituency: &Constituency, part: &Aggregate, step: Step<'_>) {
     let Aggregate { totals, reported, held, flagged, partial, certified, index, updated_at, version } = sums;
     let Totals { votes, valid, invalid, total, registered, turnout } = totals;
     let by_party: Vec<u64> = constituency.by_party(part.totals.votes.iter().copied());
