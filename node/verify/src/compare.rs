@@ -56,7 +56,7 @@ fn recounted(
 ) -> Result<Numbers, Mismatch> {
     let counted = |contest: &Contest, votes: &[u64]| contest.counted_votes(votes.iter().copied());
     let Some(election) = ballots.catalog.election(&contest) else {
-        let numbers = replay.numbers(contest, place);
+        let numbers = summable(replay.numbers(contest, place))?;
         let marked = ballots.contest(contest).filter(|contest| contest.has_disqualified());
         return summable(Numbers {
             counted: marked.map(|contest| counted(contest, &numbers.votes)),

@@ -164,7 +164,7 @@ pub struct Complaints {
 impl Complaints {
     /// A number that grows with each complaint and each answer.
     pub fn version(self) -> u64 {
-        2 * u64::from(self.all) - u64::from(self.open)
+        u64::from(self.all) + u64::from(self.all.saturating_sub(self.open))
     }
 
     /// Whether the limits allow another complaint.

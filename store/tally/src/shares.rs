@@ -48,7 +48,7 @@ impl Shares {
 
     /// The shares of a region; `None` if a form there lacks a part, because the sums do not say which.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
-        let (forms, totals) = (sums.reported - sums.held, &sums.totals);
+        let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {
             turnout: Ratio { forms, part: totals.turnout, whole: totals.registered },
             invalid: Ratio { forms, part: totals.invalid, whole: totals.total },
