@@ -50,6 +50,14 @@ async fn report(world: &World, token: &str, sha256: &Value) {
 }
 
 #[tokio::test]
+async fn upload_as_octet_stream_gets_its_type_from_the_bytes() {
+    let world = World::new().await;
+    let token = world.token("petugas").await;
+    let reply = upload(&world, &token, "application/octet-stream", image_as(ImageFormat::Jpeg, 7)).await;
+    assert_eq!((reply.status, &reply.body["media_type"]), (201, &json!("image/jpeg")), "{reply:?}");
+}
+
+#[tokio::test]
 async fn attachment_is_served_once_a_form_names_it() {
     let world = World::new().await;
     let token = world.token("petugas").await;
@@ -93,6 +101,7 @@ async fn refused_upload_has_its_code_and_leaves_no_file() {
         ("", jpeg(), 415, "unsupported-media-type"),
         ("image/png", jpeg(), 415, "unsupported-media-type"),
         ("image/jpeg", b"PK\x03\x04zip".to_vec(), 415, "unsupported-media-type"),
+        ("application/octet-stream", b"PK\x03\x04zip".to_vec(), 415, "unsupported-media-type"),
         ("image/jpeg", Vec::new(), 415, "unsupported-media-type"),
         ("image/jpeg", jpeg()[..60].to_vec(), 422, "invalid-form"),
         ("application/pdf", b"%PDF-1.4 /JavaScript".to_vec(), 422, "invalid-form"),

@@ -98,7 +98,8 @@ routes! {
         UploadAttachment: Post "/api/v1/attachments", TOKEN, [], Body { content: ATTACHMENT, example: "" }
             => [json::<Uploaded>(201)],
             "Unggah foto atau pindaian",
-            "Kirim berkas apa adanya, dengan Content-Type yang sesuai. Sebut sha256 dari jawabannya di formulir.";
+            "Kirim berkas apa adanya, dengan Content-Type yang sesuai atau application/octet-stream. \
+             Sebut sha256 dari jawabannya di formulir.";
         GetRequest: Get "/api/v1/requests/{key}", TOKEN, [FRESHNESS, OF_ACCOUNT] => [page::<RequestFound>()],
             "Jawaban atas satu permintaan", "Hasil yang tersimpan untuk satu Idempotency-Key. 404 jika tidak dikenal.";
 

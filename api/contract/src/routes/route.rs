@@ -127,8 +127,13 @@ pub(super) const fn page<T: ToSchema>() -> Reply {
 }
 
 pub(super) const OCTETS: Content = Content::Binary(&["application/octet-stream"]);
-pub(super) const ATTACHMENT: Content =
-    Content::Binary(&["image/jpeg", "image/png", "image/webp", "application/pdf"]);
+pub(super) const ATTACHMENT: Content = Content::Binary(&[
+    "application/octet-stream",
+    "image/jpeg",
+    "image/png",
+    "image/webp",
+    "application/pdf",
+]);
 
 /// The listeners that serve an operation, each with its access.
 pub type Listeners = &'static [(Listener, Access)];

@@ -61,7 +61,8 @@ impl Intake {
 
 /// The request headers that describe an upload.
 pub struct UploadHeaders {
-    media_type: MediaType,
+    /// `None` if the client leaves the type to the bytes, as generated clients do.
+    media_type: Option<MediaType>,
 }
 
 impl UploadHeaders {
@@ -69,7 +70,10 @@ impl UploadHeaders {
     pub fn read(headers: &HeaderMap) -> Result<Self, Problem> {
         let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
         let kind = kind.split(';').next().unwrap_or_default().trim();
-        let media_type = MediaType::parse(kind).ok_or_else(wrong_type)?;
+        let media_type = MediaType::parse(kind);
+        if media_type.is_none() && !kind.eq_ignore_ascii_case("application/octet-stream") {
+            return Err(wrong_type());
+        }
         let length = headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse::<u64>().ok());
         if length.is_some_and(|length| length > UPLOAD_BYTES_MAX) {
             return Err(too_large());
@@ -96,7 +100,6 @@ pub async fn receive(
     let size = arrival::receive(body, &mut slot, file.as_mut()).await?;
     let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), intake.processing.acquire());
     let _turn = turn.await.ok().and_then(Result::ok).ok_or_else(|| Problem::new(Code::Overloaded))?;
-    let media_type = announced.media_type;
     let found = sniff(&file.read(0, SNIFFED_BYTES).await?);
     // Check limits first: the virus scanner also decodes images and documents, and must not get oversized ones.
     let unpacked = if found == Some(MediaType::Jpeg) { 0 } else { UNPACKED_BYTES };
@@ -106,9 +109,8 @@ pub async fn receive(
     // Scan before checking the type, so that malware is logged whatever type it claims.
     let finding = scan(ports.scanner.as_ref(), file.as_ref()).await?;
     let scan = clean_scan(finding, ports.queries.now())?;
-    if found != Some(media_type) {
-        return Err(wrong_type());
-    }
+    let matches = |found: &MediaType| announced.media_type.is_none_or(|announced| announced == *found);
+    let media_type = found.filter(matches).ok_or_else(wrong_type)?;
     let cleaned =
         check_whole_file(intake, file.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
     let (media_type, bytes) = cleaned.await?.map_err(|fault| fault.problem())?;
