@@ -138,6 +138,9 @@ fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
         ("file", "0.csv"),
         ("number", "1"),
         ("id", "1"),
+        ("revision", "latest"),
+        ("witness", "x"),
+        ("path", "0/000"),
     ]);
     let mut calls = Vec::new();
     for (path, methods) in description["paths"].as_object().unwrap() {

@@ -290,9 +290,7 @@ async fn rights_table_covers_every_documented_officer_call() {
     for (path, methods) in description["paths"].as_object().unwrap() {
         for (method, call) in methods.as_object().unwrap() {
             let officer = call["tags"].as_array().is_some_and(|tags| tags.iter().any(|tag| tag == "officer"));
-            let complaint = path == "/api/v1/stations/{station}/complaints";
-            let posted = path == "/api/v1/session" || complaint;
-            let open = path == "/api/v1/cluster/join" || (posted && method == "post");
+            let open = call["security"][0]["token"].is_null();
             let known = asked.contains(&(method.clone(), fill_in(path)));
             assert!(!officer || open || known, "{method} {path} is not in the table of rights");
         }

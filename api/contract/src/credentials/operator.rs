@@ -39,22 +39,12 @@ impl OperatorRole {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// The lowest role that may send this request.
+    /// The lowest role that may send a request which has no row in the table of routes.
     pub fn needed_for(method: &Method, path: &str) -> Self {
-        const VIEWS: [&str; 7] = [
-            "cluster",
-            "cluster/epochs",
-            "state-hash",
-            "state-hash/points",
-            "attachments/rescan",
-            "attachments/storage",
-            "log",
-        ];
         match path.strip_prefix("/api/v1/") {
             Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,
             _ if !matches!(*method, Method::GET | Method::HEAD) => Self::Admin,
             None => Self::Viewer,
-            Some(call) if VIEWS.contains(&call) => Self::Viewer,
             Some(call) if call == "backup" || call.starts_with("backup/") => Self::Backup,
             Some(_) => Self::Admin,
         }
@@ -64,12 +54,12 @@ impl OperatorRole {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::routes::{self, Access, Listener};
 
     #[test]
     fn secrets_and_changes_need_a_higher_role() {
         for (method, path, role) in [
             (Method::GET, "/metrics", OperatorRole::Viewer),
-            (Method::GET, "/api/v1/cluster", OperatorRole::Viewer),
             (Method::GET, "/api/v1/backup/7/objects/ab", OperatorRole::Backup),
             (Method::GET, "/api/v1/cluster/invitations/7", OperatorRole::Admin),
             (Method::GET, "/api/v1/profile", OperatorRole::Admin),
@@ -78,5 +68,7 @@ mod tests {
         ] {
             assert_eq!(OperatorRole::needed_for(&method, path), role, "{method} {path}");
         }
+        let status = routes::access(Listener::Ops, "/api/v1/cluster", &Method::GET);
+        assert_eq!(status, Some(Access::Operator(OperatorRole::Viewer)));
     }
 }
