@@ -6,13 +6,13 @@ use super::{SourceFile, no_complaints, project_files};
 
 /// Each crate with a number of imports that it exceeds, so that a scan which finds too few fails.
 ///
-/// Not listed: in `api/contract`, errors carry shapes and parsers return errors; in `api/http`, the fast path and the
-/// keep-alive loop pass a connection back and forth; `api/desk` has only two large modules.
+/// Not listed: in `api/contract`, errors carry shapes and parsers return errors; `api/desk` has only two large modules.
 const LAYERED: &[(&str, usize)] = &[
     ("store/tally/src/", 20),
     ("store/src/", 20),
     ("cluster/src/", 20),
     ("api/table/src/", 10),
+    ("api/http/src/", 10),
     ("api/reads/src/", 10),
     ("api/site/src/", 2),
     ("api/src/", 2),
@@ -29,7 +29,7 @@ const LAYERED: &[(&str, usize)] = &[
 ];
 
 /// Test code may import from any layer.
-const TEST_FILES: &[&str] = &["/tests/", "tests.rs", "/golden.rs", "/contract.rs"];
+const TEST_FILES: &[&str] = &["/tests/", "/tests.rs", "_tests.rs", "/golden.rs", "/contract.rs"];
 
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
